@@ -29,7 +29,7 @@ static char value_of(const char *vector, const char *name)
             return vector[size + 1];
         }
         vector = strchr(vector, '/');
-        vector += vector != NULL;
+        vector = vector != NULL ? vector + 1 : NULL;
     }
     return '\0';
 }
