@@ -1,6 +1,7 @@
 #include "node/core/worker.h"
 
 #include "base/assert.h"
+#include "base/list.h"
 #include "base/mailbox.h"
 
 void worker_init(struct worker *worker, unsigned number)
@@ -8,7 +9,11 @@ void worker_init(struct worker *worker, unsigned number)
     worker->number = number;
     CHECK(uv_loop_init(&worker->loop) == 0);
     mailbox_init(&worker->mailbox, &worker->loop);
-    CHECK(uv_timer_init(&worker->loop, &worker->settle_timer) == 0);
+    list_init(&worker->line);
+    for (size_t i = 0; i < SENDING_CLASSES; i++) {
+        list_init(&worker->sending[i].waiting);
+        list_init(&worker->sending[i].line);
+    }
 }
 
 static void worker_run(void *data)

@@ -76,20 +76,10 @@ static struct sending *client_of(const struct exchange *exchange)
 
 void fair_sending_begin(struct exchange *exchange)
 {
-    struct worker *worker = exchange->worker;
-    struct sending *client;
-
     exchange->sending_class = class_of(exchange);
-    client = client_of(exchange);
-    if (client->n++ == 0) {
-        list_init(&client->waiting);
-        list_init(&client->line);
-    }
-    if (worker->line.next == NULL) {
-        list_init(&worker->line);
-    }
     list_init(&exchange->waiting);
-    worker->n_sending += !exchange->is_internal;
+    client_of(exchange)->n++;
+    exchange->worker->n_sending += !exchange->is_internal;
 }
 
 static void leave_line(struct exchange *exchange)
@@ -127,7 +117,7 @@ struct exchange *fair_next(struct worker *worker)
     struct exchange *exchange;
     struct sending *client;
 
-    if (worker->line.next == NULL || list_is_empty(&worker->line)) {
+    if (list_is_empty(&worker->line)) {
         return NULL;
     }
     client = container_of(worker->line.next, struct sending, line);

@@ -45,6 +45,7 @@ enum error worker_open(struct worker *worker, const struct peers_options *peers,
     struct outbound_rules rules;
     enum error error;
 
+    CHECK(uv_timer_init(&worker->loop, &worker->settle_timer) == 0);
     options.loop = &worker->loop;
     outbound_rules_access(worker->self->config, worker->catalog, &rules);
     worker->outbound = outbound_open(&worker->loop, &rules);

@@ -123,8 +123,7 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     make_content(argv[1], (size_t)strtoull(argv[2], NULL, 10));
-    CHECK(uv_loop_init(&worker.loop) == 0);
-    mailbox_init(&worker.mailbox, &worker.loop);
+    worker_init(&worker, 0);
     worker.access = access_cache_open(true);
     CHECK(http_listener_open(&options, &listener, NULL) == OK);
     http_listener_address(listener, address);

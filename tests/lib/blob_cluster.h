@@ -268,8 +268,7 @@ static inline void node_start(struct test_node *node, const char *internal)
 
     *worker = (struct worker){.catalog = cluster.catalog, .content = &node->content};
     node->content = (struct content){.late_bytes = 0};
-    CHECK(uv_loop_init(&worker->loop) == 0);
-    mailbox_init(&worker->mailbox, &worker->loop);
+    worker_init(worker, 0);
     content_open(&node->content, &worker->loop, 0);
     CHECK(uv_timer_init(&worker->loop, &node->settle_timer) == 0);
     worker->access = access_cache_open(true);

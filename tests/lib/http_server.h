@@ -62,8 +62,7 @@ static inline void http_server_start(struct http_server *server, const struct ro
     char address[64];
 
     (void)signal(SIGPIPE, SIG_IGN); /* Like the program. */
-    assert_int_equal(uv_loop_init(&server->worker.loop), 0);
-    mailbox_init(&server->worker.mailbox, &server->worker.loop);
+    worker_init(&server->worker, 0);
     server->worker.access = access_cache_open(open_access);
     options.worker = &server->worker;
     options.address = "127.0.0.1:0";

@@ -175,11 +175,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_fair__many_connections_have_the_turns_of_one),
     };
-    int failed;
 
-    if (uv_loop_init(&worker.loop) != 0) {
-        return 1;
-    }
-    failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return uv_loop_close(&worker.loop) == 0 ? failed : 1;
+    worker_init(&worker, 0);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
