@@ -338,17 +338,21 @@ static inline bool members_are(void *data)
     return status.n_members == wanted->n && n_voters == wanted->n;
 }
 
+static inline void members_of(struct node *const *nodes, size_t n, struct member *out)
+{
+    for (size_t i = 0; i < n; i++) {
+        out[i] = (struct member){.id = nodes[i]->id};
+        snprintf(out[i].address, sizeof out[i].address, "%s", nodes[i]->address);
+    }
+}
+
 /* Request these nodes as members, and wait until they are. */
 static inline bool cluster_want(struct cluster *cluster, struct node *const *nodes, size_t n,
                                 uint64_t timeout_ms)
 {
     struct members_wanted wanted = {.cluster = cluster, .n = n};
 
-    for (size_t i = 0; i < n; i++) {
-        wanted.members[i].id = nodes[i]->id;
-        snprintf(wanted.members[i].address, sizeof wanted.members[i].address, "%s",
-                 nodes[i]->address);
-    }
+    members_of(nodes, n, wanted.members);
     for (size_t i = 0; i < cluster->n_nodes; i++) {
         if (cluster->nodes[i].consensus != NULL) {
             consensus_want_members(cluster->nodes[i].consensus, wanted.members, n);

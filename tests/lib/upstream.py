@@ -343,8 +343,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         begin = time.monotonic()
         for at in range(0, len(part), PIECE):
             piece = part[at:at + PIECE]
+            seen.sent += len(piece)  # First: a test may look as soon as its client has the piece.
             self.write(piece)
-            seen.sent += len(piece)
             rate = self.hub.mood.rate
             while rate and self.hub.is_open and time.monotonic() - begin < (at + len(piece)) / rate:
                 time.sleep(0.01)

@@ -361,12 +361,15 @@ def test_full__btrfs_overwrites_what_the_node_has_taken():
         cluster.push_image(1, "room/a", "one", "one")
         manifest = cluster.image("one")[2]
         disk.fill()
-        for rest in ("rest", "more"):  # Syncing finds room for some more.
-            with contextlib.suppress(OSError), open(disk.path / rest, "wb", 0) as file:
-                while file.write(bytes(65536)):
+
+        def fill_the_rest():
+            with contextlib.suppress(OSError), open(disk.path / "rest", "ab", 0) as file:
+                while file.write(bytes(4096)):
                     pass
-            harness.command("sync", "-f", disk.path, check=False)
-        assert free_bytes(disk) == 0
+            harness.command("sync", "-f", disk.path, check=False)  # Finds room for some more.
+            return free_bytes(disk) == 0
+
+        caisson.wait_until(lambda: fill_the_rest() and fill_the_rest(), 20, "a full disk")
         for number in range(30):
             answer = cluster.put_manifest(1, "room/a", f"t{number}", manifest)
             assert answer.status == 201, (number, answer)

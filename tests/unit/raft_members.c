@@ -76,6 +76,7 @@ static void test_members__move(void **state)
 {
     struct cluster cluster;
     struct node *nodes[3], *moved;
+    struct member before[3];
     unsigned n_refused = 0;
     enum error error;
     struct ask ask;
@@ -98,9 +99,11 @@ static void test_members__move(void **state)
 
     /* One of several: the others still look for it where it was. */
     moved = nodes[1];
+    members_of(nodes, 3, before);
     node_stop(moved);
     free_address(moved->address);
     node_start(moved, false, false);
+    consensus_want_members(moved->consensus, before, 3); /* As a node does from its catalog. */
     do { /* It says no soon while it reaches nobody. */
         error = propose(moved, &ask, 50, WAIT_MS);
     } while (error == ERROR_UNAVAILABLE && n_refused++ < 20);

@@ -104,14 +104,20 @@ static void append_for_ever(const char *directory, struct progress *progress)
     }
     storage_set_term(f.storage, 1);
     for (uint64_t index = 1;; index++) {
-        struct storage_status status;
+        unsigned before = f.done;
 
-        fixture_append(&f, index, 1, 1);
-        atomic_store(&progress->index, index);
-        storage_status(f.storage, &status);
-        if (f.is_low && status.is_low_space) {
-            atomic_store(&progress->is_low, true);
+        /* The log may reach its end before it finds the disk full, so look while it waits, too. */
+        fixture_start_append(&f, index, 1, 1);
+        while (f.done == before) {
+            struct storage_status status;
+
+            uv_run(&f.loop, UV_RUN_ONCE);
+            storage_status(f.storage, &status);
+            if (f.is_low && status.is_low_space) {
+                atomic_store(&progress->is_low, true);
+            }
         }
+        atomic_store(&progress->index, index);
     }
 }
 
