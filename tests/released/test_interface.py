@@ -8,9 +8,14 @@ import interface
 LISTS = sorted(pathlib.Path(__file__).parent.glob("*/interface.txt"))
 
 
+@pytest.fixture(scope="module")
+def facts():
+    lines = {line for path in LISTS for line in path.read_text().splitlines()}
+    return set(interface.facts([line.removeprefix("key ") for line in lines if line.startswith("key ")]))
+
+
 @pytest.mark.parametrize("path", LISTS, ids=lambda path: path.parent.name)
-def test_all_that_scripts_rely_on_is_there(path):
+def test_all_that_scripts_rely_on_is_there(path, facts):
     wanted = set(path.read_text().splitlines())
-    keys = [line.removeprefix("key ") for line in wanted if line.startswith("key ")]
-    gone = wanted - set(interface.facts(keys))
+    gone = wanted - facts
     assert wanted and not gone, "gone:\n" + "\n".join(sorted(gone))
