@@ -155,11 +155,16 @@ static uint64_t seed_at(const struct arguments *arguments, uint64_t i)
     return arguments->is_pinned ? pinned[i] : arguments->from + i;
 }
 
+static bool is_caught(const struct arguments *arguments, const struct tally *tally)
+{
+    return arguments->expects_failure && tally->bad > 0;
+}
+
 static void run_all(const struct arguments *arguments, const char *directory, struct tally *tally)
 {
     uint64_t done = 0;
 
-    while (done < arguments->count && (!arguments->expects_failure || tally->bad == 0)) {
+    while (done < arguments->count && !is_caught(arguments, tally)) {
         uint64_t n = arguments->count - done < SEEDS_PER_CHILD ? arguments->count - done
                                                                : SEEDS_PER_CHILD;
         int status = 0;
@@ -169,7 +174,7 @@ static void run_all(const struct arguments *arguments, const char *directory, st
             const struct itimerval limit = {.it_value.tv_sec = SECONDS_MAX};
 
             setitimer(ITIMER_PROF, &limit, NULL);
-            for (uint64_t i = done; i < done + n; i++) {
+            for (uint64_t i = done; i < done + n && !is_caught(arguments, tally); i++) {
                 run_seed(arguments, seed_at(arguments, i), directory, tally);
             }
             _exit(0);
