@@ -35,8 +35,20 @@ if(CAISSON_SANITIZE)
     target_link_options(caisson_flags INTERFACE -fsanitize=${CAISSON_SANITIZE})
     # Two hundred tests are linked to the rooms, and this linker needs half the time of the usual one.
     find_program(CAISSON_GOLD ld.gold)
-    if(CAISSON_GOLD AND CAISSON_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    if(CAISSON_GOLD AND CAISSON_SANITIZE MATCHES "address")
         target_link_options(caisson_flags INTERFACE -fuse-ld=gold)
+    endif()
+endif()
+
+if(CAISSON_SANITIZE MATCHES "address")
+    # gcc's __SANITIZE_ADDRESS__ is unknown to clang.
+    target_compile_definitions(caisson_flags INTERFACE CAISSON_ASAN)
+    # Otherwise clang copies its runtime into each test.
+    if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
+        execute_process(COMMAND ${CMAKE_C_COMPILER} --print-file-name=libclang_rt.asan-${CMAKE_SYSTEM_PROCESSOR}.so
+            OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
+        cmake_path(GET runtime PARENT_PATH runtime)
+        target_link_options(caisson_flags INTERFACE -shared-libsan -Wl,-rpath,${runtime})
     endif()
 endif()
 

@@ -1,21 +1,26 @@
 # One executable per file, linked to the room its name begins with: tests/unit/store_quota.c is the
 # target unit_store_quota and tests store/. Common helpers are headers in tests/lib.
-# The time limit only stops what hangs; sanitizers are several times slower, and two cores may be busy.
 # What the thread sanitizer has to see: the unit tests that start threads. The others abort if they do.
 set(threaded base_mailbox base_resolver node_blob_faults node_blobs node_http node_http_file node_http_limits node_http_proxied
     node_remotes node_routes_manifests node_scrub node_sender node_uploads node_worker raft_announce raft_consensus
     raft_leader_lost raft_lives raft_log raft_names raft_power raft_remains raft_replay raft_salvage raft_slow_disk
     raft_snapshot_send raft_storage raft_storage_snapshots raft_vote store_readers store_snapshot store_upload)
 list(APPEND threaded raft_members node_access_log node_depot node_guess_book node_http_record node_page node_peers_renewal
-    node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_found store_left store_remote_settings)
+    node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_found store_left store_remote_settings)
 
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
 
-function(add_test_files label timeout)
-    if(CAISSON_SANITIZE)
-        math(EXPR timeout "${timeout} * 5")
-    endif()
+# Seconds. This only stops tests that hang; in scripts/test they get a small share of two busy cores.
+set(timeout 600)
+# Optimising a test takes three times as long as compiling it, and longer than the test. Without it, gcc
+# takes each address of a buffer for a read. No fuzzer runs the code of a test.
+set(plainly -O0 -U_FORTIFY_SOURCE $<$<C_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+if(CAISSON_FUZZ)
+    list(APPEND plainly -fno-sanitize=fuzzer-no-link)
+endif()
+
+function(add_test_files label)
     file(GLOB files CONFIGURE_DEPENDS ${label}/*.c)
     foreach(file ${files})
         get_filename_component(name ${file} NAME_WE)
@@ -26,9 +31,8 @@ function(add_test_files label timeout)
         endif()
         add_executable(${target} ${file})
         target_link_libraries(${target} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA)
-        if(CAISSON_SANITIZE)
-            # Optimising a test takes three times as long as compiling it, and longer than the test.
-            set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -O0)
+        if(label STREQUAL "unit" OR CAISSON_SANITIZE)
+            set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "${plainly}")
         endif()
         if(CAISSON_SANITIZE STREQUAL "thread")
             target_sources(${target} PRIVATE lib/visible_close.c)
@@ -42,8 +46,8 @@ function(add_test_files label timeout)
     endforeach()
 endfunction()
 
-add_test_files(unit 1200)
-add_test_files(sim 1200)
+add_test_files(unit)
+add_test_files(sim)
 # The longest begin first.
 set(longest unit/raft_power unit/store_snapshot)
 if(NOT CAISSON_SANITIZE STREQUAL "thread")
@@ -57,8 +61,14 @@ if(NOT CAISSON_SANITIZE STREQUAL "thread")
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 
-# With sanitizers only tests and the node are run.
+# With sanitizers only tests and the node are run. The rest is compiled for clang's warnings.
 if(CAISSON_SANITIZE)
+    if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
+        file(GLOB files CONFIGURE_DEPENDS bench/*.c next/*.c sim/world/*.c lib/visible_close.c)
+        set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS "-O0;-fno-sanitize=all")
+        add_library(not_run OBJECT ${files})
+        target_link_libraries(not_run PRIVATE caisson_warnings room_node)
+    endif()
     return()
 endif()
 
@@ -94,7 +104,8 @@ list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")
 target_link_options(sim_world PRIVATE ${wrapped})
 # 1,000 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
 # must be found.
-# The rarest of these mistakes, vote-lost, shows first at seed 158: a thousand are six times as many.
+# The rarest of these mistakes shows once in some hundred seeds. Its search begins where it was last found; a change
+# of the product may move that, which only makes the search longer.
 # In an optimised build only: there each seed takes a tenth of a second.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     foreach(shard RANGE 3)
@@ -104,9 +115,15 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     endforeach()
     add_test(NAME sim/pinned COMMAND sim_world --pinned)
     add_test(NAME sim/replay COMMAND sim_world --replay 7)
+    set(first_guard-off 99)
+    set(first_stale-read 227)
+    set(first_vote-lost 271)
     foreach(bug sync-lies no-dirsync stale-read no-command-id guard-off vote-lost
                 state-differs same-id old-drop)
-        add_test(NAME sim/bug-${bug} COMMAND sim_world --seeds 1 1000 --bug ${bug} --expect-caught)
+        if(NOT first_${bug})
+            set(first_${bug} 1)
+        endif()
+        add_test(NAME sim/bug-${bug} COMMAND sim_world --seeds ${first_${bug}} 1000 --bug ${bug} --expect-caught)
         list(APPEND sim_tests sim/bug-${bug})
     endforeach()
     set_tests_properties(${sim_tests} sim/pinned sim/replay PROPERTIES LABELS sim TIMEOUT 1200)

@@ -27,6 +27,8 @@ if not (CHROMIUM.exists() and DRIVER.exists()):
                 allow_module_level=True)
 FLAGS = ["headless=new", "disable-gpu", "disable-dev-shm-usage", "no-first-run", "disable-background-networking",
          "disable-component-update", "disable-default-apps", "disable-sync", "disable-quic",
+         # Pages of the address bar that nobody sees here, and processes in reserve.
+         "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
          "host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost"]
 DESK, PHONE = (1440, 900), (390, 844)
 

@@ -174,11 +174,12 @@ def remove(directory):
 
 
 class Cluster:
-    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick()."""
+    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick(). Their files are in
+    the directory that CAISSON_CLUSTERS names, or in a temporary one."""
 
     def __init__(self, nodes=3, extra="", is_open=False):
         self.nodes = nodes
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test."))
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=os.environ.get("CAISSON_CLUSTERS")))
         self.base_port = free_base_port(nodes)
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in range(1, nodes + 1)]
         arguments = ["start", "--nodes", str(nodes), "--base-port", str(self.base_port)]

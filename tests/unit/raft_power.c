@@ -332,7 +332,7 @@ static void check_told(struct fixture *f, const struct told *told)
 
 /* With the address sanitizer a fork takes a hundred times as long, and children do the same work: a
  * part of them is enough for it. */
-#ifdef __SANITIZE_ADDRESS__
+#ifdef CAISSON_ASAN
 #define EACH(n) ((n) + 4)
 #else
 #define EACH(n) (n)
