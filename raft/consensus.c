@@ -27,7 +27,6 @@
 #include "raft/links/frame.h"
 #include "raft/links/frame_message.h"
 #include "raft/links/transport.h"
-#include "raft/links/transport_peers.h"
 #include "raft/machine.h"
 #include "raft/membership.h"
 #include "raft/peer_message.h"
@@ -46,7 +45,6 @@
 #define SNAPSHOT_THRESHOLD          16384u
 #define SNAPSHOT_TRAILING           16384u
 #define INSTALL_SNAPSHOT_TIMEOUT_MS 120000u
-#define LOST_MS                     5000u /* After this, the others may have moved. */
 #define CUT_OFF_MS                  500u /* In addition to the limit of membership_is_reachable(). */
 #define ALONE_MS                    10000u
 #define CATCH_UP_ROUNDS             100u
@@ -245,8 +243,6 @@ static void check_majority(struct consensus *consensus)
         proposals_cut_off(consensus);
         reads_cut_off(consensus);
     }
-    transport_set_lost(consensus->io.transport,
-                       consensus->cut_off_ms != 0 && now - consensus->cut_off_ms >= LOST_MS);
 }
 
 /* A new member knows no others: it has to wait for the leader. */
@@ -271,6 +267,7 @@ static void timer_cb(uv_timer_t *timer)
         return;
     }
     check_majority(consensus);
+    leader_check_search(consensus);
     look_for_first_leader(consensus);
     proposals_tick(consensus);
     reads_tick(consensus);

@@ -80,6 +80,7 @@ struct consensus {
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */
     uint64_t cut_off_ms;   /* When the majority became unreachable; 0: it is reachable. */
+    uint64_t search_ms;    /* When to look for members elsewhere; 0: has majority and leader. */
     uint64_t alone_ms; /* When it began to wait for a first leader; 0: not waiting, or logged. */
 
     /* As last logged. */

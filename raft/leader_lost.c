@@ -2,12 +2,15 @@
 
 #include "base/log.h"
 #include "raft/core.h"
+#include "raft/links/transport_peers.h"
 #include "raft/replay.h"
 
 #include <raft.h>
 
 /* Heartbeats between the turns of two voters: the time of an election on a slow disk. */
 #define PLACE_HEARTBEATS 3
+/* After this time without a majority or a leader, the others may have moved. */
+#define LOST_MS 5000u
 /* How long a vote may take on the others' disks, as a multiple of the time it took here. */
 #define VOTE_TIMES 2
 
@@ -88,4 +91,17 @@ void leader_check_timeout(struct consensus *consensus)
             raft->follower_state.randomized_election_timeout) {
         raft->follower_state.current_leader.id = 0;
     }
+}
+
+void leader_check_search(struct consensus *consensus)
+{
+    uint64_t now = core_now(consensus);
+
+    if (consensus->cut_off_ms == 0 && consensus->leader != 0) {
+        consensus->search_ms = 0;
+    } else if (consensus->search_ms == 0) {
+        consensus->search_ms = now + LOST_MS;
+    }
+    transport_set_lost(consensus->io.transport,
+                       consensus->search_ms != 0 && now >= consensus->search_ms);
 }

@@ -21,5 +21,9 @@ void election_check_pre_vote(struct consensus *consensus);
  * not a voter. A configuration that has not reached it yet may make it one, and then it must not
  * refuse its vote for ever. */
 void leader_check_timeout(struct consensus *consensus);
+/* At every tick: after some seconds without a majority or without a leader, look for the others at
+ * further addresses (transport_set_lost()). A majority alone does not end the search: if it lacks
+ * the leader, the leader may not know where this member is either. */
+void leader_check_search(struct consensus *consensus);
 
 #endif

@@ -25,9 +25,9 @@ void peer_free(struct transport *transport, struct peer *peer);
 /* The address of its link, or the next one to try, which changes if there are several. */
 const char *peer_address(const struct peer *peer);
 void peer_try_other_address(const struct transport *transport, struct peer *peer);
-/* is_lost: this member has heard no majority for long, perhaps because all have moved at once.
- * Until it does, peers that answer nowhere else are also tried at transport_options.places; the
- * certificates tell which peer answers. */
+/* is_lost: this member has heard no majority or no leader for long, perhaps because all have moved
+ * at once. Until it does, peers that answer nowhere else are also tried at
+ * transport_options.places; the certificates tell which peer answers. */
 void transport_set_lost(struct transport *transport, bool is_lost);
 /* The peer's hello named its address. */
 void peer_has_told(struct peer *peer, const char *address);

@@ -207,10 +207,7 @@ def test_addresses__all_moved_and_then_the_power_fails(nodes):
         pull(cluster, node, "first", digest)
 
 
-def test_addresses__all_change_at_once_by_configuration(nodes):
-    """A cluster that moves to another network: the nodes find each other by join.peers."""
-    cluster = nodes(3)
-    digest = cluster.push_image(1, "dev/app", "first", "first")
+def stop_and_move_all(cluster):
     for node in cluster.all():
         cluster.kill(node)
     for node in cluster.all():
@@ -220,7 +217,37 @@ def test_addresses__all_change_at_once_by_configuration(nodes):
             content = cluster.base_port + 200 + other
             text = text.replace(f"- 127.0.0.1:{content}", f"- 127.0.0.{20 + other}:{content}")
         path.write_text(text)
+
+
+def test_addresses__all_change_at_once_by_configuration(nodes):
+    """A cluster that moves to another network: the nodes find each other by join.peers."""
+    cluster = nodes(3)
+    digest = cluster.push_image(1, "dev/app", "first", "first")
+    stop_and_move_all(cluster)
     cluster.start()
     for node in cluster.all():
         pull(cluster, node, "first", digest)
     push_with(cluster, 2, 3, "second")
+
+
+def test_addresses__the_last_to_move_finds_a_follower_first(nodes):
+    """With that follower it has a majority, but the leader knows only its old address: it has to go on looking."""
+    cluster = nodes(3)
+    digest = cluster.push_image(1, "dev/app", "first", "first")
+    stop_and_move_all(cluster)
+    cluster.launch(1)
+    cluster.launch(3)
+    cluster.wait_ready([1, 3])
+
+    def hand_over():
+        cluster.call(1, "/api/v1/cluster/leader", "POST", {"member": "node-3"})
+        return cluster.leader() == 3
+
+    caisson.wait_until(hand_over, 30, "node 3 leads")
+    harness.settle(3)  # Their own last attempts to find node 2 fail.
+    path = cluster.dir / "node-2.yaml"  # Hosts without a node come between those of follower and leader.
+    empty = "".join(f"    - 127.0.0.{host}:{cluster.base_port + 203}\n" for host in (31, 32, 33))
+    path.write_text(path.read_text().replace("    - 127.0.0.23:", empty + "    - 127.0.0.23:"))
+    cluster.launch(2)
+    cluster.wait_ready([2], 20)
+    pull(cluster, 2, "first", digest)
