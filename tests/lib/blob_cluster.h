@@ -182,7 +182,9 @@ void control_read(struct worker *worker, struct control_read *request, control_r
 void control_wait_applied(struct worker *worker, struct control_read *request, uint64_t index,
                           control_read_cb cb)
 {
-    assert_true(index <= cluster.index);
+    pthread_mutex_lock(&cluster.lock);
+    CHECK(index <= cluster.index);
+    pthread_mutex_unlock(&cluster.lock);
     control_read(worker, request, cb);
 }
 
