@@ -12,7 +12,7 @@ add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
 
 # Seconds. This only stops tests that hang; in scripts/test they get a small share of two busy cores.
-set(timeout 600)
+set(timeout 1200)
 # Optimising a test takes three times as long as compiling it, and longer than the test. Without it, gcc
 # takes each address of a buffer for a read. No fuzzer runs the code of a test.
 set(plainly -O0 -U_FORTIFY_SOURCE $<$<C_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
@@ -104,8 +104,8 @@ list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")
 target_link_options(sim_world PRIVATE ${wrapped})
 # 1,000 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
 # must be found.
-# The rarest of these mistakes shows once in some hundred seeds. Its search begins where it was last found; a change
-# of the product may move that, which only makes the search longer.
+# The rarest of these mistakes show once in some hundred seeds. Their search begins where they were last found; a
+# change of the product may move that, which only makes the search longer.
 # In an optimised build only: there each seed takes a tenth of a second.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     foreach(shard RANGE 3)
@@ -126,5 +126,5 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
         add_test(NAME sim/bug-${bug} COMMAND sim_world --seeds ${first_${bug}} 1000 --bug ${bug} --expect-caught)
         list(APPEND sim_tests sim/bug-${bug})
     endforeach()
-    set_tests_properties(${sim_tests} sim/pinned sim/replay PROPERTIES LABELS sim TIMEOUT 1200)
+    set_tests_properties(${sim_tests} sim/pinned sim/replay PROPERTIES LABELS sim TIMEOUT ${timeout})
 endif()

@@ -19,6 +19,7 @@ import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).absolute()
+CLUSTERS = os.environ.get("CAISSON_CLUSTERS") or None  # For their files; None: the usual temporary directory.
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"
 CONFIG = "application/vnd.oci.image.config.v1+json"
@@ -174,12 +175,11 @@ def remove(directory):
 
 
 class Cluster:
-    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick(). Their files are in
-    the directory that CAISSON_CLUSTERS names, or in a temporary one."""
+    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick()."""
 
     def __init__(self, nodes=3, extra="", is_open=False):
         self.nodes = nodes
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=os.environ.get("CAISSON_CLUSTERS")))
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
         self.base_port = free_base_port(nodes)
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in range(1, nodes + 1)]
         arguments = ["start", "--nodes", str(nodes), "--base-port", str(self.base_port)]

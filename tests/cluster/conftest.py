@@ -8,6 +8,13 @@ import caisson
 import place as places
 
 
+def pytest_collection_modifyitems(items):
+    """Files that use the shared cluster come last: once started, it costs time in each process until the end. Their
+    tests are short, too, so the processes end together."""
+    sharing = {item.path for item in items if "_shared_cluster" in item.fixturenames}
+    items.sort(key=lambda item: item.path in sharing)
+
+
 @pytest.fixture(scope="session")
 def binary():
     """Returns the path of build/caisson, or the one in CAISSON."""

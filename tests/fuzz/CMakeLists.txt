@@ -7,7 +7,9 @@ foreach(file ${files})
     get_filename_component(name ${file} NAME_WE)
     string(REGEX REPLACE "_.*" "" room ${name})
     add_executable(fuzz_${name} ${file})
-    target_link_libraries(fuzz_${name} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA m) # libFuzzer needs m.
-    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+    target_link_libraries(fuzz_${name} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA)
+    # libFuzzer's libstdc++ would be loaded before a shared runtime of the sanitizers, which must be the first.
+    # gold warns of hundreds of symbols in the static one.
+    target_link_libraries(fuzz_${name} PRIVATE -fsanitize=fuzzer -static-libsan -fuse-ld=bfd)
     add_dependencies(fuzz fuzz_${name})
 endforeach()

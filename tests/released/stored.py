@@ -63,7 +63,7 @@ class Stored(caisson.Cluster):
         self.nodes, self.base_port = 3, self.then["port"]
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in (1, 2, 3)]
         self.admin = ("admin", self.then["users"]["admin"])
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test."))
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=caisson.CLUSTERS))
         with tarfile.open(archive) as packed:
             packed.extraction_filter = lambda member, _: member  # With its permissions.
             packed.extractall(self.dir)
