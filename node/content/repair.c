@@ -102,6 +102,7 @@ void repair_status(struct repair *repair, struct repair_status *out)
 
 static void repair_closed(struct repair *repair);
 static void repair_tell(struct repair *repair);
+static void walk_if_due(struct repair *repair, uint64_t now);
 
 static void repair_propose_cb(struct control_propose *propose, enum error error,
                               const struct command_result *result)
@@ -116,6 +117,8 @@ static void repair_propose_cb(struct control_propose *propose, enum error error,
         return; /* The next tick tries again. */
     }
     repair->told_index = result->index;
+    /* While clients keep pushing, each tick finds new notes: only now may there be none. */
+    walk_if_due(repair, clock_monotonic_ms());
     repair_tell(repair);
 }
 
@@ -258,6 +261,14 @@ static bool may_walk(struct repair *repair, uint64_t now)
             repair->move_cursor.size > 0) &&
            holder_updates_count(&repair->notes) == 0 &&
            catalog_applied_index(repair->worker->catalog) >= repair->told_index;
+}
+
+static void walk_if_due(struct repair *repair, uint64_t now)
+{
+    if (!repair->is_closing && may_walk(repair, now)) {
+        repair->next_walk_ms = now + repair->interval_ms;
+        repair_walk(repair, now);
+    }
 }
 
 /* --- fetching -------------------------------------------------------------------------------- */
@@ -468,10 +479,7 @@ static void repair_tick_cb(uv_timer_t *timer)
         return;
     }
     repair_take_urgent(repair, now);
-    if (may_walk(repair, now)) {
-        repair->next_walk_ms = now + repair->interval_ms;
-        repair_walk(repair, now);
-    }
+    walk_if_due(repair, now);
     if (now >= repair->next_count_ms) {
         repair->next_count_ms = now + REPAIR_COUNT_MS;
         repair_count(repair, now);

@@ -410,6 +410,28 @@ static void test_down__no_quorum_is_503_and_keeps_the_session(void **state)
 }
 
 /* The log goes on to name this node, so that nothing else would find that the copy is missing. */
+static void test_repair__goes_on_while_pushes_keep_a_node_busy(void **state)
+{
+    struct bytes content = BYTES_LITERAL("missed"), pushed = BYTES_LITERAL("pushed meanwhile");
+    struct digest digest;
+    char internal[64];
+
+    (void)state;
+    push(1, "busy", pushed);
+    wait_for_holders(pushed, 3);
+    digest_of(DIGEST_SHA256, pushed, &digest);
+    memcpy(internal, cluster.nodes[0].internal, sizeof internal);
+    node_stop(&cluster.nodes[0]);
+    push(1, "busy", content);
+    node_start(&cluster.nodes[0], internal);
+    for (int i = 0; i < LOOKS_MAX && count_holders(content) < 3; i++) {
+        /* As after each push whose last copy ends after the answer. */
+        repair_note_holder(cluster.nodes[0].content.repair, cluster.nodes[1].id, &digest, 0);
+        usleep(2000);
+    }
+    assert_int_equal(count_holders(content), 3);
+}
+
 static void test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again(void **state)
 {
     struct bytes content = BYTES_LITERAL("lost while the node was alone");
@@ -481,6 +503,7 @@ int main(void)
         TEST(test_manifest__goes_ahead_to_the_log_when_others_suffice),
         TEST(test_down__owner_gone_is_an_unknown_upload),
         TEST(test_down__no_quorum_is_503_and_keeps_the_session),
+        TEST(test_repair__goes_on_while_pushes_keep_a_node_busy),
         TEST(test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again),
         TEST(test_peers__another_nodes_certificate_is_refused),
     };
