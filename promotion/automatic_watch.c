@@ -47,6 +47,7 @@ struct automatic_watch {
     struct catalog *catalog;
     uint64_t cursor;
     uint64_t known_ms; /* All changes up to then were read. */
+    uint64_t id_ms;    /* The time in the id of the last promotion. */
     bool is_all;       /* Policies and every repository. */
     uint64_t *heads;
     size_t n_heads, heads_capacity; /* Repositories that changed, by change_head(). */
@@ -331,7 +332,10 @@ bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct
     n = add_things(watch, end, false, things, n);
     watch->next = end;
     stage = &watch->stages[first->stage];
-    promotion_id_make(now_ms, promotion);
+    /* Promotions are committed in the order of their ids, which is random within a millisecond. A
+     * later one that came first would supersede an earlier one. */
+    watch->id_ms = now_ms > watch->id_ms ? now_ms : watch->id_ms + 1;
+    promotion_id_make(watch->id_ms, promotion);
     command_id_make(&id);
     command_promotion_automatic(out, &id, BYTES_LITERAL("caisson"), bytes_of_string(promotion),
                                 bytes_of_string(stage->pipeline->name),

@@ -137,6 +137,28 @@ static void test_automatic__takes_a_change_once_whoever_leads(void **state)
     automatic_watch_close(two);
 }
 
+static void test_automatic__ids_of_one_millisecond_keep_their_order(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct automatic_watch *watch = watch_with(fixture, STAGES(AUTO, ""));
+    uint64_t now_ms = fixture->time_ms;
+    char before[PROMOTION_ID_SIZE + 1] = "", tag[16];
+
+    for (unsigned i = 0; i < 10; i++) {
+        struct buffer command = fixture_command();
+        struct promotion_result result;
+
+        snprintf(tag, sizeof tag, "1.%u", i);
+        (void)fixture_image(fixture, "dev/shop/web", tag, tag);
+        assert_true(automatic_watch_next(watch, now_ms, &command));
+        assert_int_equal(fixture_apply(fixture, &command), OK);
+        assert_int_equal(promotion_result_read(fixture->result.body, &result), OK);
+        assert_true(bytes_compare(result.id, bytes_of_string(before)) > 0);
+        snprintf(before, sizeof before, BYTES_FMT, BYTES_ARG(result.id));
+    }
+    automatic_watch_close(watch);
+}
+
 static void test_automatic__keeps_a_release_set_together(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -364,6 +386,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_automatic__takes_what_is_pushed_and_nothing_older),
         SHOP_TEST(test_automatic__takes_a_change_once_whoever_leads),
+        SHOP_TEST(test_automatic__ids_of_one_millisecond_keep_their_order),
         SHOP_TEST(test_automatic__keeps_a_release_set_together),
         SHOP_TEST(test_automatic__who_pushed_may_not_approve),
         SHOP_TEST(test_automatic__a_flood_of_versions_does_not_pile_up),
