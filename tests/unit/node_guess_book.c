@@ -104,9 +104,9 @@ static void test_guess_book__all_nodes_at_once_let_no_more_through(void **state)
         }
     }
     /* On a busy machine a member may seem absent. Then any two of three decide, and each of them
-     * agrees to GUESSES_MAX. */
+     * agrees to GUESSES_MAX; or a node that hears nobody decides alone. */
     has_heard_all = clock_monotonic_ms() - begun_ms < PEER_CONNECT_MS;
-    assert_in_range(directory.n_asked, GUESSES_MAX,
+    assert_in_range(directory.n_asked, has_heard_all ? GUESSES_MAX : GUESSES_ALONE,
                     has_heard_all ? GUESSES_MAX : NODES * GUESSES_MAX / 2);
     assert_int_equal(n[GUESS_NEW], directory.n_asked);
     assert_int_equal(n[GUESS_TOO_MANY], NODES * AT_ONCE - directory.n_asked);
