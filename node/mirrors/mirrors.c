@@ -10,7 +10,6 @@
 #include "node/core/worker.h"
 #include "node/mirrors/choose.h"
 #include "node/mirrors/look.h"
-#include "node/peers/peers.h"
 #include "node/remote/keeper.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
@@ -63,7 +62,7 @@ struct turn {
     struct mirrors *mirrors;
     struct catalog_txn txn;
     uint64_t now_ms;
-    size_t n_members;
+    const struct consensus_status *log;
     struct planned *entries; /* By name. */
     size_t n;
 };
@@ -130,13 +129,12 @@ static int compare_name(const void *key, const void *item)
 }
 
 /* True if this member is responsible for the repository. */
-static bool is_mine(struct worker *worker, const struct mirrored *record)
+static bool is_mine(const struct turn *turn, const struct mirrored *record)
 {
     bool is_list = bytes_equal_string(record->repository, MIRROR_LIST);
-    uint64_t keepers[MEMBERS_MAX];
 
-    (void)keepers_of_repository(worker, is_list ? record->mirror : record->repository, keepers);
-    return keepers[0] == peers_self(worker->peers);
+    return keeps_repository(turn->mirrors->worker, turn->log,
+                            is_list ? record->mirror : record->repository);
 }
 
 static bool is_looked_at(const struct mirrors *mirrors, const struct planned *entry,
@@ -158,10 +156,9 @@ static bool is_looked_at(const struct mirrors *mirrors, const struct planned *en
 static uint64_t share_of_pulls(const struct turn *turn, const struct planned *entry)
 {
     uint64_t left = mirror_pulls_left(&entry->state, &entry->settings, turn->now_ms);
+    size_t n = turn->log->n_members > 0 ? turn->log->n_members : 1;
 
-    return left == UINT64_MAX || left == 0 ? left
-           : left < turn->n_members        ? 1
-                                           : left / turn->n_members;
+    return left == UINT64_MAX || left == 0 ? left : left < n ? 1 : left / n;
 }
 
 static bool consider(void *data, const struct mirrored *record)
@@ -176,8 +173,7 @@ static bool consider(void *data, const struct mirrored *record)
     }
     due_ms = next_look_ms(&entry->settings, &entry->state, record);
     if (due_ms > turn->now_ms || (entry->plan.repository[0] != '\0' && due_ms >= entry->due_ms) ||
-        !is_mine(turn->mirrors->worker, record) ||
-        is_looked_at(turn->mirrors, entry, record->repository)) {
+        !is_mine(turn, record) || is_looked_at(turn->mirrors, entry, record->repository)) {
         return true;
     }
     entry->due_ms = due_ms;
@@ -252,10 +248,9 @@ static unsigned begin_looks(struct turn *turn)
     return n;
 }
 
-static unsigned run_turn(struct mirrors *mirrors, size_t n_members)
+static unsigned run_turn(struct mirrors *mirrors, const struct consensus_status *log)
 {
-    struct turn turn = {
-        .mirrors = mirrors, .now_ms = agreed_time_ms(mirrors->worker), .n_members = n_members};
+    struct turn turn = {.mirrors = mirrors, .now_ms = agreed_time_ms(mirrors->worker), .log = log};
     unsigned n = 0;
 
     catalog_read(mirrors->worker->catalog, &turn.txn);
@@ -281,7 +276,7 @@ static void timer_cb(uv_timer_t *timer)
 
     control_status(mirrors->worker->control, &status);
     if (status.has_quorum) { /* Otherwise the log could not take the report of a check. */
-        n = run_turn(mirrors, status.n_members > 0 ? status.n_members : 1);
+        n = run_turn(mirrors, &status);
     }
     uv_timer_start(timer, timer_cb, n > 0 ? AGAIN_MS : TURN_MS, 0);
 }

@@ -9,6 +9,16 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 
+static bool is_connected(const struct consensus_status *log, uint64_t member)
+{
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (log->members[i].member.id == member) {
+            return log->members[i].connected;
+        }
+    }
+    return false;
+}
+
 bool member_is_away(struct worker *worker, uint64_t member)
 {
     struct consensus_status log;
@@ -17,12 +27,7 @@ bool member_is_away(struct worker *worker, uint64_t member)
         return false;
     }
     control_status(worker->control, &log);
-    for (size_t i = 0; i < log.n_members; i++) {
-        if (log.members[i].member.id == member) {
-            return !log.members[i].connected;
-        }
-    }
-    return true;
+    return !is_connected(&log, member);
 }
 
 static size_t keepers(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
@@ -50,6 +55,20 @@ size_t keepers_of_blob(struct worker *worker, const struct digest *digest,
                        uint64_t out[MEMBERS_MAX])
 {
     return keepers(worker, placement_slot_of_digest(digest), out);
+}
+
+bool keeps_repository(struct worker *worker, const struct consensus_status *log,
+                      struct bytes repository)
+{
+    uint64_t ids[MEMBERS_MAX], self = peers_self(worker->peers);
+    size_t n = members_for(worker, placement_slot(repository), ids);
+
+    for (size_t i = 0; i < n && ids[i] != self; i++) {
+        if (is_connected(log, ids[i])) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool keeps_blob(struct worker *worker, const struct digest *digest, unsigned copies)

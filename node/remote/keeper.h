@@ -9,6 +9,7 @@
  * For a blob it is the first member that should have it. Members that are away are skipped; if two
  * members disagree about this, it costs one additional request. */
 
+struct consensus_status;
 struct digest;
 struct worker;
 
@@ -21,6 +22,10 @@ size_t keepers_of_repository(struct worker *worker, struct bytes repository,
                              uint64_t out[MEMBERS_MAX]);
 size_t keepers_of_blob(struct worker *worker, const struct digest *digest,
                        uint64_t out[MEMBERS_MAX]);
+/* Is this node the repository's keeper among the members that the log has a link to? For work that
+ * a timer starts: in a quiet cluster no request fails, so member_is_away() never finds out. */
+bool keeps_repository(struct worker *worker, const struct consensus_status *log,
+                      struct bytes repository);
 /* Is this node one of the first copies members that should have the blob? */
 bool keeps_blob(struct worker *worker, const struct digest *digest, unsigned copies);
 

@@ -289,6 +289,28 @@ def test_other_nodes_go_on(nodes, hub, remote):
         nodes.wait_ready()
 
 
+def test_a_quiet_cluster_takes_over_from_a_dead_node(nodes, hub, remote):
+    """No request goes to the dead node, so none tells the others that it is gone. With this many repositories, it
+    nearly always has some."""
+    names = [f"library/r{number}" for number in range(15)]
+    for name in names:
+        hub.push(name, "1.0")
+    mirror = Mirror(nodes, remote=remote.name, repositories=names, tags={"match": ["none"]}, every="1h")
+
+    def wait_for_looks(since):
+        wait_until(lambda: all(look["time"] and at(look["time"]) >= since for look in mirror.looks().values()), 20,
+                   "a look at each repository")
+    wait_for_looks(0)
+    nodes.kill(3)
+    try:
+        nodes.wait_ready([1, 2])
+        begin = time.time()
+        assert mirror.api("/run", "POST").status == 204
+        wait_for_looks(begin)
+    finally:
+        nodes.start()
+
+
 @pytest.mark.parametrize("fail", ["hang", None])
 def test_a_stop_waits_for_no_mirror(hub, fresh_cluster, fail):
     """Neither for a registry that hangs, nor for a long download."""
