@@ -7,7 +7,8 @@
  *   [1, table name]                                           before a table's records
  *   [2, key, value]                                           in key order
  *   [3, number of records, state hash]                        last; nothing may follow
- * Unknown tables and versions are refused, because this program would lose their data. */
+ * Unknown tables and versions are refused, because this program would lose their data. The hash
+ * must cover the whole values of a new table, or older programs take it for damage. */
 
 #define SNAPSHOT_FORMAT    1
 #define SNAPSHOT_MAGIC     "caisson-catalog"

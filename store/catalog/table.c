@@ -103,11 +103,12 @@ static void counted_parts(enum table table, struct bytes value, struct bytes par
 
 /* SHA-256 over table name, NUL, size of key (4 bytes, big-endian), key and the counted parts of the
  * value, as four little-endian numbers. */
-static void record_hash(enum table table, struct bytes key, struct bytes value, uint64_t lanes[4])
+static void record_hash(enum table table, const char *name, struct bytes key, struct bytes value,
+                        uint64_t lanes[4])
 {
     const uint8_t size[] = {0, (uint8_t)(key.size >> 24), (uint8_t)(key.size >> 16),
                             (uint8_t)(key.size >> 8), (uint8_t)key.size};
-    struct bytes parts[5] = {bytes_of_string(names[table]), bytes_of(size, sizeof size), key};
+    struct bytes parts[5] = {bytes_of_string(name), bytes_of(size, sizeof size), key};
     uint8_t raw[SHA256_SIZE];
     size_t i;
 
@@ -118,15 +119,28 @@ static void record_hash(enum table table, struct bytes key, struct bytes value, 
     }
 }
 
+static void add_lanes(uint64_t hash[4], const uint64_t lanes[4])
+{
+    for (size_t i = 0; i < 4; i++) {
+        hash[i] += lanes[i];
+    }
+}
+
 void state_hash_add(uint64_t hash[4], enum table table, struct bytes key, struct bytes value)
 {
     uint64_t lanes[4];
-    size_t i;
 
-    record_hash(table, key, value, lanes);
-    for (i = 0; i < 4; i++) {
-        hash[i] += lanes[i];
-    }
+    record_hash(table, names[table], key, value, lanes);
+    add_lanes(hash, lanes);
+}
+
+void state_hash_add_unknown(uint64_t hash[4], const char *name, struct bytes key,
+                            struct bytes value)
+{
+    uint64_t lanes[4];
+
+    record_hash(TABLE_N, name, key, value, lanes);
+    add_lanes(hash, lanes);
 }
 
 static void state_hash_subtract(uint64_t hash[4], enum table table, struct bytes key,
@@ -135,7 +149,7 @@ static void state_hash_subtract(uint64_t hash[4], enum table table, struct bytes
     uint64_t lanes[4];
     size_t i;
 
-    record_hash(table, key, value, lanes);
+    record_hash(table, names[table], key, value, lanes);
     for (i = 0; i < 4; i++) {
         hash[i] -= lanes[i];
     }

@@ -192,6 +192,9 @@ void table_filler_pause(struct table_filler *filler);
 
 /* Add a record to a state hash. */
 void state_hash_add(uint64_t hash[4], enum table table, struct bytes key, struct bytes value);
+/* The same for a table that only a newer version knows, by its name. */
+void state_hash_add_unknown(uint64_t hash[4], const char *name, struct bytes key,
+                            struct bytes value);
 /* Compute the state hash again from all records; if it is not the transaction's, the catalog is
  * damaged. */
 void table_hash_all(struct catalog_txn *txn, uint64_t hash[4]);

@@ -462,9 +462,10 @@ def test_a_damaged_state_makes_no_cluster(cluster, repository, at, restored, tmp
     copy(at, cluster, place)
     path, = place.glob("moments/*.state")
     good = path.read_bytes()
-    middle = len(good) // 2
-    flipped = good[:middle] + bytes([good[middle] ^ 1]) + good[middle + 1:]
-    for bad in (None, b"", good[:len(good) // 3], flipped):
+    in_a_record = good.replace(repository.encode(), repository.upper().encode(), 1)
+    in_a_tables_name = good.replace(b"\x92\x01\xa4tags", b"\x92\x01\xa4tagr")
+    assert good not in (in_a_record, in_a_tables_name)
+    for bad in (None, b"", good[:len(good) // 3], in_a_record, in_a_tables_name):
         path.unlink(missing_ok=True)
         if bad is not None:
             path.write_bytes(bad)

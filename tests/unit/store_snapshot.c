@@ -12,6 +12,7 @@
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/repositories/manifest_commands.h"
+#include "store/catalog/snapshot_stream.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fuzz.h"
 
@@ -422,6 +423,62 @@ static void test_snapshot__damage_is_refused(void **state)
     fixture_release(&into);
 }
 
+/* A snapshot with one record, of the table `name`; its hash is made for the table `hashed`. */
+static void snapshot_of_table(const char *name, const char *hashed, struct stream *out)
+{
+    const struct bytes key = BYTES_LITERAL("key"), value = BYTES_LITERAL("value");
+    uint64_t hash[4] = {0};
+    struct buffer frames[4];
+    char text[65];
+
+    for (size_t i = 0; i < 4; i++) {
+        buffer_init(&frames[i], 255);
+        pack_array(&frames[i], i == FRAME_HEAD ? 4 : i == FRAME_TABLE ? 2 : 3);
+        pack_uint(&frames[i], i);
+    }
+    pack_text(&frames[FRAME_HEAD], SNAPSHOT_MAGIC);
+    pack_uint(&frames[FRAME_HEAD], SNAPSHOT_FORMAT);
+    pack_uint(&frames[FRAME_HEAD], 1);
+    pack_text(&frames[FRAME_TABLE], name);
+    pack_bin(&frames[FRAME_RECORD], key);
+    pack_bin(&frames[FRAME_RECORD], value);
+    state_hash_add_unknown(hash, hashed, key, value);
+    state_hash_format(hash, text);
+    pack_uint(&frames[FRAME_END], 1);
+    pack_text(&frames[FRAME_END], text);
+    *out = (struct stream){.step = 7};
+    buffer_init(&out->bytes, 4096);
+    for (size_t i = 0; i < 4; i++) {
+        const uint8_t size[SNAPSHOT_SIZE_SIZE] = {0, 0, 0, (uint8_t)frames[i].size};
+
+        buffer_append(&out->bytes, bytes_of(size, sizeof size));
+        buffer_append(&out->bytes, buffer_view(&frames[i]));
+        buffer_release(&frames[i]);
+    }
+}
+
+/* One calls for an upgrade, the other for an earlier backup. */
+static void test_snapshot__a_newer_table_differs_from_a_damaged_name(void **state)
+{
+    static const struct {
+        const char *name, *hashed;
+        enum error error;
+    } cases[] = {{"later", "later", ERROR_UNSUPPORTED},
+                 {"tagr", "tags", ERROR_CORRUPT},
+                 {"tags", "tags", OK}};
+    struct catalog_fixture into;
+    struct stream stream;
+
+    (void)state;
+    fixture_init(&into);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        snapshot_of_table(cases[i].name, cases[i].hashed, &stream);
+        assert_int_equal(restore(into.catalog, 1, &stream), cases[i].error);
+        buffer_release(&stream.bytes);
+    }
+    fixture_release(&into);
+}
+
 static enum error broken_sink(void *data, struct bytes piece)
 {
     (void)piece;
@@ -455,6 +512,7 @@ int main(void)
         cmocka_unit_test(test_snapshot__is_of_its_moment_and_restores_twice),
         cmocka_unit_test(test_snapshot__takes_large_records),
         cmocka_unit_test(test_snapshot__damage_is_refused),
+        cmocka_unit_test(test_snapshot__a_newer_table_differs_from_a_damaged_name),
         cmocka_unit_test(test_snapshot__failing_sink_is_told),
     };
 

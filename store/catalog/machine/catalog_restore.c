@@ -25,9 +25,11 @@
 #include "store/catalog/table_file.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <uv.h>
 
+#define NAME_SIZE   64u /* Of a table, at most. */
 #define BLOCKS      4u
 #define BLOCK_SIZE  ((size_t)256 << 10)
 #define BATCH_BYTES ((size_t)8 << 20) /* Put in one LMDB transaction. */
@@ -51,10 +53,11 @@ struct stream {
     void *source_data;
     struct reason *why;
     enum error error;
-    struct buffer rest;  /* The start of a frame that did not fit in the last block. */
-    uint64_t hash[4], n; /* Of all records so far. */
-    uint64_t index;      /* From the head. */
-    enum table table;    /* TABLE_N before the first. */
+    struct buffer rest;          /* The start of a frame that did not fit in the last block. */
+    uint64_t hash[4], n;         /* Of all records so far. */
+    uint64_t index;              /* From the head. */
+    enum table table;            /* TABLE_N: before the first, or in an unknown one. */
+    char unknown[NAME_SIZE + 1]; /* The name of the last unknown table; "": there was none. */
     bool is_headed, is_ended, is_read;
     struct block blocks[BLOCKS];
     uv_sem_t empty, full;
@@ -88,7 +91,7 @@ static enum error take_head(struct stream *stream, struct unpacker *in)
 
 static enum error take_table(struct stream *stream, struct unpacker *in)
 {
-    struct bytes name = unpack_string(in, 64);
+    struct bytes name = unpack_string(in, NAME_SIZE);
     unsigned table;
 
     if (unpack_end(in) != OK) {
@@ -100,10 +103,10 @@ static enum error take_table(struct stream *stream, struct unpacker *in)
             return OK;
         }
     }
-    return fail(stream->why, ERROR_UNSUPPORTED,
-                "the catalog's snapshot has a table \"" BYTES_FMT
-                "\" that this program does not know: upgrade it",
-                BYTES_ARG(name));
+    /* Only the hash at the end tells a newer table from a damaged name. */
+    stream->table = TABLE_N;
+    snprintf(stream->unknown, sizeof stream->unknown, BYTES_FMT, BYTES_ARG(name));
+    return OK;
 }
 
 static enum error take_record(struct stream *stream, struct unpacker *in, struct block *block)
@@ -112,8 +115,13 @@ static enum error take_record(struct stream *stream, struct unpacker *in, struct
 
     record.key = unpack_bin(in, TABLE_KEY_MAX);
     record.value = unpack_bin(in, SNAPSHOT_FRAME_MAX);
-    if (unpack_end(in) != OK || stream->table == TABLE_N) {
+    if (unpack_end(in) != OK || (stream->table == TABLE_N && stream->unknown[0] == '\0')) {
         return damaged(stream, "a record");
+    }
+    stream->n++;
+    if (stream->table == TABLE_N) {
+        state_hash_add_unknown(stream->hash, stream->unknown, record.key, record.value);
+        return OK;
     }
     if (block->n == block->n_max) {
         block->n_max = block->n_max == 0 ? 1024 : 2 * block->n_max;
@@ -121,7 +129,6 @@ static enum error take_record(struct stream *stream, struct unpacker *in, struct
     }
     block->records[block->n++] = record;
     state_hash_add(stream->hash, record.table, record.key, record.value);
-    stream->n++;
     return OK;
 }
 
@@ -137,6 +144,12 @@ static enum error take_end(struct stream *stream, struct unpacker *in)
     }
     if (!bytes_equal_string(expected, hash)) {
         return damaged(stream, "the state hash");
+    }
+    if (stream->unknown[0] != '\0') {
+        return fail(
+            stream->why, ERROR_UNSUPPORTED,
+            "the catalog's snapshot has a table \"%s\" that this program does not know: upgrade it",
+            stream->unknown);
     }
     stream->is_ended = true;
     return OK;
