@@ -146,11 +146,12 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
         caisson.wait_until(check, seconds, f"node {node} answers")
 
     def wait_voters(self, seconds=60):
+        """Waits until all nodes vote and are ready; fails at once if one of them stops."""
         def check():
+            assert all(map(self.is_up, self.all())), f"a node stopped\n{self.logs()}"
             roles = [member["role"] for member in self.status()["members"]]
-            return len(roles) == self.nodes and "learner" not in roles
+            return len(roles) == self.nodes and "learner" not in roles and all(map(self.is_ready, self.all()))
         caisson.wait_until(check, seconds, f"{self.nodes} voters\n{self.logs()}")
-        self.wait_ready(seconds=seconds)
 
     def logs(self, lines=15):
         out = []

@@ -24,6 +24,7 @@ SAMPLE = int(os.environ.get("CAISSON_FAILPOINTS_SAMPLE", "3"))
 AT_START = ("vote.", "bootstrap.", "identity.", "mend.", "shards.", "segment.", "catalog.before_un",
             "catalog.after_un", "restore.", "directory.", "durable.", "catalog.before_swap",
             "catalog.after_swap")
+FROM_SNAPSHOT = ("restore.", "catalog.before_swap", "catalog.after_swap")
 AT_STOP = ("catalog.before_mark", "catalog.after_mark", "transfer.")
 WIPED = ("incoming.", "install.", "identity.", "join.", "durable.", "directory.after_make", "segment.header",
          "segment.before_ren", "segment.after_ren")
@@ -104,12 +105,14 @@ def cut_off_entries(cluster, work):
     """A leader that dies with entries that nobody else has: it takes them back when it returns."""
     leader = cluster.leader()
     others = [node for node in cluster.all() if node != leader]
+    # Killing takes time, and the leader takes entries only until it misses the others.
     for node in others:
-        cluster.kill(node)  # Paused, they would find the entries in their sockets.
+        cluster.pause(node)
     answer = work.call(leader, f"/v2/{work.repository}/manifests/moving", "DELETE", timeout=2)
     assert answer is None or answer.status != 202, answer
     work.tags["moving"].add(None)
-    cluster.kill(leader)
+    for node in cluster.all():
+        cluster.kill(node)  # Resumed, the others would find the entries in their sockets.
     for node in others:
         cluster.launch(node)
     caisson.wait_until(lambda: work.push_image(others[0]), 30, "a write without the old leader")
@@ -260,12 +263,21 @@ def provoke_quarantine(cluster, work, victim):
     damage_blob(cluster, work, victim)
 
 
-def provoke_new_leader(cluster, _work, victim):
-    """The plan of the victim holds for whoever is elected."""
+def arm_all(cluster, victim):
+    """The plan of the victim holds for whoever leads."""
     plan = cluster.plan_path(victim).read_text().splitlines()
-    leader = cluster.leader()
     for node in cluster.all():
         cluster.arm(node, *plan)
+
+
+def provoke_truncation(cluster, work, victim):
+    arm_all(cluster, victim)
+    cut_off_entries(cluster, work)
+
+
+def provoke_new_leader(cluster, _work, victim):
+    leader = cluster.leader()
+    arm_all(cluster, victim)
     cluster.kill(leader)
     others = [node for node in cluster.all() if node != leader]
     caisson.wait_until(lambda: not all(cluster.is_up(node) for node in others), 20, "a death")
@@ -282,7 +294,7 @@ PROVOKE = {
     "collect.": collect_blob,
     "promoter.": lambda cluster, work, _: promotions_by_timer(cluster, work),
     "webhook.": lambda cluster, work, _: promotions_by_timer(cluster, work),
-    "log.before_truncate": lambda cluster, work, _: cut_off_entries(cluster, work),
+    "log.before_truncate": provoke_truncation,
     "log.before_seal": lambda cluster, work, _: fill_log(cluster, work, 10),
     "log.after_seal": lambda cluster, work, _: fill_log(cluster, work, 10),
     "segment.before_remove": lambda cluster, work, _: fill_log(cluster, work, 20),
@@ -323,6 +335,9 @@ def crash_at(cluster, work, name, victim):
     """Arm the point and do what reaches it. True: a node died there."""
     action = random.choice(("exit", "kill"))
     marks = {node: cluster.log(node).count(FIRED) for node in cluster.all()}
+    if name.startswith(FROM_SNAPSHOT):
+        snapshots = cluster.data_dir(victim) / "snapshots"
+        caisson.wait_until(lambda: any(snapshots.glob("snapshot-*")) or not work.round(victim), 30, "a snapshot")
     if name.startswith(WIPED):
         cluster.kill(victim)
         cluster.wipe(victim)
