@@ -19,6 +19,32 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define PIECE_SIZE ((size_t)256 << 10)
+
+/* Most of the last segment is zeros. They are not copied, so their pages take no memory. */
+static enum error read_pieces(int fd, struct segment_image *image, struct reason *why)
+{
+    size_t size = (size_t)image->header.file_size, n = 0;
+    uint8_t *piece = memory_alloc(PIECE_SIZE);
+    enum error error = OK;
+
+    image->bytes = memory_zero(size);
+    for (size_t at = 0; at < size && error == OK; at += n) {
+        size_t wanted = size - at < PIECE_SIZE ? size - at : PIECE_SIZE;
+
+        error = durable_read_at(fd, piece, wanted, at, &n, why);
+        if (error == OK && n < wanted) {
+            error = fail(why, ERROR_CORRUPT, "%s ends at offset %zu; %s", image->path, at + n,
+                         REPLACE_MEMBER);
+        }
+        if (error == OK && (piece[0] != 0 || memcmp(piece, piece + 1, n - 1) != 0)) {
+            memcpy(image->bytes + at, piece, n);
+        }
+    }
+    free(piece);
+    return error;
+}
+
 static enum error read_file(int fd, struct segment_image *image, struct reason *why)
 {
     uint8_t head[SEGMENT_HEADER_SIZE] = {0};
@@ -45,13 +71,7 @@ static enum error read_file(int fd, struct segment_image *image, struct reason *
                     (long long)info.st_size, (unsigned long long)image->header.file_size,
                     REPLACE_MEMBER);
     }
-    image->bytes = memory_alloc((size_t)image->header.file_size);
-    error = durable_read_at(fd, image->bytes, (size_t)image->header.file_size, 0, &n, why);
-    if (error == OK && n != image->header.file_size) {
-        return fail(why, ERROR_CORRUPT, "%s ends at offset %zu; %s", image->path, n,
-                    REPLACE_MEMBER);
-    }
-    return error;
+    return read_pieces(fd, image, why);
 }
 
 enum error segment_image_read(const char *directory, const char *name, struct segment_image *out,
