@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
@@ -34,6 +35,7 @@
 #define PEM_MAX    (64u * 1024)
 #define FLIGHTS    8        /* Of a handshake, with room to spare. */
 #define SKEW_MS    7200000u /* Clocks of hosts differ by less. */
+#define MINUTE_MS  60000u
 #define FLIGHT_MAX (1u << 20)
 
 struct authority {
@@ -41,6 +43,27 @@ struct authority {
 };
 
 static struct authority first;
+
+/* The last successful handshake of two hosts. They reconnect often, and handshakes are slow: the
+ * same papers in the same minute agree without one. The contexts are held, so no others get their
+ * addresses. */
+static struct agreement {
+    struct tls_context *from, *to;
+    uint64_t client_minute, server_minute;
+} agreements[HOSTS_MAX][HOSTS_MAX];
+
+/* Hashes of papers that tls_check_identity() accepted. It is slow too, and does not read the clock.
+ */
+static uint8_t accepted[UINT8_MAX + 1][SHA256_SIZE];
+
+static void agreement_forget(struct agreement *agreement)
+{
+    if (agreement->from != NULL) {
+        tls_context_release(agreement->from);
+        tls_context_release(agreement->to);
+    }
+    *agreement = (struct agreement){.from = NULL};
+}
 
 bool papers_are_there(void)
 {
@@ -83,6 +106,10 @@ static void make_authority(const char *cluster)
 
 void papers_reset(void)
 {
+    memset(accepted, 0, sizeof accepted);
+    for (unsigned i = 0; i < HOSTS_MAX * HOSTS_MAX; i++) {
+        agreement_forget(&agreements[i / HOSTS_MAX][i % HOSTS_MAX]);
+    }
     if (papers_are_there()) {
         CHECK(RAND_set_rand_method(&chance_method) == 1);
         make_authority(CLUSTER_ID);
@@ -117,6 +144,28 @@ void papers_enter(const struct host *host)
     chance = engine_now() * HOSTS_MAX + (host != NULL ? host->number : 0);
     __real_tls_clock_set(offset_ms == 0 ? 0
                                         : (uint64_t)((int64_t)clock_monotonic_ms() + offset_ms));
+}
+
+enum error __real_tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
+                                     struct reason *why);
+enum error __wrap_tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
+                                     struct reason *why);
+enum error __wrap_tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
+                                     struct reason *why)
+{
+    const struct bytes parts[] = {certificate, key, ca};
+    uint8_t hash[SHA256_SIZE];
+    enum error error;
+
+    sha256_of(parts, sizeof parts / sizeof parts[0], hash);
+    if (memcmp(accepted[hash[0]], hash, sizeof hash) == 0) {
+        return OK;
+    }
+    error = __real_tls_check_identity(certificate, key, ca, why);
+    if (error == OK) {
+        memcpy(accepted[hash[0]], hash, sizeof hash);
+    }
+    return error;
 }
 
 /* --- parts of a node that are not here -------------------------------------------------------- */
@@ -400,12 +449,35 @@ static bool has_expired(struct tls_context *context)
     return tls_period_has_ended(&period, clock_wall_ms() + SKEW_MS);
 }
 
+static uint64_t minute_at(const struct host *host)
+{
+    uint64_t minute;
+
+    papers_enter(host);
+    minute = tls_clock_ms() / MINUTE_MS;
+    papers_enter(host_current());
+    return minute;
+}
+
 bool papers_agree(struct host *client, struct tls_context *from, struct host *server,
                   struct tls_context *to)
 {
+    struct agreement *last = &agreements[client->number][server->number], now = {from, to};
     struct reason why;
 
-    if (!papers_are_there() || shake_hands(client, from, server, to, &why)) {
+    if (!papers_are_there()) {
+        return true;
+    }
+    now.client_minute = minute_at(client);
+    now.server_minute = minute_at(server);
+    if (memcmp(last, &now, sizeof now) == 0) {
+        return true;
+    }
+    if (shake_hands(client, from, server, to, &why)) {
+        tls_context_hold(from);
+        tls_context_hold(to);
+        agreement_forget(last);
+        *last = now;
         return true;
     }
     trace_line("h%u > h%u: refused: %s", client->number, server->number, why.text);
