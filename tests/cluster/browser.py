@@ -17,7 +17,6 @@ pytest.importorskip("selenium", reason="Debian's python3-selenium is not install
 from selenium import webdriver  # noqa: E402
 from selenium.common.exceptions import TimeoutException, WebDriverException  # noqa: E402
 from selenium.webdriver.chrome.service import Service  # noqa: E402
-from selenium.webdriver.common.by import By  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 from selenium.webdriver.support.ui import WebDriverWait  # noqa: E402
 
@@ -27,10 +26,25 @@ if not (CHROMIUM.exists() and DRIVER.exists()):
                 allow_module_level=True)
 FLAGS = ["headless=new", "disable-gpu", "disable-dev-shm-usage", "no-first-run", "disable-background-networking",
          "disable-component-update", "disable-default-apps", "disable-sync", "disable-quic",
-         # Pages of the address bar that nobody sees here, and processes in reserve.
-         "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
+         # Fewer processes, and no pages of the address bar, which nobody sees here.
+         "in-process-gpu", "disable-site-isolation-trials", "process-per-site", "disable-back-forward-cache",
+         "enable-features=NetworkServiceInProcess2",
+         "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,"
+         "SpareRendererForSitePerProcess,RenderDocument",
          "host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost"]
 DESK, PHONE = (1440, 900), (390, 844)
+# Looks for up to a second inside the page: each call of the driver passes through three processes.
+WAIT = """
+const [css, text, done] = arguments, end = performance.now() + 1000;
+const plain = (words) => words.replace(/\\s+/g, " ");
+const has = (one) => plain(one.innerText ?? one.textContent).includes(plain(text));
+const isShown = (one) => (one.closest("select") ?? one)
+    .checkVisibility({opacityProperty: true, visibilityProperty: true});
+(function look() {
+    const found = [...document.querySelectorAll(css)].find((one) => isShown(one) && has(one));
+    if (found || performance.now() > end) done(found); else setTimeout(look, 30);
+})();
+"""
 
 
 def axe():
@@ -104,8 +118,7 @@ class Browser:
     def until(self, css, text="", seconds=10):
         """Returns the first visible element that matches and has the text; waits for it."""
         def look(_):
-            return next((one for one in self.driver.find_elements(By.CSS_SELECTOR, css)
-                         if text in one.text and one.is_displayed()), None)
+            return self.driver.execute_async_script(WAIT, css, text)
         try:
             return WebDriverWait(self.driver, seconds * caisson.BUSY, 0.05, [WebDriverException]).until(look)
         except TimeoutException:
