@@ -33,11 +33,6 @@ if(CAISSON_SANITIZE)
     # Line numbers for reports; debuggers have the debug build, with variables.
     target_compile_options(caisson_flags INTERFACE -O1 -g1 -fsanitize=${CAISSON_SANITIZE} -fno-sanitize-recover=all)
     target_link_options(caisson_flags INTERFACE -fsanitize=${CAISSON_SANITIZE})
-    # Two hundred tests are linked to the rooms, and this linker needs half the time of the usual one.
-    find_program(CAISSON_GOLD ld.gold)
-    if(CAISSON_GOLD AND CAISSON_SANITIZE MATCHES "address")
-        target_link_options(caisson_flags INTERFACE -fuse-ld=gold)
-    endif()
 endif()
 
 if(CAISSON_SANITIZE MATCHES "address")

@@ -132,7 +132,7 @@ def request(url, method="GET", body=None, headers=None, auth=None, timeout=60):
 
 def wait_until(check, seconds, what):
     """Calls check until it returns a true value, and returns that. seconds: for an idle machine."""
-    end, last = time.monotonic() + seconds * BUSY, ""
+    begin, last = time.monotonic(), ""
     while True:
         try:
             value = check()
@@ -140,9 +140,10 @@ def wait_until(check, seconds, what):
                 return value
         except OSError as error:
             last = f"\n{error!r}"
-        if time.monotonic() > end:
+        waited = time.monotonic() - begin
+        if waited > seconds * BUSY:
             raise AssertionError(f"not within {seconds * BUSY} s: {what}{last}")
-        time.sleep(0.05)
+        time.sleep(min(max(0.05, waited / 8), 0.5))  # Checks take time from the nodes.
 
 
 def peak_memory(pid):

@@ -9,7 +9,6 @@ foreach(file ${files})
     add_executable(fuzz_${name} ${file})
     target_link_libraries(fuzz_${name} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA)
     # libFuzzer's libstdc++ would be loaded before a shared runtime of the sanitizers, which must be the first.
-    # gold warns of hundreds of symbols in the static one.
-    target_link_libraries(fuzz_${name} PRIVATE -fsanitize=fuzzer -static-libsan -fuse-ld=bfd)
+    target_link_libraries(fuzz_${name} PRIVATE -fsanitize=fuzzer -static-libsan ${quick_linker})
     add_dependencies(fuzz fuzz_${name})
 endforeach()

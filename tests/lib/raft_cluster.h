@@ -28,7 +28,8 @@
 #define NUMBERS_MAX 65536
 #define WAIT_MS     60000u /* Only ends tests that hang. */
 
-#define CLUSTER_ID "0123456789abcdef0123456789abcdef"
+#define CLUSTER_SEGMENT_SIZE (9u << 20) /* About the least; each start writes two. */
+#define CLUSTER_ID           "0123456789abcdef0123456789abcdef"
 
 /* A command is a number (8 bytes, followed by anything). Its result is the count of different
  * numbers so far, including it. A repeated number changes nothing. */
@@ -224,7 +225,7 @@ static inline void node_start(struct node *node, bool bootstraps, bool keeps)
         .heartbeat_ms = cluster->heartbeat_ms,
         .snapshot_threshold = cluster->snapshot_threshold,
         .snapshot_trailing = cluster->snapshot_trailing,
-        .segment_size = 16u * 1024 * 1024,
+        .segment_size = CLUSTER_SEGMENT_SIZE,
     };
     struct reason why = {""};
 

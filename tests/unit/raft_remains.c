@@ -195,7 +195,7 @@ static void test_remains__damage_is_told_and_what_is_before_it_kept(void **state
     path_of(node, "log", path);
     mark = (struct commit_mark){remains.last_index, remains.last_term};
     assert_int_equal(commit_mark_write(path, &mark, NULL), OK);
-    segment_layout(STORAGE_ENTRY_MAX, 16u * 1024 * 1024, &header);
+    segment_layout(STORAGE_ENTRY_MAX, CLUSTER_SEGMENT_SIZE, &header);
     path_of(node, "log/segment-0000000000000001", path);
     fd = open(path, O_WRONLY | O_CLOEXEC);
     assert_true(fd >= 0);
