@@ -11,12 +11,9 @@ list(APPEND threaded raft_members node_access_log node_depot node_guess_book nod
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
 
-# Two hundred tests are linked to the rooms, and this linker is several times as fast as the usual one.
-find_program(CAISSON_MOLD ld.mold)
-if(CAISSON_MOLD)
-    set(quick_linker -fuse-ld=mold -Wl,--threads=1)
-    set(quick_linker ${quick_linker} PARENT_SCOPE) # For tests/fuzz.
-endif()
+# Two hundred tests are linked to the rooms, and this linker needs less than half the time of the usual one. Not mold:
+# Debian 12's makes some programs that cannot be loaded.
+find_program(CAISSON_GOLD ld.gold)
 
 # Seconds. This only stops tests that hang; in scripts/test they get a small share of two busy cores.
 set(timeout 1200)
@@ -38,7 +35,7 @@ function(add_test_files label)
         endif()
         add_executable(${target} ${file})
         target_link_libraries(${target} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA)
-        target_link_options(${target} PRIVATE ${quick_linker})
+        target_link_options(${target} PRIVATE $<$<BOOL:${CAISSON_GOLD}>:-fuse-ld=gold>)
         if(label STREQUAL "unit" OR CAISSON_SANITIZE)
             set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "${plainly}")
         endif()
@@ -105,7 +102,7 @@ target_link_libraries(sim_world PRIVATE caisson_warnings room_node)
 set_source_files_properties(sim/world/engine.c PROPERTIES COMPILE_OPTIONS "-U_FORTIFY_SOURCE")
 set(wrapped open close pread pwrite fdatasync fsync fallocate fstat stat rename unlink unlinkat mkdir
     access lstat chmod flock opendir readdir closedir dirfd clock_monotonic_ns clock_monotonic_ms clock_wall_ms
-    tls_clock_set tls_check_identity
+    tls_clock_set
     random_bytes random_u64 stream_listen storage_open
     storage_set_vote guard_stored_end guard_recv fail_stop assert_failed log_line log_enabled)
 list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")

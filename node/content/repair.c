@@ -25,6 +25,7 @@
 #include "node/content/repair_progress.h"
 #include "node/content/repair_state.h"
 #include "node/content/transfer_rate.h"
+#include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
 #include "node/control/control.h"
 #include "node/core/worker.h"
@@ -327,7 +328,7 @@ static bool is_due(struct repair *repair, struct catalog_txn *txn, const struct 
 /* The other current holders in the order of members_beside(), but those that seem down last. 0:
  * nothing to do. */
 static size_t want_holders(struct repair *repair, const struct want *want,
-                           uint64_t out[HOLDERS_MAX], uint64_t *size)
+                           uint64_t out[HOLDERS_MAX], uint64_t *size, bool *is_replaceable)
 {
     unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
     uint64_t live[HOLDERS_MAX], others[MEMBERS_MAX];
@@ -341,6 +342,7 @@ static size_t want_holders(struct repair *repair, const struct want *want,
     }
     catalog_read_end(&txn);
     *size = record.size;
+    *is_replaceable = record.is_replaceable;
     n_others =
         members_beside(repair->worker, record.slot, blob_copies(&record, copies), -1, others);
     for (int down = 0; down <= 1; down++) {
@@ -355,15 +357,15 @@ static size_t want_holders(struct repair *repair, const struct want *want,
 }
 
 /* Is there space for it? A completely full disk would stop the node. */
-static bool has_room(struct repair *repair, uint64_t size)
+static bool has_room(struct repair *repair, uint64_t size, bool is_replaceable)
 {
+    struct blob_store *blobs = repair->worker->content->blobs;
     struct reason why;
     uint64_t coming;
     bool has_room;
 
     (void)repair_bytes_in_flight(repair, &coming);
-    has_room = blob_store_has_room(repair->worker->content->blobs, repair->free_min, size + coming,
-                                   &why) == OK;
+    has_room = blob_store_has_room(blobs, repair->free_min, size + coming, &why) == OK;
     uv_mutex_lock(&repair->lock);
     if (!has_room && !repair->status.is_full) {
         LOG_ERROR("repair waits on this node: %s; a blob of %" PRIu64 " bytes is missing", why.text,
@@ -371,6 +373,10 @@ static bool has_room(struct repair *repair, uint64_t size)
     }
     repair->status.is_full = !has_room;
     uv_mutex_unlock(&repair->lock);
+    if (has_room && is_replaceable) { /* No alarm for this: eviction soon makes room. */
+        coming += UPLOADS_ROOM(repair->free_min);
+        return blob_store_has_room(blobs, repair->free_min, size + coming, NULL) == OK;
+    }
     return has_room;
 }
 
@@ -385,12 +391,13 @@ static struct transfer_limit *limit_of(struct repair *repair, const struct want 
 static void repair_begin(struct repair *repair, const struct want *want)
 {
     uint64_t holders[HOLDERS_MAX], size;
-    size_t n = want_holders(repair, want, holders, &size), i = 0;
+    bool is_replaceable;
+    size_t n = want_holders(repair, want, holders, &size, &is_replaceable), i = 0;
 
     if (n == 0) {
         return;
     }
-    if (!has_room(repair, size)) {
+    if (!has_room(repair, size, is_replaceable)) {
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
         return;
     }

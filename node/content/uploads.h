@@ -27,6 +27,8 @@ struct uploads;
 #define UPLOADS_ABANDONED_MS (60u * 1000)
 #define UPLOADS_FINISHED_MS  (10u * 60 * 1000)
 #define UPLOADS_FREE_MIN     (256u * 1024 * 1024)
+/* Space above free_min that content from other registries must leave for uploads. */
+#define UPLOADS_ROOM(free_min) ((free_min) / 4)
 /* Bytes that may stay in memory: of one upload, and of all uploads on this node. */
 #define UPLOAD_KEPT_MAX  (1024u * 1024)
 #define UPLOADS_KEPT_MAX (64u * 1024 * 1024)

@@ -9,6 +9,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/content/content.h"
+#include "node/content/uploads.h"
 #include "node/core/worker.h"
 #include "node/remote/download.h"
 #include "node/remote/evictor.h"
@@ -70,10 +71,11 @@ static struct download *find(const struct downloads *downloads, const struct fol
     return NULL;
 }
 
+/* Would this much more, and the rest of the running downloads, leave room for uploads? */
 static bool has_room(struct downloads *downloads, uint64_t size)
 {
     struct remotes *remotes = downloads->remotes;
-    uint64_t wanted = size;
+    uint64_t wanted = size + UPLOADS_ROOM(remotes->free_min);
 
     LIST_FOR_EACH (item, &downloads->items) {
         wanted += download_room(container_of(item, struct download, link));
@@ -82,17 +84,11 @@ static bool has_room(struct downloads *downloads, uint64_t size)
            OK;
 }
 
-/* Space above the free space mark that cached content must leave for uploads. */
-static uint64_t room_for_uploads(const struct downloads *downloads)
-{
-    return downloads->remotes->free_min / 4;
-}
-
 /* NULL: the disk has no room, but the digest can only be checked with a file of the whole
  * content. */
 static struct download *make(struct downloads *downloads, const struct follower *follower)
 {
-    bool is_only = !has_room(downloads, follower->size + room_for_uploads(downloads));
+    bool is_only = !has_room(downloads, follower->size);
     struct download *download;
 
     if (is_only) {
@@ -252,8 +248,7 @@ static void look_idle(struct download *download, uint64_t idle_ms, bool is_full)
 void downloads_tick(struct downloads *downloads)
 {
     uint64_t now = clock_monotonic_ms();
-    bool is_full = !list_is_empty(&downloads->items) &&
-                   !has_room(downloads, room_for_uploads(downloads));
+    bool is_full = !list_is_empty(&downloads->items) && !has_room(downloads, 0);
 
     LIST_FOR_EACH (item, &downloads->items) {
         struct download *download = container_of(item, struct download, link);

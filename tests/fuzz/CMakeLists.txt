@@ -9,6 +9,6 @@ foreach(file ${files})
     add_executable(fuzz_${name} ${file})
     target_link_libraries(fuzz_${name} PRIVATE caisson_warnings room_${room} PkgConfig::CMOCKA)
     # libFuzzer's libstdc++ would be loaded before a shared runtime of the sanitizers, which must be the first.
-    target_link_libraries(fuzz_${name} PRIVATE -fsanitize=fuzzer -static-libsan ${quick_linker})
+    target_link_libraries(fuzz_${name} PRIVATE -fsanitize=fuzzer -static-libsan)
     add_dependencies(fuzz fuzz_${name})
 endforeach()

@@ -68,6 +68,7 @@ struct test_node {
     struct tls_context *tls;
     struct buffer certificate, key;
     struct uploads_options uploads;
+    uint64_t repair_free_min;
     struct task task;
     uv_thread_t thread;
     uv_timer_t settle_timer;
@@ -266,7 +267,8 @@ static inline void node_start(struct test_node *node, const char *internal)
                                   .certificate = buffer_view(&node->certificate),
                                   .key = buffer_view(&node->key),
                                   .ca = buffer_view(&cluster.ca)};
-    struct repair_options repair = {.worker = worker, .interval_ms = TEST_REPAIR_MS};
+    struct repair_options repair = {
+        .worker = worker, .interval_ms = TEST_REPAIR_MS, .free_min = node->repair_free_min};
 
     *worker = (struct worker){.catalog = cluster.catalog, .content = &node->content};
     node->content = (struct content){.late_bytes = 0};

@@ -50,8 +50,8 @@ def install(module, version, package=""):
         fcntl.flock(lock, fcntl.LOCK_EX)  # A second caller waits for the first build.
         if path.exists() and is_there(go, path, module, version):
             return path
-        # Outside of any module, and only from the module proxy. Optimising and data for debuggers only cost time.
-        done = _run([go, "install", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-w", f"{source}@{version}"],
+        # Outside of any module, and only from the module proxy. Inlining and data for debuggers only cost time.
+        done = _run([go, "install", "-gcflags=all=-l -dwarf=false", "-ldflags=-w", f"{source}@{version}"],
                     env={**os.environ, "GOBIN": str(TOOLS), "GOGC": "400"})
     if done.returncode != 0:
         last = (done.stderr.strip().splitlines() or ["no reason given"])[-1]

@@ -319,6 +319,49 @@ static void test_blob__is_fetched_again_when_all_copies_are_lost(void **state)
     free(image.data);
 }
 
+static void restart_with_mark(struct test_node *node, uint64_t mark)
+{
+    char internal[sizeof node->internal];
+
+    memcpy(internal, node->internal, sizeof internal);
+    node_stop(node);
+    node->repair_free_min = mark;
+    node_start(node, internal);
+}
+
+static void test_blob__repair_leaves_room_for_uploads(void **state)
+{
+    struct blob_store_space space;
+    struct test_node *node = cluster.nodes;
+    struct client client;
+    struct digest digest;
+    struct image image;
+
+    (void)state;
+    image_put(&image, "1", LAYER_SIZE);
+    digest_of(DIGEST_SHA256, image.layer, &digest);
+    expect_manifest(0, TAG_TARGET, &image);
+    client_start(&client, 0, image.layer_target);
+    client_expect(&client, image.layer);
+    wait_for_holders(image.layer, 2);
+    while (!blob_exists(node->content.blobs, &digest)) {
+        node++;
+    }
+    blob_store_space(node->content.blobs, &space);
+    restart_with_mark(node, space.free_bytes / 20 * 19); /* The layer fits above the mark. */
+    remove_copy((unsigned)(node - cluster.nodes), image.layer);
+    repair_request(node->content.repair, &digest);
+    usleep(10 * TEST_REPAIR_MS * 1000);
+    assert_int_equal(count_copies(image.layer), 1);
+    restart_with_mark(node, 0);
+    repair_request(node->content.repair, &digest);
+    for (int i = 0; i < LOOKS_MAX && count_copies(image.layer) < 2; i++) {
+        usleep(1000);
+    }
+    assert_int_equal(count_copies(image.layer), 2);
+    free(image.data);
+}
+
 /* A client may have the manifest from elsewhere: the registry says how large the blob is. */
 static void test_blob__without_its_manifest(void **state)
 {
@@ -383,6 +426,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_blob__passes_through_a_full_disk, remotes_setup_full,
                                         cluster_teardown),
         TEST(test_blob__is_fetched_again_when_all_copies_are_lost),
+        TEST(test_blob__repair_leaves_room_for_uploads),
         TEST(test_blob__without_its_manifest),
         TEST(test_blob__a_digest_is_no_right),
     };
