@@ -176,7 +176,9 @@ def test_full__an_import_says_so_and_goes_on_when_there_is_room(on_disks):
 def test_full__a_cache_costs_no_push_its_place(on_disks):
     """More is pulled from another registry than the disks can keep, while people push."""
     cluster, disks = on_disks(extra=SMALL + "remote_networks: [127.0.0.1]\n")
-    layers, images = [random.Random(i).randbytes(12 * MIB) for i in range(24)], []
+    # The cache leaves a quarter of the mark. That must hold a layer that passes through, and the pushes between two
+    # evictions.
+    layers, images = [random.Random(i).randbytes(MARK // 8) for i in range(44)], []
     with Upstream() as hub:
         assert cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}).status == 200
         for i, layer in enumerate(layers):
@@ -186,8 +188,9 @@ def test_full__a_cache_costs_no_push_its_place(on_disks):
             pulled = cluster.call(node, f"/v2/hub/library/app/blobs/{caisson.digest_of(layer)}")
             assert pulled.status == 200 and pulled.body == layer, (i, pulled.status)
             cluster.push_image(i % 3 + 1, "room/a", f"t{i}", f"pushed {i}")
-            cluster.push_blob(i % 3 + 1, "room/a", random.Random(-i).randbytes(MIB // 2))
-        assert any("images of remotes went" in cluster.log(node) for node in cluster.all()), cluster.logs()
+            cluster.push_blob(i % 3 + 1, "room/a", random.Random(-i).randbytes(MIB // 16))
+        caisson.wait_until(lambda: any("images of remotes went" in cluster.log(node) for node in cluster.all()), 10,
+                           "an eviction")
         path = "/v2/hub/library/app/blobs/"
 
         def is_kept():
