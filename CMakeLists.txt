@@ -28,6 +28,13 @@ add_room(store room_base PkgConfig::LMDB)
 add_room(promotion room_store PkgConfig::JANSSON)
 add_room(node room_promotion room_raft llhttp PkgConfig::CURL PkgConfig::YAML)
 
+# A third of the program, in which tests spend no time: optimising it for sanitizers would cost more than it saves.
+if(CAISSON_SANITIZE)
+    file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c node/cli/*.c)
+    list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # Fuzzed.
+    set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
+endif()
+
 # The API's description is a part of the program.
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/openapi_yaml.c
     COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_SOURCE_DIR}/docs/openapi.yaml

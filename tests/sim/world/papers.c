@@ -52,8 +52,7 @@ static struct agreement {
     uint64_t client_minute, server_minute;
 } agreements[HOSTS_MAX][HOSTS_MAX];
 
-/* Hashes of papers that tls_check_identity() accepted. It is slow too, and does not read the clock.
- */
+/* Hashes of papers that tls_check_identity() accepted: it is slow, and ignores the time. */
 static uint8_t accepted[UINT8_MAX + 1][SHA256_SIZE];
 
 static void agreement_forget(struct agreement *agreement)
