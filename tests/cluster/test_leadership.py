@@ -21,9 +21,13 @@ def test_leadership_moves_from_every_node_to_a_named_one(cluster):
 
 
 def test_refusals_say_why(cluster):
-    leader = cluster.leader()
-    for node in (leader, leader % 3 + 1):
-        answer = transfer(cluster, node, {"member": f"node-{leader}"})
+    def refusal(node):
+        """None if leadership has moved since it was looked up."""
+        answer = transfer(cluster, node, {"member": f"node-{cluster.leader()}"})
+        return answer if answer.status not in (202, 503) else None
+
+    for node in (1, 2, 3):
+        answer = caisson.wait_until(lambda node=node: refusal(node), 10, "a refusal")
         assert answer.status == 409 and "leads already" in answer.error()[1], answer
         answer = transfer(cluster, node, {"member": "node-9"})
         assert answer.status == 404 and "cluster status" in answer.error()[1], answer
