@@ -261,5 +261,7 @@ void consensus_note(struct consensus *consensus, uint64_t note);
 void consensus_say_leaving(struct consensus *consensus);
 /* A copy of the newest published status; from any thread. */
 void consensus_status(const struct consensus *consensus, struct consensus_status *out);
+/* Is the member in the log's configuration, and its link up? A node is connected to itself. */
+bool consensus_is_connected(const struct consensus_status *status, uint64_t member);
 
 #endif

@@ -184,3 +184,13 @@ void consensus_status(const struct consensus *consensus, struct consensus_status
     *out = consensus->status;
     uv_mutex_unlock(lock);
 }
+
+bool consensus_is_connected(const struct consensus_status *status, uint64_t member)
+{
+    for (size_t i = 0; i < status->n_members; i++) {
+        if (status->members[i].member.id == member) {
+            return status->members[i].connected;
+        }
+    }
+    return false;
+}

@@ -84,12 +84,7 @@ static bool is_connected(struct exchange *exchange, uint64_t member)
     struct consensus_status status;
 
     control_status(exchange_worker(exchange)->control, &status);
-    for (size_t i = 0; i < status.n_members; i++) {
-        if (status.members[i].member.id == member) {
-            return status.members[i].connected;
-        }
-    }
-    return false;
+    return consensus_is_connected(&status, member);
 }
 
 void ask_members(struct exchange *exchange, const struct ask_members *ask)

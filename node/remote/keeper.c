@@ -9,16 +9,6 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 
-static bool is_connected(const struct consensus_status *log, uint64_t member)
-{
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == member) {
-            return log->members[i].connected;
-        }
-    }
-    return false;
-}
-
 bool member_is_away(struct worker *worker, uint64_t member)
 {
     struct consensus_status log;
@@ -27,7 +17,7 @@ bool member_is_away(struct worker *worker, uint64_t member)
         return false;
     }
     control_status(worker->control, &log);
-    return !is_connected(&log, member);
+    return !consensus_is_connected(&log, member);
 }
 
 static size_t keepers(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
@@ -64,7 +54,7 @@ bool keeps_repository(struct worker *worker, const struct consensus_status *log,
     size_t n = members_for(worker, placement_slot(repository), ids);
 
     for (size_t i = 0; i < n && ids[i] != self; i++) {
-        if (is_connected(log, ids[i])) {
+        if (consensus_is_connected(log, ids[i])) {
             return false;
         }
     }

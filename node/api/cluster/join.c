@@ -291,16 +291,6 @@ struct place_search {
     enum error error;
 };
 
-static bool is_up(const struct consensus_status *log, uint64_t id)
-{
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == id) {
-            return log->members[i].connected;
-        }
-    }
-    return false;
-}
-
 static bool visit_neighbour(void *data, const struct member_record *member)
 {
     struct place_search *search = data;
@@ -310,7 +300,7 @@ static bool visit_neighbour(void *data, const struct member_record *member)
                       bytes_equal_string(member->data_address, joining->data_address);
 
     if (is_name == is_address || member->id == joining->member ||
-        !is_up(&search->log, member->id)) {
+        !consensus_is_connected(&search->log, member->id)) {
         return true;
     }
     search->error =
