@@ -331,13 +331,21 @@ def await_death(cluster, marks):
             cluster.wait_exit(node)
 
 
+def work_until_snapshot(cluster, work, node):
+    def has_one():
+        if any((cluster.data_dir(node) / "snapshots").glob("snapshot-*")):
+            return True
+        work.round(node)
+        return False
+    caisson.wait_until(has_one, 30, "a snapshot")
+
+
 def crash_at(cluster, work, name, victim):
     """Arm the point and do what reaches it. True: a node died there."""
     action = random.choice(("exit", "kill"))
     marks = {node: cluster.log(node).count(FIRED) for node in cluster.all()}
     if name.startswith(FROM_SNAPSHOT):
-        snapshots = cluster.data_dir(victim) / "snapshots"
-        caisson.wait_until(lambda: any(snapshots.glob("snapshot-*")) or not work.round(victim), 30, "a snapshot")
+        work_until_snapshot(cluster, work, victim)
     if name.startswith(WIPED):
         cluster.kill(victim)
         cluster.wipe(victim)
