@@ -41,7 +41,7 @@
 #define WINDOW_SIZE (32u * 1024 * 1024)
 /* If at least this much has arrived, finish the download even without clients. */
 #define WORTH_SIZE (64u * 1024 * 1024)
-/* How soon a disconnected client is noticed while no data arrives. */
+/* How often to check for disconnected clients, and whether to store a complete blob after all. */
 #define STIR_MS 1000u
 /* How often, and for how long, to propose a blob to a log that does not accept entries. */
 #define RECORD_MS     5000u
@@ -159,8 +159,8 @@ static void committed_cb(struct upload *upload, void *data, enum error error,
     remotes_end(remotes);
 }
 
-/* Is no other node storing the blob? The member that sent it may have dropped it before its
- * manifest arrived. */
+/* Is no other node storing the blob? The member that sent it may have died, or dropped it before
+ * its manifest arrived. */
 static bool is_alone(const struct download *download, struct catalog_txn *txn, struct bytes remote)
 {
     return download->complete_ms > 0 && clock_monotonic_ms() - download->complete_ms >= TOLD_MS &&
@@ -189,6 +189,25 @@ static bool is_kept(const struct download *download)
            (is_first || keeps_blob(download->remotes->home, &download->digest, copies));
 }
 
+static void commit(struct download *download)
+{
+    download->state = DOWNLOAD_RUNNING;
+    download->as_of_ms = copy_time_begin(download->remotes->home);
+    download->is_writing = true;
+    remotes_begin(download->remotes);
+    upload_commit(download->upload, &download->remotes->home->loop, &download->digest, committed_cb,
+                  download);
+}
+
+/* The catalog may have learned that the blob belongs here, or that nobody else has stored it. */
+static void reconsider(struct download *download)
+{
+    PRE(download->state == DOWNLOAD_COMPLETE);
+    if (is_kept(download)) {
+        commit(download);
+    }
+}
+
 static void finish_download(struct download *download)
 {
     bool is_known = download->digest.algorithm == DIGEST_SHA256;
@@ -198,16 +217,10 @@ static void finish_download(struct download *download)
     } else if (download->is_only) {
         end_download(download);
     } else if (!is_known || is_kept(download)) { /* The commit computes other digests. */
-        download->as_of_ms = copy_time_begin(download->remotes->home);
-        download->is_writing = true;
-        remotes_begin(download->remotes);
-        upload_commit(download->upload, &download->remotes->home->loop, &download->digest,
-                      committed_cb, download);
+        commit(download);
     } else {
         download->state = DOWNLOAD_COMPLETE;
-        if (download->complete_ms == 0) {
-            download->complete_ms = clock_monotonic_ms();
-        }
+        download->complete_ms = clock_monotonic_ms();
     }
 }
 
@@ -435,8 +448,7 @@ void download_join(struct download *download, bool is_final)
     if (download->state == DOWNLOAD_RESTING) {
         begin(download);
     } else if (download->state == DOWNLOAD_COMPLETE) {
-        download->state = DOWNLOAD_RUNNING;
-        finish_download(download); /* The catalog may have learned that the blob belongs here. */
+        reconsider(download);
     } else if (is_final && download->is_sourcing) {
         source_go_upstream(&download->source);
     }
@@ -467,6 +479,9 @@ void download_tick(struct download *download)
     if (download->flow != NULL && now - download->stirred_ms >= STIR_MS) {
         download->stirred_ms = now;
         flow_stir(download->flow);
+        if (download->state == DOWNLOAD_COMPLETE) {
+            reconsider(download);
+        }
     }
     if (download->state == DOWNLOAD_RECORDING && !download->is_recording &&
         now >= download->record_ms) {

@@ -374,10 +374,7 @@ static void test_manifest__goes_ahead_to_the_log_when_others_suffice(void **stat
     node_start(node, first);
     damage_copy(0, content);
     assert_true(keep_content(0, content));
-    for (int i = 0; i < 1000 && count_copies(content) < 3; i++) {
-        usleep(10000);
-    }
-    assert_int_equal(count_copies(content), 3);
+    wait_for_copies(content, 3);
 }
 
 /* --- owners and the log ----------------------------------------------------------------------- */
@@ -459,10 +456,7 @@ static void test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again(void *
         node_start(&cluster.nodes[i], internal[i]);
     }
     set_quorum(true);
-    for (int i = 0; i < 1000 && count_copies(content) < 3; i++) {
-        usleep(10000);
-    }
-    assert_int_equal(count_copies(content), 3);
+    wait_for_copies(content, 3);
 }
 
 /* A certificate of another node is not the one that was asked for. */

@@ -216,6 +216,27 @@ static void test_blob__others_go_on_when_the_fetcher_dies(void **state)
     free(image.data);
 }
 
+/* The fetcher dies before the log knows its copy, and no client asks again. */
+static void test_blob__is_stored_by_a_member_that_has_the_only_copy(void **state)
+{
+    uint64_t ids[MEMBERS_MAX];
+    struct client client;
+    struct image image;
+    unsigned last;
+
+    (void)state;
+    image_put(&image, "1", LAYER_SIZE);
+    members_of(image.layer, ids);
+    last = node_of(ids[NODES - 1]);
+    client_start(&client, last, image.layer_target); /* Without a manifest, nobody stores it. */
+    client_expect(&client, image.layer);
+    node_stop(&cluster.nodes[node_of(ids[0])]);
+    expect_manifest(last, TAG_TARGET, &image);
+    fake_set_mood(true, false, 0);
+    wait_for_holders(image.layer, 2); /* Repair makes the second copy. */
+    free(image.data);
+}
+
 struct mark {
     struct task task;
     struct worker *worker;
@@ -355,10 +376,7 @@ static void test_blob__repair_leaves_room_for_uploads(void **state)
     assert_int_equal(count_copies(image.layer), 1);
     restart_with_mark(node, 0);
     repair_request(node->content.repair, &digest);
-    for (int i = 0; i < LOOKS_MAX && count_copies(image.layer) < 2; i++) {
-        usleep(1000);
-    }
-    assert_int_equal(count_copies(image.layer), 2);
+    wait_for_copies(image.layer, 2);
     free(image.data);
 }
 
@@ -422,6 +440,7 @@ int main(void)
         TEST(test_blob__small_wrong_content_is_tried_again),
         TEST(test_blob__more_than_there_can_be),
         TEST(test_blob__others_go_on_when_the_fetcher_dies),
+        TEST(test_blob__is_stored_by_a_member_that_has_the_only_copy),
         TEST(test_blob__a_node_that_returns_asks_the_others_first),
         cmocka_unit_test_setup_teardown(test_blob__passes_through_a_full_disk, remotes_setup_full,
                                         cluster_teardown),
