@@ -374,7 +374,7 @@ static void joined_cb(struct follower *follower)
     if (follower->error != OK) {
         note_error(slot->fetch, follower->error, &follower->why, follower->retry_s);
         slot_end(slot);
-    } else if (follower->is_only) {
+    } else if (follower->is_passing) {
         note_error(slot->fetch, ERROR_UNAVAILABLE,
                    &(struct reason){"the disks have no room for the image"}, 60);
         slot_end(slot);

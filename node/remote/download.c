@@ -4,7 +4,10 @@
  *   source --pieces--> pending --append--> file --(all but the last piece)--> followers
  *                                            |
  *              digest right --> the last piece, and a blob of this node --> log
- *              digest wrong --> followers are cut, the file is removed */
+ *              digest wrong --> followers are cut, the file is removed
+ *
+ * If the disk has no room, the content only passes through: the file is in memory and holds what
+ * its one follower has not read yet. */
 
 #include "node/remote/download.h"
 
@@ -37,8 +40,8 @@
 #define PENDING_MAX (4 * PIECE_SIZE)
 /* Readers do not get the end of the content before its digest was checked. */
 #define TAIL_SIZE (64u * 1024)
-/* Part of the content to keep if the disk has no room. */
-#define WINDOW_SIZE (32u * 1024 * 1024)
+/* How far content that passes through may be ahead of its client. */
+#define WINDOW_SIZE (1024u * 1024)
 /* If at least this much has arrived, finish the download even without clients. */
 #define WORTH_SIZE (64u * 1024 * 1024)
 /* How often to check for disconnected clients, and whether to store a complete blob after all. */
@@ -214,7 +217,7 @@ static void finish_download(struct download *download)
 
     if (is_known && !upload_is(download->upload, &download->digest)) {
         refuse_content(download);
-    } else if (download->is_only) {
+    } else if (download->is_passing) {
         end_download(download);
     } else if (!is_known || is_kept(download)) { /* The commit computes other digests. */
         commit(download);
@@ -250,8 +253,10 @@ static bool publish(struct download *download)
 
 static bool is_full(const struct download *download)
 {
-    return download->pending.size >= PENDING_MAX ||
-           (download->is_only && download->received > flow_consumed(download->flow) + WINDOW_SIZE);
+    if (download->is_passing && download->received > flow_consumed(download->flow) + WINDOW_SIZE) {
+        return true;
+    }
+    return download->pending.size >= PENDING_MAX;
 }
 
 static void resume(struct download *download)
@@ -260,6 +265,13 @@ static void resume(struct download *download)
         download->is_paused = false;
         source_resume(&download->source);
     }
+}
+
+static void forget_consumed(struct download *download)
+{
+    uint64_t consumed = flow_consumed(download->flow), written = upload_size(download->upload);
+
+    upload_forget_before(download->upload, consumed < written ? consumed : written);
 }
 
 static void disk_fails(struct download *download, enum error error, const struct reason *why)
@@ -352,7 +364,9 @@ static void begin(struct download *download)
         .repository = download->repository, .digest = download->digest, .size = download->size};
 
     if (download->upload == NULL) {
-        download->upload = upload_create(download->remotes->home->content->blobs);
+        download->upload = download->is_passing
+                               ? upload_create_in_memory()
+                               : upload_create(download->remotes->home->content->blobs);
     }
     if (download->flow == NULL) {
         download->flow = flow_create(download->size);
@@ -391,7 +405,7 @@ static void handle_broken_source(struct download *download)
     drop_flow(download,
               download->source_error == ERROR_BLOB_UNKNOWN ? ERROR_BLOB_UNKNOWN : ERROR_UNAVAILABLE,
               &download->why);
-    if (download->is_closing || download->is_only || upload_size(download->upload) == 0) {
+    if (download->is_closing || download->is_passing || upload_size(download->upload) == 0) {
         end_download(download);
     } else {
         download->state = DOWNLOAD_RESTING; /* The next client resumes it. */
@@ -403,6 +417,9 @@ static void download_next(struct download *download)
     if (download->is_writing || download->state != DOWNLOAD_RUNNING) {
         return;
     }
+    if (download->is_passing) {
+        forget_consumed(download);
+    }
     if (download->disk_error == OK && download->pending.size == 0) {
         seal(download);
     }
@@ -410,7 +427,7 @@ static void download_next(struct download *download)
         append(download);
         resume(download);
     } else if (download->is_sourcing) {
-        return;
+        resume(download);
     } else if (download->disk_error != OK) {
         drop_flow(download, ERROR_IO, &download->why); /* Another member may succeed. */
         end_download(download);
@@ -424,7 +441,7 @@ static void download_next(struct download *download)
 /* --- for downloads.c -------------------------------------------------------------------------- */
 
 struct download *download_make(struct remotes *remotes, const char *repository,
-                               const struct digest *digest, uint64_t size, bool is_only,
+                               const struct digest *digest, uint64_t size, bool is_passing,
                                bool is_final)
 {
     struct download *download = memory_zero(sizeof *download);
@@ -435,7 +452,7 @@ struct download *download_make(struct remotes *remotes, const char *repository,
     download->repository = memory_string(repository);
     download->digest = *digest;
     download->size = size;
-    download->is_only = is_only;
+    download->is_passing = is_passing;
     piece_queue_init(&download->pending);
     download->is_final = is_final;
     begin(download);
@@ -452,6 +469,12 @@ void download_join(struct download *download, bool is_final)
     } else if (is_final && download->is_sourcing) {
         source_go_upstream(&download->source);
     }
+}
+
+void download_consumed(struct download *download)
+{
+    PRE(download->is_passing);
+    download_next(download);
 }
 
 void download_rest(struct download *download)
@@ -487,12 +510,6 @@ void download_tick(struct download *download)
         now >= download->record_ms) {
         record(download);
     }
-    if (download->is_only && download->state == DOWNLOAD_RUNNING && !download->is_writing) {
-        uint64_t consumed = flow_consumed(download->flow), written = upload_size(download->upload);
-
-        upload_forget_before(download->upload, consumed < written ? consumed : written);
-        resume(download);
-    }
 }
 
 bool download_is_idle(const struct download *download)
@@ -512,10 +529,9 @@ void download_free(struct download *download)
 
 uint64_t download_room(const struct download *download)
 {
-    if (download->is_only) {
-        return WINDOW_SIZE;
-    }
-    return download->state == DOWNLOAD_RUNNING ? download->size - download->received : 0;
+    bool is_growing = !download->is_passing && download->state == DOWNLOAD_RUNNING;
+
+    return is_growing ? download->size - download->received : 0;
 }
 
 bool download_is_first_hand(const struct download *download)
@@ -526,6 +542,6 @@ bool download_is_first_hand(const struct download *download)
 
 bool download_is_worth_its_end(const struct download *download)
 {
-    return !download->is_only &&
+    return !download->is_passing &&
            (download->size <= WORTH_SIZE || download->received >= download->size / 2);
 }

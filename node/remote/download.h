@@ -36,7 +36,7 @@ struct download {
     struct reason why;
     unsigned followers;
     uint64_t idle_ms; /* Since when it has had no followers. */
-    bool is_only;     /* For one client, without a file of the whole content. */
+    bool is_passing;  /* Through memory to one client: the disk has no room. */
     /* Private. */
     bool is_closing, is_final;
     struct upload *upload;
@@ -51,11 +51,13 @@ struct download {
 
 /* Starts at once. If it fails immediately, flow is NULL, and why has the reason. */
 struct download *download_make(struct remotes *remotes, const char *repository,
-                               const struct digest *digest, uint64_t size, bool is_only,
+                               const struct digest *digest, uint64_t size, bool is_passing,
                                bool is_final);
 /* A client joins: resume the download if it rests. is_final: ask the upstream, not other
  * members. */
 void download_join(struct download *download, bool is_final);
+/* The client of a passing download has read more (flow_consume()): fetch more. */
+void download_consumed(struct download *download);
 /* Stop, and keep the part received so far. */
 void download_rest(struct download *download);
 /* End it: the state becomes DOWNLOAD_OVER once all operations have ended. */

@@ -27,6 +27,8 @@
 #define GOES_ON_MS  30000u
 #define RESTS_MS    (10u * 60 * 1000)
 #define COMPLETE_MS 60000u
+/* Limits the memory that slow clients can hold in downloads that pass through. */
+#define PASSING_MAX 256u
 
 struct downloads {
     struct remotes *remotes;
@@ -60,7 +62,7 @@ static struct download *find(const struct downloads *downloads, const struct fol
     LIST_FOR_EACH (item, &downloads->items) {
         struct download *download = container_of(item, struct download, link);
 
-        if (!download->is_only && download->state != DOWNLOAD_OVER &&
+        if (!download->is_passing && download->state != DOWNLOAD_OVER &&
             download->size == follower->size &&
             digest_equal(&download->digest, &follower->digest) &&
             remote_size(download->repository) == size &&
@@ -84,23 +86,33 @@ static bool has_room(struct downloads *downloads, uint64_t size)
            OK;
 }
 
-/* NULL: the disk has no room, but the digest can only be checked with a file of the whole
- * content. */
+/* Other digests than SHA-256 can only be checked with a file of the whole content. */
+static bool may_pass(const struct downloads *downloads, const struct digest *digest)
+{
+    size_t n = 0;
+
+    LIST_FOR_EACH (item, &downloads->items) {
+        n += container_of(item, struct download, link)->is_passing;
+    }
+    return n < PASSING_MAX && digest->algorithm == DIGEST_SHA256;
+}
+
+/* NULL: the disk has no room, and the content cannot pass through. */
 static struct download *make(struct downloads *downloads, const struct follower *follower)
 {
-    bool is_only = !has_room(downloads, follower->size);
+    bool is_passing = !has_room(downloads, follower->size);
     struct download *download;
 
-    if (is_only) {
+    if (is_passing) {
         bool is_first = keeps_blob(downloads->remotes->home, &follower->digest, 1);
 
         evictor_want_room(downloads->remotes->evictor, is_first ? follower->size : 0);
     }
-    if (is_only && follower->digest.algorithm != DIGEST_SHA256) {
+    if (is_passing && !may_pass(downloads, &follower->digest)) {
         return NULL;
     }
     download = download_make(downloads->remotes, follower->repository, &follower->digest,
-                             follower->size, is_only, follower->is_final);
+                             follower->size, is_passing, follower->is_final);
     list_append(&downloads->items, &download->link);
     atomic_fetch_add(&downloads->remotes->fetches, 1);
     return download;
@@ -134,9 +146,9 @@ static void connect_to(struct follower *follower, struct download *download)
 
     follower->download = download;
     follower->flow = download->flow;
-    follower->is_only = download->is_only;
+    follower->is_passing = download->is_passing;
     flow_hold(download->flow);
-    if (download->is_only) {
+    if (download->is_passing) {
         flow_consume(download->flow, follower->offset); /* It skips the bytes before the offset. */
     }
     download->followers++;
@@ -172,7 +184,8 @@ static void join_run(struct task *task)
         download_join(download, follower->is_final);
     }
     if (download == NULL) {
-        refuse(follower, ERROR_UNAVAILABLE, 60, "this node's disk has no room for the blob");
+        refuse(follower, ERROR_UNAVAILABLE, REMOTE_RETRY_S,
+               "this node's disk has no room for the blob");
         return;
     }
     if (download->flow == NULL) {
@@ -202,6 +215,27 @@ void follower_join(struct worker *worker, const struct follower_wish *wish, void
     mailbox_post(&worker->remotes->home->mailbox, &follower->task);
 }
 
+/* Runs before leave_run(), since a mailbox keeps the order. */
+static void consume_run(struct task *task)
+{
+    struct follower *follower = container_of(task, struct follower, consume_task);
+
+    atomic_store(&follower->is_consume_posted, false);
+    if (follower->worker->remotes->downloads != NULL) {
+        download_consumed(follower->download);
+    }
+}
+
+void follower_consume(struct follower *follower, uint64_t offset)
+{
+    PRE(follower->is_passing);
+    flow_consume(follower->flow, offset);
+    if (!atomic_exchange(&follower->is_consume_posted, true)) {
+        follower->consume_task.run = consume_run;
+        mailbox_post(&follower->worker->remotes->home->mailbox, &follower->consume_task);
+    }
+}
+
 static void leave_run(struct task *task)
 {
     struct follower *follower = container_of(task, struct follower, task);
@@ -216,7 +250,7 @@ static void leave_run(struct task *task)
         CHECK(download->followers > 0);
         download->followers--;
         download->idle_ms = clock_monotonic_ms();
-        if (download->is_only) {
+        if (download->is_passing) {
             download_end(download);
         }
         reap(remotes->downloads, download);

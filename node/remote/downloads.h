@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/mailbox.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -15,7 +16,7 @@
  *
  * Without clients, a download continues if it is small or half done. Otherwise it stops after a
  * while, and its file is kept for clients that return. If the disk has no room, each client has a
- * separate download that stores only a window of the content. */
+ * separate download that passes through a window in memory. */
 
 struct download;
 struct downloads;
@@ -32,9 +33,10 @@ struct follower {
     struct reason why;
     unsigned retry_s;
     struct flow *flow; /* Valid until follower_leave(). */
-    bool is_only;      /* Call flow_consume() after reading. */
+    bool is_passing;   /* Call follower_consume() after reading. */
     /* Private. */
-    struct task task;
+    struct task task, consume_task;
+    atomic_bool is_consume_posted;
     struct worker *worker;
     char *repository;
     struct digest digest;
@@ -58,6 +60,8 @@ struct follower_wish {
 /* Call from any worker. cb is called on its loop, never before this returns. */
 void follower_join(struct worker *worker, const struct follower_wish *wish, void *data,
                    void (*cb)(struct follower *follower));
+/* With is_passing: everything before offset was read, so the download may continue. */
+void follower_consume(struct follower *follower, uint64_t offset);
 /* Call once after cb: frees the follower. */
 void follower_leave(struct follower *follower);
 

@@ -46,7 +46,7 @@ enum error flow_look(struct flow *flow, uint64_t *readable, struct reason *why);
 void flow_wait(struct flow *flow, struct flow_reader *reader, uint64_t offset,
                struct mailbox *mailbox, void (*cb)(struct flow_reader *reader));
 
-/* For a file without enough disk space: its only reader has read everything before offset. */
+/* For content that only passes through: its only reader has read everything before offset. */
 void flow_consume(struct flow *flow, uint64_t offset);
 uint64_t flow_consumed(struct flow *flow);
 

@@ -147,8 +147,8 @@ static void read_cb(struct pool_work *work)
         follow_fail(follow, error, &why, 0);
         return;
     }
-    if (follow->follower->is_only) {
-        flow_consume(follow->follower->flow, follow->offset);
+    if (follow->follower->is_passing) {
+        follower_consume(follow->follower, follow->offset);
     }
     follow_next(follow);
 }
@@ -214,7 +214,7 @@ static void follow_next(struct follow *follow)
         exchange_on_drained(follow->exchange, drained_cb);
     } else if (readable <= follow->offset) {
         flow_wait(flow, &follow->reader, follow->offset, &follow->worker->mailbox, reader_cb);
-    } else if (readable < follow->size || follow->follower->is_only || !send_rest(follow)) {
+    } else if (readable < follow->size || follow->follower->is_passing || !send_rest(follow)) {
         read_more(follow, readable);
     }
 }

@@ -37,6 +37,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,7 +46,7 @@
 enum upload_operation { UPLOAD_APPEND, UPLOAD_TRUNCATE, UPLOAD_COMMIT, UPLOAD_DISCARD };
 
 struct upload {
-    struct blob_store *store;
+    struct blob_store *store; /* NULL: the file is in memory. */
     char name[STAGING_NAME_MAX];
     int fd; /* -1: none yet, or closed. */
     bool is_spent;
@@ -77,6 +78,11 @@ struct upload *upload_create(struct blob_store *store)
     return upload;
 }
 
+struct upload *upload_create_in_memory(void)
+{
+    return upload_create(NULL);
+}
+
 uint64_t upload_size(const struct upload *upload)
 {
     return upload->size;
@@ -102,15 +108,22 @@ bool upload_is(const struct upload *upload, const struct digest *digest)
 
 void upload_forget_before(struct upload *upload, uint64_t offset)
 {
-    PRE(!upload->is_busy && offset <= upload->size);
-    if (upload->fd >= 0 && offset > 0) { /* Without support for holes, the space stays in use. */
+    PRE(!upload->is_busy && upload->store == NULL && offset <= upload->size);
+    if (offset > 0) {
         (void)fallocate(upload->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, (off_t)offset);
     }
 }
 
 static enum error upload_file(struct upload *upload, struct reason *why)
 {
-    return upload->fd >= 0 ? OK : staging_create(upload->store, upload->name, &upload->fd, why);
+    if (upload->fd >= 0) {
+        return OK;
+    }
+    if (upload->store != NULL) {
+        return staging_create(upload->store, upload->name, &upload->fd, why);
+    }
+    upload->fd = memfd_create("upload", MFD_CLOEXEC);
+    return upload->fd >= 0 ? OK : fail_errno(why, errno, "create a file in memory");
 }
 
 static void write_behind(struct upload *upload, uint64_t size)
@@ -269,6 +282,7 @@ void upload_truncate(struct upload *upload, uv_loop_t *loop, uint64_t offset, up
 void upload_finish(struct upload *upload, uv_loop_t *loop, struct bytes last,
                    const struct digest *expected, upload_cb cb, void *data)
 {
+    PRE(upload->store != NULL);
     PRE(expected->algorithm == DIGEST_SHA256 || expected->algorithm == DIGEST_SHA512);
     upload->piece = last;
     upload->expected = *expected;
@@ -288,7 +302,9 @@ static void discard_work(struct pool_work *work)
     if (upload->fd >= 0) {
         FAILPOINT("upload.before_remove");
         close(upload->fd);
-        staging_remove(upload->store, upload->name);
+        if (upload->store != NULL) {
+            staging_remove(upload->store, upload->name);
+        }
     }
 }
 
@@ -334,7 +350,7 @@ enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX], struc
     struct blob_store *store = upload->store;
     enum error error = OK;
 
-    PRE(!upload->is_busy && !upload->is_spent && upload->fd >= 0);
+    PRE(!upload->is_busy && !upload->is_spent && upload->fd >= 0 && store != NULL);
     snprintf(name, UPLOAD_LEFT_MAX, LEFT_PREFIX "%s", upload->name);
     /* This is quick, because every megabyte was written early. */
     if (fdatasync(upload->fd) != 0) {

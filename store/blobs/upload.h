@@ -12,6 +12,9 @@ struct digest;
 /* Begin an upload; its staging file is created in the pool when it is first needed. At most one
  * operation at a time on an upload. */
 struct upload *upload_create(struct blob_store *store);
+/* The same with a file in memory, for content that is only passed on: it cannot be committed or
+ * left. Keep it small with upload_forget_before(). */
+struct upload *upload_create_in_memory(void);
 /* Append and hash; bytes are borrowed until the callback. After an error the upload can only be
  * discarded. */
 void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, upload_cb cb,
@@ -57,8 +60,7 @@ int upload_share(const struct upload *upload);
 /* Do the bytes so far have this digest? Quick; also false if that would need reading the file, as
  * upload_commit() does. */
 bool upload_is(const struct upload *upload, const struct digest *digest);
-/* Free the disk space of all bytes before offset. They can no longer be read, and the upload can no
- * longer be committed. */
+/* For an upload in memory: free all bytes before offset. They can no longer be read. */
 void upload_forget_before(struct upload *upload, uint64_t offset);
 
 #endif

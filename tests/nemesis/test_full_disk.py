@@ -4,9 +4,11 @@ import base64
 import concurrent.futures
 import contextlib
 import hashlib
+import http.client
 import itertools
 import json
 import os
+import pathlib
 import random
 import select
 import socket
@@ -25,6 +27,7 @@ from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-positi
 
 MIB = 1 << 20
 MARK = 40 * MIB
+PASSING_MAX = 256  # Of node/remote/downloads.c.
 SMALL = (f"free_space_mark: {MARK}\nlog_segment_size: 4MiB\nsnapshot_threshold: 60\n"
          "snapshot_trailing: 16\nscrub_rate: 0\ncollect_interval_ms: 1000\n")
 
@@ -176,9 +179,8 @@ def test_full__an_import_says_so_and_goes_on_when_there_is_room(on_disks):
 def test_full__a_cache_costs_no_push_its_place(on_disks):
     """More is pulled from another registry than the disks can keep, while people push."""
     cluster, disks = on_disks(extra=SMALL + "remote_networks: [127.0.0.1]\n")
-    # The cache leaves a quarter of the mark. That must hold a layer that passes through, and the pushes between two
-    # evictions.
-    layers, images = [random.Random(i).randbytes(MARK // 8) for i in range(44)], []
+    # The cache leaves a quarter of the mark, which must hold the pushes between two evictions.
+    layers, images = [random.Random(i).randbytes(12 * MIB) for i in range(24)], []
     with Upstream() as hub:
         assert cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}).status == 200
         for i, layer in enumerate(layers):
@@ -188,7 +190,7 @@ def test_full__a_cache_costs_no_push_its_place(on_disks):
             pulled = cluster.call(node, f"/v2/hub/library/app/blobs/{caisson.digest_of(layer)}")
             assert pulled.status == 200 and pulled.body == layer, (i, pulled.status)
             cluster.push_image(i % 3 + 1, "room/a", f"t{i}", f"pushed {i}")
-            cluster.push_blob(i % 3 + 1, "room/a", random.Random(-i).randbytes(MIB // 16))
+            cluster.push_blob(i % 3 + 1, "room/a", random.Random(-i).randbytes(MIB // 4))
         caisson.wait_until(lambda: any("images of remotes went" in cluster.log(node) for node in cluster.all()), 10,
                            "an eviction")
         path = "/v2/hub/library/app/blobs/"
@@ -203,6 +205,62 @@ def test_full__a_cache_costs_no_push_its_place(on_disks):
             assert cluster.call(node, "/v2/hub/library/app/manifests/v0").status == 200
             assert cluster.call(node, path + caisson.digest_of(layers[0])).body == layers[0]
     assert all(free_bytes(disk) > MARK // 2 for disk in disks.values())
+
+
+@pytest.fixture
+def pull_without_room(on_disks):
+    """A node that caches a registry; that registry; a layer of it for which the node has no room; and a function that
+    requests the layer from the node and returns the connection."""
+    cluster, disks = on_disks(1, SMALL + "remote_networks: [127.0.0.1]\n")
+    layer = random.Random("passes").randbytes(24 * MIB)
+    login = base64.b64encode(":".join(cluster.admin).encode()).decode()
+    with Upstream() as hub, contextlib.ExitStack() as connections:
+        assert cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}).status == 200
+        hub.push("app", "1", [layer])
+        assert cluster.call(1, "/v2/hub/app/manifests/1").status == 200
+        disks[1].fill(MARK * 7 // 4)  # Enough that the manifest is not evicted.
+        path = f"/v2/hub/app/blobs/{caisson.digest_of(layer)}"
+
+        def pull():
+            connection = http.client.HTTPConnection("127.0.0.1", cluster.base_port + 1, timeout=60)
+            connections.callback(connection.close)
+            connection.request("GET", path, headers={"Authorization": f"Basic {login}"})
+            return connection
+        yield cluster, hub, layer, pull
+
+
+def memory_in_files(pid):
+    total = 0
+    for path in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_blocks * 512 if os.readlink(path).startswith("/memfd:") else 0
+    return total
+
+
+def test_full__slow_clients_of_a_cache_cost_no_push_its_place(pull_without_room):
+    cluster, _, layer, pull = pull_without_room
+    answers = [pull().getresponse() for _ in range(3)]
+    for answer in answers:
+        assert answer.read(8 * MIB) == layer[:8 * MIB]
+    cluster.push_blob(1, "room/a", random.Random("pushed").randbytes(4 * MIB))
+    # Two descriptors of each file are open.
+    assert 0 < memory_in_files(cluster.pid(1)) <= len(answers) * 2 * 2 * MIB
+    for answer in answers:
+        assert answer.read() == layer[8 * MIB:]
+
+
+def test_full__only_so_many_layers_pass_through(pull_without_room):
+    _, hub, layer, pull = pull_without_room
+    hub.mood.fail = {"blob": "wait"}
+    connections = {connection.sock: connection for connection in (pull() for _ in range(PASSING_MAX + 1))}
+    answered = select.select(list(connections), [], [], 30)[0]
+    assert len(answered) == 1
+    refusal = connections[answered[0]].getresponse()
+    assert refusal.status == 503 and refusal.headers["Retry-After"] and b"no room" in refusal.read()
+    for connection in connections.values():
+        connection.close()
+    hub.mood.fail = None
+    caisson.wait_until(lambda: pull().getresponse().read() == layer, 30, "a pull after the others have left")
 
 
 def large_manifest(cluster, seed, number):

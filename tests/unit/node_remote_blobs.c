@@ -296,7 +296,7 @@ static void test_blob__a_node_that_returns_asks_the_others_first(void **state)
 
 static void test_blob__passes_through_a_full_disk(void **state)
 {
-    static const size_t size = 40u * 1024 * 1024; /* More than a window. */
+    static const size_t size = 8u * 1024 * 1024; /* Several windows. */
     struct client client;
     struct answer answer;
     struct image image;

@@ -397,7 +397,7 @@ static void test_upload__readers_follow_it(void **state)
 static void test_upload__forgets_its_beginning(void **state)
 {
     struct fixture *fixture = *state;
-    struct upload *upload = upload_create(fixture->store);
+    struct upload *upload = upload_create_in_memory();
     uint8_t *content = calloc(1, 1024 * 1024);
     struct digest digest;
     struct stat before, after;
@@ -408,12 +408,11 @@ static void test_upload__forgets_its_beginning(void **state)
     upload_append(upload, &fixture->loop, bytes_of(content, 1024 * 1024), done_cb, fixture);
     assert_int_equal(finish(fixture), OK);
     fd = upload_share(upload);
-    assert_int_equal(fsync(fd), 0); /* Some file systems count blocks only then. */
     assert_int_equal(fstat(fd, &before), 0);
     upload_forget_before(upload, 512 * 1024);
     assert_int_equal(fstat(fd, &after), 0);
     assert_int_equal(after.st_size, 1024 * 1024);
-    assert_true(after.st_blocks <= before.st_blocks); /* Less where holes are known. */
+    assert_true(after.st_blocks < before.st_blocks);
     expect_at(fd, 512 * 1024, "xxx");
     assert_true(upload_is(upload, &digest)); /* It was hashed on the way. */
     close(fd);
