@@ -116,9 +116,20 @@ def cut_off_entries(cluster, work):
     for node in others:
         cluster.launch(node)
     caisson.wait_until(lambda: work.push_image(others[0]), 30, "a write without the old leader")
+    index = cluster.status(others[0])["node"]["applied_index"]
     cluster.launch(leader)
-    cluster.wait_answering(leader)
+    caisson.wait_until(lambda: not cluster.is_up(leader) or cluster.status(leader)["node"]["applied_index"] >= index,
+                       60, "the old leader catches up")
     cluster.wait_voters()
+
+
+def cut_off_entries_until(cluster, work, is_done):
+    """If the new leader has just taken a snapshot, the old one installs that instead of truncating its log. Each node
+    does so only once within a few rounds."""
+    for _ in range(cluster.nodes + 1):
+        cut_off_entries(cluster, work)
+        if is_done():
+            return
 
 
 def give_up_upload(cluster, work, node):
@@ -168,7 +179,7 @@ def reach_all(cluster):
     damage_blob(cluster, work, 2)
     collect_blob(cluster, work, 1)
     give_up_upload(cluster, work, 1)
-    cut_off_entries(cluster, work)
+    cut_off_entries_until(cluster, work, lambda: "log.before_truncate" in cluster.seen())
     # A node that lags is sent a snapshot; what it had appended alone is cut off.
     lost = cluster.leader()
     cluster.pause(lost)
@@ -272,7 +283,7 @@ def arm_all(cluster, victim):
 
 def provoke_truncation(cluster, work, victim):
     arm_all(cluster, victim)
-    cut_off_entries(cluster, work)
+    cut_off_entries_until(cluster, work, lambda: not all(map(cluster.is_up, cluster.all())))
 
 
 def provoke_new_leader(cluster, _work, victim):
