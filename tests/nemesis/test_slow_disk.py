@@ -25,7 +25,8 @@ def test_slow_disk__one_read_delays_nobody_else(cluster):
     """Each read of a file takes its time: while one client waits for a blob, others are served what
     needs no disk, and the node keeps its place in the cluster."""
     node = cluster.leader()
-    layer = random.Random("slow").randbytes(400_000)
+    # It must fit into the socket. Otherwise the loop reads from the page cache, which fault_io delays as well.
+    layer = random.Random("slow").randbytes(20_000)
     digest = cluster.push_blob(node, "dev/slow", layer)
     cluster.push_image(node, "dev/slow", "one", "slow")
     paths = ["/v2/", "/v2/dev/slow/tags/list", "/v2/dev/slow/manifests/one"]

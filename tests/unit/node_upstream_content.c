@@ -62,6 +62,13 @@ static void test_blob__a_part_of_it(void **state)
     forget(&asked);
 }
 
+static void run_until_content(struct fixture *fixture, struct asked *asked)
+{
+    for (unsigned ms = 0; ms < WAIT_MS && asked->content.size == 0 && !asked->is_done; ms += 10) {
+        run(fixture, &asked->is_done, 10);
+    }
+}
+
 static void test_blob__waits_while_it_is_paused(void **state)
 {
     struct fixture *fixture = *state;
@@ -78,11 +85,11 @@ static void test_blob__waits_while_it_is_paused(void **state)
     buffer_release(&asked.content);
     buffer_init(&asked.content, 2000000);
     asked.pauses = true;
-    run(fixture, &asked.is_done, 300);
+    run_until_content(fixture, &asked);
     assert_false(asked.is_done);
     size = asked.content.size;
     assert_true(size > 0 && size < 1000000);
-    run(fixture, &asked.is_done, 100);
+    run(fixture, &asked.is_done, 300);
     assert_int_equal(asked.content.size, size);
     asked.pauses = false;
     upstream_resume(&asked.request);
@@ -108,6 +115,7 @@ static void test_cancel__ends_all_events(void **state)
     forget(&asked);
     start_ask(fixture, &asked, &ask);
     asked.cancels = true;
+    run_until_content(fixture, &asked);
     run(fixture, &asked.is_done, 200);
     assert_false(asked.is_done);
     assert_true(asked.content.size > 0);
@@ -185,13 +193,24 @@ static void test_down__nobody_waits_in_a_queue_for_it(void **state)
     assert_in_range(fixture->registry.n_connections, 5, 20);
 }
 
+/* The registry gets n GETs, and no more for a while. */
+static void expect_gets(struct fixture *fixture, unsigned n)
+{
+    const bool never = false;
+
+    for (unsigned ms = 0; ms < WAIT_MS && count(&fixture->registry, "GET ") < n; ms += 10) {
+        run(fixture, &never, 10);
+    }
+    run(fixture, &never, 200);
+    assert_int_equal(count(&fixture->registry, "GET "), n);
+}
+
 static void test_places__blobs_leave_some_for_questions(void **state)
 {
     struct fixture *fixture = *state;
     char digest[DIGEST_TEXT_MAX];
     const struct upstream_ask ask = {UPSTREAM_BLOB, "app", digest, 0, 0, false};
     struct asked asked[10];
-    const bool never = false;
 
     digest_text(LAYER, digest);
     fixture->registry.replies =
@@ -199,12 +218,10 @@ static void test_places__blobs_leave_some_for_questions(void **state)
     for (size_t i = 0; i < 10; i++) {
         start_ask(fixture, &asked[i], &ask);
     }
-    run(fixture, &never, 200);
-    assert_int_equal(count(&fixture->registry, "GET "), 6);
+    expect_gets(fixture, 6);
     assert_int_equal(ask_for(fixture, UPSTREAM_TAG, "1.0", ""), ERROR_NOT_FOUND);
     upstream_cancel(&asked[0].request);
-    run(fixture, &never, 200);
-    assert_int_equal(count(&fixture->registry, "GET "), 7);
+    expect_gets(fixture, 7);
     upstream_fail_all(fixture->worker.upstream);
     for (size_t i = 0; i < 10; i++) {
         assert_int_equal(asked[i].is_done, i > 0);
