@@ -132,13 +132,13 @@ static inline size_t count_holders(struct bytes content)
     return n;
 }
 
-/* Until at least n running nodes have the content on disk. */
+/* Within ten seconds, exactly n running nodes have the content on disk. */
 static inline void wait_for_copies(struct bytes content, unsigned n)
 {
-    for (int i = 0; i < LOOKS_MAX && count_copies(content) < n; i++) {
+    for (int i = 0; i < 1000 && count_copies(content) < n; i++) {
         usleep(10000);
     }
-    assert_in_range(count_copies(content), n, NODES);
+    assert_int_equal(count_copies(content), n);
 }
 
 static inline void wait_for_holders(struct bytes content, size_t n)
