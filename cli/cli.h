@@ -6,10 +6,11 @@
 #include <stdint.h>
 
 /* The command line: tables of commands (cli/program/main.c), and the types that they share. A
- * command prints its results on stdout and errors on stderr, each as one sentence, and returns an
- * exit code of this list. */
+ * command is `caisson NOUN VERB` (docs/decisions/0062-grammar.md). It prints its results on stdout
+ * and errors on stderr, each as one sentence, and returns an exit code of this list. */
 
 struct cli_client;
+struct cli_setting;
 
 enum cli_exit {
     CLI_OK = 0,
@@ -19,7 +20,7 @@ enum cli_exit {
     CLI_CONFLICT = 4,  /* Changed meanwhile, or exists already. */
     CLI_NO_QUORUM = 5, /* The cluster has no majority, or no node answered. */
     CLI_UNSAFE = 6,    /* A drill saw a lost write or a stale read. */
-    CLI_USAGE = 64,    /* The command line itself is wrong. */
+    CLI_USAGE = 64,    /* The command line, or a file that it names, is wrong. */
 };
 
 /* --- options ---------------------------------------------------------------------------------- */
@@ -39,15 +40,17 @@ struct cli_option {
     const char *name; /* "--grant"; a short form such as "-o" is a row of its own. */
     enum cli_option_kind kind;
     void *target;
+    bool is_old; /* Still works, but only the name that replaced it is offered. */
 };
 
 /* The variable's type decides the kind: bool for a flag, const char * for a value that may be given
  * once, struct cli_list for one that may repeat. A process runs one command, so the variables are
  * static: by custom they are the members of a struct `given` in the command's file. */
 /* clang-format off */
-#define CLI_OPTION(name, variable)                                                                 \
-    {name, _Generic(variable, bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST),  \
-     &(variable)}
+#define CLI_OPTION_KIND(variable)                                                                  \
+    _Generic(variable, bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST)
+#define CLI_OPTION(name, variable)     {name, CLI_OPTION_KIND(variable), &(variable), false}
+#define CLI_OLD_OPTION(name, variable) {name, CLI_OPTION_KIND(variable), &(variable), true}
 /* clang-format on */
 
 /* --- commands --------------------------------------------------------------------------------- */
@@ -64,12 +67,23 @@ struct cli_arity {
 /* No arguments, with the message "WHO takes no argument 'x'". */
 #define CLI_NONE(who) {.hint = who " takes no argument", .shows_first = true}
 
+/* Scripts rely on what was released, so only new spellings may ask, or follow newer conventions. */
+enum cli_spelling {
+    CLI_NEW,  /* Asks before it destroys, and exits with CLI_USAGE for all that is invalid. */
+    CLI_KEPT, /* Was released, and fits the grammar. Keeps its exit codes, and never asks. */
+    CLI_OLD,  /* The same, but another has replaced it: help and completion leave it out. */
+};
+
 /* A command line that has passed the checks of its action. */
 struct cli_args {
     char *const *items; /* The arguments, without options. */
     size_t n;
-    const struct cli_client *client; /* Ready for requests; NULL if the action is standalone. */
-    const char *hint;                /* Of the arity, for cli_usage(). */
+    const struct cli_client *client;   /* Ready for requests; NULL if the action is standalone. */
+    const char *hint;                  /* Of the arity, for cli_usage(). */
+    const struct cli_setting *setting; /* Of the action. */
+    enum cli_spelling spelling;
+    bool is_dry_run; /* --dry-run: show what would change, and change nothing. */
+    bool is_sure;    /* --yes. */
 };
 
 /* What a command does. cli_start() sets its options, checks its arguments, prepares the client, and
@@ -81,6 +95,8 @@ struct cli_action {
     /* It gets no client and none of its options: it needs no server, or prepares a client of its
      * own. */
     bool is_standalone;
+    bool changes; /* It takes --dry-run and --yes, and must heed them (cli/change.h). */
+    const struct cli_setting *setting; /* For the steps of cli/config/setting.h. */
 };
 
 /* An action that only one row leads to. */
@@ -89,11 +105,16 @@ struct cli_action {
 /* A row of a table of commands: a spelling of an action, and its help. Several rows may lead to one
  * action. Tables end with a row of zeros. */
 struct cli_command {
-    const char *name;    /* One or two words: "serve", "cluster init". */
-    const char *group;   /* Its heading in `caisson --help`. */
-    const char *summary; /* One line without a full stop. */
+    const char *name; /* One or two words: "serve", "cluster init". */
+    enum cli_spelling spelling;
+    const char *summary; /* One line without a full stop. CLI_OLD: the name of its successor. */
     const char *usage;   /* For `caisson X --help`: synopsis, options, examples. Ends with \n. */
     const struct cli_action *action;
 };
+
+/* The row of an old spelling. Its help names the successor, and the options of the action. remark:
+ * for exit codes of its own, ending with \n; or "". */
+#define CLI_OLD_SPELLING(name, successor, remark, ...)                                             \
+    {name, CLI_OLD, successor, remark, __VA_ARGS__}
 
 #endif

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
@@ -63,16 +64,7 @@ int cli_client_ready(struct cli_client *client)
                         "input) or CAISSON_PASSWORD",
                         client->user);
     }
-    if (client->output != NULL && strcmp(client->output, "json") != 0 &&
-        strcmp(client->output, "table") != 0) {
-        return cli_fail(CLI_USAGE, "the output is json or table, not '%s'", client->output);
-    }
     return client->ca_file == NULL ? CLI_OK : cli_check_pem(client->ca_file);
-}
-
-bool cli_client_wants_json(const struct cli_client *client)
-{
-    return client->output != NULL && strcmp(client->output, "json") == 0;
 }
 
 /* Standard input and pipes can be read only once, but a command may send several requests. */
@@ -124,6 +116,9 @@ static void begin(struct blocking *http, const struct cli_client *client,
     }
     if (call->idempotency_key != NULL) {
         blocking_header(http, "Idempotency-Key: %s", call->idempotency_key);
+    }
+    if (call->seen > 0) {
+        blocking_header(http, "X-Settings-Seen: %llu", (unsigned long long)call->seen);
     }
     blocking_header(http, "Accept: application/json");
 }
@@ -216,6 +211,7 @@ static int perform(struct blocking *http, const struct cli_client *client,
     if (buffer_status(&text) != OK) {
         code = unreadable(client, call, "it is longer than 16 MiB", reply);
     } else if (is_answered) {
+        reply->index = strtoull(blocking_answer_header(http, "X-Raft-Index", 0), NULL, 10);
         code = read_answer(client, call, blocking_answer_header(http, "Content-Type", 0),
                            buffer_view(&text), reply);
     } else {
@@ -255,7 +251,7 @@ static int ask(struct blocking *http, const struct cli_client *client, const str
     struct bytes sent;
     int code;
 
-    *reply = (struct cli_reply){0};
+    *reply = (struct cli_reply){.blames_input = client->blames_input};
     if (password == NULL) {
         return CLI_USAGE;
     }
@@ -369,9 +365,11 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
     return code;
 }
 
-static int exit_of_status(long status)
+static int exit_of_status(const struct cli_reply *reply)
 {
-    switch (status) {
+    switch (reply->status) {
+    case 400:
+        return reply->blames_input ? CLI_USAGE : CLI_FAILED;
     case 403:
     case 412:
     case 423:
@@ -398,13 +396,12 @@ int cli_reply_check(const struct cli_reply *reply)
         return waits != NULL ? cli_fail(CLI_WAITING, "%s", waits) : CLI_OK;
     }
     if (json_array_size(errors) == 0) {
-        return cli_fail((enum cli_exit)exit_of_status(reply->status), "the server answered %ld%s%s",
-                        reply->status,
-                        reply->status == 401 ? ": log in with --user and --password-file"
-                        : reply->status == 407
-                            ? ": the proxy wants a login, http://USER:PASSWORD@HOST:PORT"
-                            : "",
-                        reply->proxy);
+        return cli_fail(
+            (enum cli_exit)exit_of_status(reply), "the server answered %ld%s%s", reply->status,
+            reply->status == 401   ? ": log in with --user and --password-file"
+            : reply->status == 407 ? ": the proxy wants a login, http://USER:PASSWORD@HOST:PORT"
+                                   : "",
+            reply->proxy);
     }
     json_array_foreach(errors, i, error)
     {
@@ -413,7 +410,7 @@ int cli_reply_check(const struct cli_reply *reply)
         cli_fail(CLI_FAILED, "%s (%s, %ld)", message == NULL ? "no reason given" : message,
                  code == NULL ? "UNKNOWN" : code, reply->status);
     }
-    return exit_of_status(reply->status);
+    return exit_of_status(reply);
 }
 
 int cli_send(const struct cli_client *client, const struct cli_call *call, struct cli_reply *reply)
@@ -454,16 +451,10 @@ int cli_fetch_or_new(const struct cli_client *client, const char *path, json_t *
     return code;
 }
 
-void cli_print_json(const json_t *document)
-{
-    json_dumpf(document, stdout, JSON_INDENT(2) | JSON_SORT_KEYS | JSON_ENCODE_ANY);
-    printf("\n");
-}
-
 void cli_reply_print(const struct cli_reply *reply)
 {
     if (reply->body != NULL) {
-        cli_print_json(reply->body);
+        cli_print_data(reply->body);
     } else if (reply->text != NULL) {
         printf("%s\n", reply->text);
     }
@@ -482,7 +473,7 @@ int cli_show(const struct cli_client *client, const struct cli_call *call,
     struct cli_reply reply;
     int code = cli_send(client, call, &reply);
 
-    if (code == CLI_OK && cli_client_wants_json(client)) {
+    if (code == CLI_OK && cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (code == CLI_OK && print != NULL) {
         print(reply.body);
@@ -494,7 +485,8 @@ int cli_show(const struct cli_client *client, const struct cli_call *call,
     return code;
 }
 
-int cli_change(const struct cli_client *client, const struct cli_call *call, const char *done, ...)
+int cli_send_and_say(const struct cli_client *client, const struct cli_call *call, const char *done,
+                     ...)
 {
     int code = cli_fetch(client, call, NULL);
     va_list arguments;
@@ -519,7 +511,7 @@ int cli_show_key(const struct cli_client *client, const struct cli_call *call, c
     int code = cli_send(client, call, &reply);
     const char *key = json_member_string(reply.body, member);
 
-    if (code == CLI_OK && cli_client_wants_json(client)) {
+    if (code == CLI_OK && cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (key != NULL) {
         puts(key);

@@ -22,7 +22,7 @@ struct cli_client {
     const char *password;      /* Overrides both; NULL: use them. */
     const char *bearer;        /* A token instead of user and password; NULL: none. */
     bool ignores_login;        /* Ignore the login stored by `caisson login`. */
-    const char *output;        /* -o, --output: "json" or "table" (the default). */
+    bool blames_input;         /* The exit code for a 400 is CLI_USAGE, not CLI_FAILED. */
 };
 
 /* The rows of a table of options that fill a client, and their help. Only standalone actions name
@@ -30,13 +30,11 @@ struct cli_client {
 #define CLI_CLIENT_OPTIONS(client)                                                                 \
     CLI_OPTION("--server", (client).server), CLI_OPTION("--user", (client).user),                  \
         CLI_OPTION("--password-file", (client).password_file),                                     \
-        CLI_OPTION("--ca-file", (client).ca_file), CLI_OPTION("--output", (client).output),        \
-        CLI_OPTION("-o", (client).output)
+        CLI_OPTION("--ca-file", (client).ca_file)
 extern const char cli_client_usage[];
 /* After the options are set: fills in the environment and checks the result. CLI_OK, or CLI_USAGE
  * after a message. */
 int cli_client_ready(struct cli_client *client) MUST_USE;
-bool cli_client_wants_json(const struct cli_client *client);
 
 /* The password: from the file, else from CAISSON_PASSWORD, else empty. The caller wipes and free()s
  * it; NULL after a message. */
@@ -54,11 +52,12 @@ struct cli_call {
     const char *path;            /* "/api/v1/...", encoded. */
     json_t *body;                /* Taken over; NULL: none. */
     const char *idempotency_key; /* NULL: no such header. */
-    bool is_repeated;            /* A retry: report no second time that nobody answers. */
-    bool is_quiet;               /* The caller prints the reply's `why`. */
-    bool is_same_machine;        /* Sends no secret, and accepts any certificate. */
-    unsigned timeout_ms;         /* 0: a minute. */
-    const char *text_type;       /* The answer's media type, if it is not JSON: "text/plain". */
+    uint64_t seen;    /* Refuse the change if settings have changed after this index; 0: never. */
+    bool is_repeated; /* A retry: report no second time that nobody answers. */
+    bool is_quiet;    /* The caller prints the reply's `why`. */
+    bool is_same_machine;  /* Sends no secret, and accepts any certificate. */
+    unsigned timeout_ms;   /* 0: a minute. */
+    const char *text_type; /* The answer's media type, if it is not JSON: "text/plain". */
     /* For lists with pages; path names no page. */
     const char *after; /* The position to begin after, encoded; NULL: the start. */
     size_t most;       /* Items to read; 0: all. */
@@ -70,9 +69,11 @@ struct cli_call {
 
 struct cli_reply {
     long status;
-    struct reason why;              /* Why there is no answer; empty if there is one. */
-    json_t *body;                   /* NULL for a 204, a text, or a refusal that is not JSON. */
-    char *text;                     /* The answer as received, NUL-terminated. */
+    uint64_t index;    /* X-Raft-Index: of the state that was read, or of the change; 0: none. */
+    bool blames_input; /* Of the client. */
+    struct reason why; /* Why there is no answer; empty if there is one. */
+    json_t *body;      /* NULL for a 204, a text, or a refusal that is not JSON. */
+    char *text;        /* The answer as received, NUL-terminated. */
     char proxy[CLI_PROXY_HINT_MAX]; /* cli_proxy_hint(), for an answer that is not JSON. */
 };
 
@@ -93,8 +94,7 @@ int cli_send(const struct cli_client *client, const struct cli_call *call,
 /* The same, but returns only the body, which the caller frees (json_decref). *out is NULL unless
  * the result is CLI_OK. out NULL: the body is not wanted. */
 int cli_fetch(const struct cli_client *client, const struct cli_call *call, json_t **out) MUST_USE;
-/* Print a document on stdout, indented and sorted; or the body of a reply. */
-void cli_print_json(const json_t *document);
+/* Print the body of a reply, as cli_print_data() does. */
 void cli_reply_print(const struct cli_reply *reply);
 void cli_reply_release(struct cli_reply *reply);
 /* The usual steps of a command: the request, its check, then the body as JSON (-o json) or by print
@@ -103,8 +103,8 @@ void cli_reply_release(struct cli_reply *reply);
 int cli_show(const struct cli_client *client, const struct cli_call *call,
              void (*print)(const json_t *body), int (*judge)(const json_t *body)) MUST_USE;
 /* The same for a command whose answer only says that it worked: prints the line `done` instead. */
-int cli_change(const struct cli_client *client, const struct cli_call *call, const char *done, ...)
-    __attribute__((format(printf, 3, 4))) MUST_USE;
+int cli_send_and_say(const struct cli_client *client, const struct cli_call *call, const char *done,
+                     ...) __attribute__((format(printf, 3, 4))) MUST_USE;
 /* cli_show() of a GET without a judge. */
 int cli_get(const struct cli_client *client, const char *path,
             void (*print)(const json_t *body)) MUST_USE;

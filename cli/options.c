@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "store/catalog/access/account_name.h"
 
@@ -15,6 +16,14 @@
 
 static struct cli_client client; /* Of all actions that are not standalone. */
 static const struct cli_option common_options[] = {CLI_CLIENT_OPTIONS(client), {0}};
+
+static struct cli_args started;
+static const struct cli_option change_options[] = {
+    CLI_OPTION("--dry-run", started.is_dry_run),
+    CLI_OPTION("--yes", started.is_sure),
+    CLI_OPTION("-y", started.is_sure),
+    {0},
+};
 
 static const struct cli_option *find_option(const struct cli_option *const *tables,
                                             const char *argument)
@@ -117,10 +126,16 @@ void cli_option_tables(const struct cli_action *action,
 {
     size_t n = 0;
 
+    if (action->options != NULL) {
+        tables[n++] = action->options;
+    }
+    if (action->changes) {
+        tables[n++] = change_options;
+    }
     if (!action->is_standalone) {
         tables[n++] = common_options;
     }
-    tables[n++] = action->options;
+    tables[n++] = cli_output_options;
     tables[n] = NULL;
 }
 
@@ -134,28 +149,33 @@ static int check_arity(const struct cli_arity *arity, const struct cli_args *arg
                               : cli_usage(args);
 }
 
-int cli_start(const struct cli_action *action, int argc, char **argv)
+int cli_start(const struct cli_command *command, int argc, char **argv)
 {
     static const struct cli_arity none = CLI_NONE("this command");
+    const struct cli_action *action = command->action;
     const struct cli_arity *arity = action->arity.hint != NULL ? &action->arity : &none;
-    struct cli_args args = {.items = argv + 1, .hint = arity->hint};
     const struct cli_option *tables[CLI_TABLES_MAX];
     int n, code;
 
     PRE(action->arity.hint != NULL || action->arity.most == 0);
-    client = (struct cli_client){0};
+    client = (struct cli_client){.blames_input = command->spelling == CLI_NEW};
+    started = (struct cli_args){.items = argv + 1,
+                                .hint = arity->hint,
+                                .setting = action->setting,
+                                .spelling = command->spelling};
     cli_option_tables(action, tables);
     n = take_options(argc, argv, tables);
     if (n < 0) {
         return CLI_USAGE;
     }
-    args.n = (size_t)n;
-    code = check_arity(arity, &args);
+    started.n = (size_t)n;
+    code = check_arity(arity, &started);
+    code = code == CLI_OK ? cli_output_ready() : code;
     if (code == CLI_OK && !action->is_standalone) {
         code = cli_client_ready(&client);
-        args.client = &client;
+        started.client = &client;
     }
-    return code == CLI_OK ? action->run(&args) : code;
+    return code == CLI_OK ? action->run(&started) : code;
 }
 
 int cli_usage(const struct cli_args *args)

@@ -8,16 +8,17 @@
 
 struct cli_action;
 struct cli_args;
+struct cli_command;
 struct cli_option;
 
-/* Run an action with this command line, and return its exit code. argv[0] is the command's name.
+/* Run a command with this command line, and return its exit code. argv[0] is its last word.
  * Options are "--name value" or "--name=value", and "--" ends them. Reorders argv. */
-int cli_start(const struct cli_action *action, int argc, char **argv) MUST_USE;
+int cli_start(const struct cli_command *command, int argc, char **argv) MUST_USE;
 /* For commands with further checks: print the hint of their arity, and return CLI_USAGE. */
 int cli_usage(const struct cli_args *args);
 
 /* All tables of options that an action takes, with NULL after the last. */
-#define CLI_TABLES_MAX 3
+#define CLI_TABLES_MAX 5
 void cli_option_tables(const struct cli_action *action,
                        const struct cli_option *tables[CLI_TABLES_MAX]);
 

@@ -174,7 +174,7 @@ static int run_serve(const struct cli_args *args)
 }
 
 const struct cli_command cli_serve_commands[] = {
-    {"serve", "Server", "run a node", usage,
+    {"serve", CLI_KEPT, "run a node", usage,
      CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true)},
     {0},
 };

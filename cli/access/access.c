@@ -90,7 +90,7 @@ static int run_deny(const struct cli_args *args)
 }
 
 const struct cli_command cli_access_commands[] = {
-    {"access grant", "Access", "grant rights to a user, a group or everybody",
+    {"access grant", CLI_KEPT, "grant rights to a user, a group or everybody",
      "Usage: caisson access grant SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
      "\n"
      "A subject is a user or robot, group:NAME, or anonymous: everybody, also without a\n"
@@ -101,7 +101,7 @@ const struct cli_command cli_access_commands[] = {
      "  caisson access grant alice 'add,attach:dev/**'\n"
      "  caisson access grant anonymous 'pull:public/**'\n",
      CLI_ACTION(run_grant, SUBJECT_AND_GRANTS)},
-    {"access revoke", "Access", "take back grants or refusals",
+    {"access revoke", CLI_KEPT, "take back grants or refusals",
      "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
      "\n"
      "Ends a grant of \"access grant\" with exactly this pattern, or else a refusal of \"access\n"
@@ -110,7 +110,7 @@ const struct cli_command cli_access_commands[] = {
      "Example:\n"
      "  caisson access revoke alice 'push:dev/**'\n",
      CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS)},
-    {"access deny", "Access", "refuse actions, even if a grant allows them",
+    {"access deny", CLI_KEPT, "refuse actions, even if a grant allows them",
      "Usage: caisson access deny SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
      "\n"
      "Applies to the subject, or to all members of a group, and overrides all grants. push\n"
@@ -119,7 +119,7 @@ const struct cli_command cli_access_commands[] = {
      "Example:\n"
      "  caisson access deny alice 'push:dev/secret/**'\n",
      CLI_ACTION(run_deny, SUBJECT_AND_GRANTS)},
-    {"access list", "Access", "list a subject's rights, and the groups that give them",
+    {"access list", CLI_KEPT, "list a subject's rights, and the groups that give them",
      "Usage: caisson access list SUBJECT [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "Example:\n"

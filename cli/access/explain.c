@@ -124,7 +124,7 @@ static int run_explain(const struct cli_args *args)
 }
 
 const struct cli_command cli_explain_commands[] = {
-    {"explain", "Access", "show why a user may do something, or not",
+    {"explain", CLI_KEPT, "show why a user may do something, or not",
      "Usage: caisson explain USER ACTION REPOSITORY [-o json] [CLIENT OPTIONS]\n"
      "       caisson explain --request ID [-o json] [CLIENT OPTIONS]\n"
      "\n"

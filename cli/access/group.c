@@ -153,16 +153,16 @@ static int run_show(const struct cli_args *args)
 }
 
 const struct cli_command cli_group_commands[] = {
-    {"group add", "Access", "create or change a group of users", add_usage,
+    {"group add", CLI_KEPT, "create or change a group of users", add_usage,
      CLI_ACTION(run_add, CLI_ONE_NAME("group"), add_options)},
-    {"group list", "Access", "list groups",
+    {"group list", CLI_KEPT, "list groups",
      "Usage: caisson group list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson group list\n",
      CLI_ACTION(run_list)},
-    {"group show", "Access", "show the members and grants of a group",
+    {"group show", CLI_KEPT, "show the members and grants of a group",
      "Usage: caisson group show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson group show web\n",
      CLI_ACTION(run_show, CLI_ONE_NAME("group"))},
-    {"group remove", "Access", "remove a group; its members stay",
+    {"group remove", CLI_KEPT, "remove a group; its members stay",
      "Usage: caisson group remove NAME [CLIENT OPTIONS]\n\nExample:\n  caisson group remove web\n",
      CLI_ACTION(run_remove, CLI_ONE_NAME("group"))},
     {0},

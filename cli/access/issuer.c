@@ -4,6 +4,7 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -139,7 +140,7 @@ static int run_put(const struct cli_args *args)
         return code;
     }
     code = cli_send(args->client, &call, &reply);
-    if (code == CLI_OK && cli_client_wants_json(args->client)) {
+    if (code == CLI_OK && cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (code == CLI_OK) {
         code = report_put(reply.body);
@@ -188,16 +189,16 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/issuers/%s", args->items[0])};
 
-    return cli_change(args->client, &call, "removed %s", args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed %s", args->items[0]);
 }
 
 const struct cli_command cli_issuer_commands[] = {
-    {"issuer put", "Access", "accept tokens or certificates of an issuer", put_usage,
+    {"issuer put", CLI_KEPT, "accept tokens or certificates of an issuer", put_usage,
      CLI_ACTION(run_put, CLI_ONE_NAME("issuer"), put_options)},
-    {"issuer list", "Access", "list issuers, and whether they have keys",
+    {"issuer list", CLI_KEPT, "list issuers, and whether they have keys",
      "Usage: caisson issuer list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson issuer list\n",
      CLI_ACTION(run_list)},
-    {"issuer remove", "Access", "remove an issuer, whose tokens are then refused",
+    {"issuer remove", CLI_KEPT, "remove an issuer, whose tokens are then refused",
      "Usage: caisson issuer remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson issuer remove github\n",
      CLI_ACTION(run_remove, CLI_ONE_NAME("issuer"))},

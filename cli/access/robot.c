@@ -139,12 +139,12 @@ static int run_list(const struct cli_args *args)
 }
 
 const struct cli_command cli_robot_commands[] = {
-    {"robot add", "Access", "create an account for a program, with a key", add_usage,
+    {"robot add", CLI_KEPT, "create an account for a program, with a key", add_usage,
      CLI_ACTION(run_add, CLI_ONE_NAME("robot"), add_options)},
-    {"robot rotate", "Access", "give a robot a new key", rotate_usage,
+    {"robot rotate", CLI_KEPT, "give a robot a new key", rotate_usage,
      CLI_ACTION(run_rotate, CLI_ONE_NAME("robot"), rotate_options)},
-    {"robot remove", "Access", "remove a robot", remove_usage,
+    {"robot remove", CLI_KEPT, "remove a robot", remove_usage,
      CLI_ACTION(run_remove, CLI_ONE_NAME("robot"))},
-    {"robot list", "Access", "list robots and their keys", list_usage, CLI_ACTION(run_list)},
+    {"robot list", CLI_KEPT, "list robots and their keys", list_usage, CLI_ACTION(run_list)},
     {0},
 };

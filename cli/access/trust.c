@@ -102,7 +102,7 @@ static int run_add(const struct cli_args *args)
     cli_add_text(call.body, "expires", given.expires);
     cli_add_text(call.body, "person", given.person);
     cli_add_text(call.body, "person_claim", given.person_claim);
-    return cli_change(args->client, &call, "matching jobs log in as %s", args->items[0]);
+    return cli_send_and_say(args->client, &call, "matching jobs log in as %s", args->items[0]);
 }
 
 static int run_remove(const struct cli_args *args)
@@ -110,7 +110,7 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/trust/%s", args->items[0])};
 
-    return cli_change(args->client, &call, "removed %s", args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed %s", args->items[0]);
 }
 
 /* --- list ------------------------------------------------------------------------------------- */
@@ -229,15 +229,15 @@ static int run_test(const struct cli_args *args)
 }
 
 const struct cli_command cli_trust_commands[] = {
-    {"trust add", "Access", "let jobs log in with their own tokens", add_usage,
+    {"trust add", CLI_KEPT, "let jobs log in with their own tokens", add_usage,
      CLI_ACTION(run_add, CLI_ONE_NAME("rule"), add_options)},
-    {"trust list", "Access", "list the rules for jobs",
+    {"trust list", CLI_KEPT, "list the rules for jobs",
      "Usage: caisson trust list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson trust list\n",
      CLI_ACTION(run_list)},
-    {"trust test", "Access", "show which rule a token or certificate matches", test_usage,
+    {"trust test", CLI_KEPT, "show which rule a token or certificate matches", test_usage,
      CLI_ACTION(run_test,
                 {1, 1, "name one file with a token or certificate, or - for standard input"})},
-    {"trust remove", "Access", "remove a rule; keys of its jobs end at once",
+    {"trust remove", CLI_KEPT, "remove a rule; keys of its jobs end at once",
      "Usage: caisson trust remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson trust remove web-ci\n",
      CLI_ACTION(run_remove, CLI_ONE_NAME("rule"))},

@@ -194,12 +194,12 @@ static int run_list(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_commands[] = {
-    {"user add", "Access", "create or change a user and their rights", add_usage,
+    {"user add", CLI_KEPT, "create or change a user and their rights", add_usage,
      CLI_ACTION(run_add, ONE_USER, options)},
-    {"user passwd", "Access", "change a password", passwd_usage,
+    {"user passwd", CLI_KEPT, "change a password", passwd_usage,
      CLI_ACTION(run_passwd, ONE_USER, options)},
-    {"user remove", "Access", "remove a user", remove_usage,
+    {"user remove", CLI_KEPT, "remove a user", remove_usage,
      CLI_ACTION(run_remove, ONE_USER, options)},
-    {"user list", "Access", "list users and their permissions", list_usage, CLI_ACTION(run_list)},
+    {"user list", CLI_KEPT, "list users and their permissions", list_usage, CLI_ACTION(run_list)},
     {0},
 };

@@ -9,6 +9,7 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "store/catalog/access/account_name.h"
 
@@ -149,7 +150,7 @@ static int import_line(struct import *import, struct bytes line)
 
 static void print_result(const struct import *import)
 {
-    if (cli_client_wants_json(&import->client)) {
+    if (cli_wants_data()) {
         printf("{\"imported\": %u, \"kept\": %u, \"not_taken\": %u}\n", import->n_new,
                import->n_kept, import->n_refused);
         return;
@@ -219,7 +220,7 @@ static int run_import(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_import_commands[] = {
-    {"user import", "Access", "import users of another registry", import_usage,
+    {"user import", CLI_KEPT, "import users of another registry", import_usage,
      CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE"}, options)},
     {0},
 };

@@ -9,6 +9,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "store/catalog/access/account_name.h"
@@ -128,7 +129,7 @@ static void print_page(struct request *request, const json_t *entries)
 {
     static const char *const headings[COLUMNS] = {"TIME",   "BY",     "FROM",
                                                   "ACTION", "OBJECT", "BEFORE -> AFTER"};
-    bool is_json = cli_client_wants_json(&request->client);
+    bool is_json = cli_wants_data();
     struct cli_table table = {0};
     const json_t *entry;
     size_t i;
@@ -238,7 +239,7 @@ static int run_audit(const struct cli_args *args)
 }
 
 const struct cli_command cli_audit_commands[] = {
-    {"audit", "Access", "show who changed what, from where, and what it was before",
+    {"audit", CLI_KEPT, "show who changed what, from where, and what it was before",
      "Usage: caisson audit [--follow] [--since TIME] [OPTIONS]\n"
      "\n"
      "Prints the audit trail, oldest entries first. With -o json each line is an object with "

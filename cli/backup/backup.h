@@ -5,6 +5,5 @@
 #define BACKUP_PLACE_USAGE                                                                         \
     "PLACE is a directory, or rclone:REMOTE:PATH for a bucket or other storage that rclone\n"      \
     "supports: 'rclone config' creates a REMOTE.\n"
-#define BACKUP_GROUP "Backups"
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "cli/backup/parallel.h"
-#include "cli/backup/progress.h"
+#include "cli/progress.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/table.h"

@@ -16,13 +16,14 @@
 #include "cli/backup/contents.h"
 #include "cli/backup/notes.h"
 #include "cli/backup/parallel.h"
-#include "cli/backup/progress.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
+#include "cli/progress.h"
 #include "cli/report.h"
 #include "cli/transfer/source.h"
 #include "store/catalog/catalog_read.h"
@@ -445,7 +446,7 @@ static int report(const struct creation *creation)
     size_t n_missing = json_array_size(creation->missing) - creation->n_cached - creation->n_away;
     char all[BYTE_SIZE_TEXT_MAX], copied[BYTE_SIZE_TEXT_MAX];
 
-    if (cli_client_wants_json(&creation->client)) {
+    if (cli_wants_data()) {
         json_t *body =
             json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:O, s:I}", "backup", creation->name, "place",
                       given.to, "blobs", (json_int_t)creation->contents.n, "bytes",
@@ -454,7 +455,7 @@ static int report(const struct creation *creation)
                       "copied_bytes", (json_int_t)creation->progress.done, "missing",
                       creation->missing, "unreachable", (json_int_t)creation->n_away);
 
-        cli_print_json(body);
+        cli_print_data(body);
         json_decref(body);
     } else {
         byte_size_format(creation->contents.bytes, all);
@@ -550,7 +551,7 @@ static int run_create(const struct cli_args *args)
 }
 
 const struct cli_command cli_backup_commands[] = {
-    {"backup create", BACKUP_GROUP, "copy a running cluster, or what is new in it", create_usage,
+    {"backup create", CLI_KEPT, "copy a running cluster, or what is new in it", create_usage,
      CLI_ACTION(run_create, {0, 0, "name the place of the backup: --to PLACE"}, options)},
     {0},
 };

@@ -6,15 +6,12 @@
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
 #include <stdio.h>
 #include <string.h>
-
-static struct {
-    const char *output;
-} given;
 
 static const char *const list_usage =
     "Usage: caisson backup list PLACE [-o json]\n"
@@ -68,12 +65,6 @@ static void print_list(const json_t *list)
     cli_table_list(columns, list);
 }
 
-static const struct cli_option options[] = {
-    CLI_OPTION("-o", given.output),
-    CLI_OPTION("--output", given.output),
-    {0},
-};
-
 static int run_list(const struct cli_args *args)
 {
     int code = CLI_OK;
@@ -82,17 +73,13 @@ static int run_list(const struct cli_args *args)
     json_t *list;
     enum error error;
 
-    if (given.output != NULL && strcmp(given.output, "json") != 0 &&
-        strcmp(given.output, "table") != 0) {
-        return cli_fail(CLI_USAGE, "--output is json or table");
-    }
     list = json_array();
     error = backup_store_open(args->items[0], &store, &why);
     if (error == OK) {
         error = gather(store, list, &code, &why);
     }
-    if (error == OK && given.output != NULL && strcmp(given.output, "json") == 0) {
-        cli_print_json(list);
+    if (error == OK && cli_wants_data()) {
+        cli_print_data(list);
     } else if (error == OK && code == CLI_OK && json_array_size(list) == 0) {
         fprintf(stderr, "caisson: there is no complete backup in %s\n", args->items[0]);
     } else if (error == OK) {
@@ -104,7 +91,7 @@ static int run_list(const struct cli_args *args)
 }
 
 const struct cli_command cli_backups_commands[] = {
-    {"backup list", BACKUP_GROUP, "show the backups in a place", list_usage,
-     CLI_ACTION(run_list, {1, 1, "name the place of the backups"}, options, .is_standalone = true)},
+    {"backup list", CLI_KEPT, "show the backups in a place", list_usage,
+     CLI_ACTION(run_list, {1, 1, "name the place of the backups"}, .is_standalone = true)},
     {0},
 };

@@ -18,6 +18,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "cli/output.h"
 #include "cli/place.h"
 #include "cli/report.h"
 #include "cli/transfer/copy.h"
@@ -314,9 +315,8 @@ static int report_repaired(const struct repair_result *repaired, int code)
 static int copy_images(struct restoring *restoring, struct source *source,
                        const struct names *names)
 {
-    struct copy_options options = {.source = source,
-                                   .is_overwriting = given.is_overwriting,
-                                   .is_quiet = cli_client_wants_json(&given.client)};
+    struct copy_options options = {
+        .source = source, .is_overwriting = given.is_overwriting, .is_quiet = cli_wants_data()};
     struct copy_result result = {0};
     struct repair_result repaired = {0};
     struct target *target = NULL;
@@ -349,7 +349,7 @@ static int copy_images(struct restoring *restoring, struct source *source,
     }
     record_transfer(&given.client, "restore", source->name, &plan);
     if (error == OK) {
-        code = outcome_print(&plan, source->name, &result, cli_client_wants_json(&given.client));
+        code = outcome_print(&plan, source->name, &result, cli_wants_data());
         code = report_repaired(&repaired, code);
     }
     plan_release(&plan);
@@ -463,7 +463,7 @@ static int run_restore(const struct cli_args *args)
 }
 
 const struct cli_command cli_restore_commands[] = {
-    {"backup restore", BACKUP_GROUP, "create a cluster from a backup, or copy images from it",
+    {"backup restore", CLI_KEPT, "create a cluster from a backup, or copy images from it",
      restore_usage,
      CLI_ACTION(run_restore, {1, 1, "name the place of the backup"}, options,
                 .is_standalone = true)},

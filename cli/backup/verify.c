@@ -12,6 +12,7 @@
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 
 #include <errno.h>
@@ -23,7 +24,7 @@
 #define PIECE_SIZE ((size_t)1 << 20)
 
 static struct {
-    const char *at, *output;
+    const char *at;
 } given;
 
 static const char *const verify_usage =
@@ -163,7 +164,7 @@ static int report(const struct verification *verification, bool is_json)
                                  (json_int_t)verification->contents.bytes, "damaged",
                                  verification->damaged, "missing", verification->missing);
 
-        cli_print_json(body);
+        cli_print_data(body);
         json_decref(body);
     } else {
         print_digests("damaged", verification->damaged);
@@ -184,8 +185,6 @@ static int report(const struct verification *verification, bool is_json)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--at", given.at),
-    CLI_OPTION("-o", given.output),
-    CLI_OPTION("--output", given.output),
     {0},
 };
 
@@ -196,10 +195,6 @@ static int run_verify(const struct cli_args *args)
     enum error error;
     int code;
 
-    if (given.output != NULL && strcmp(given.output, "json") != 0 &&
-        strcmp(given.output, "table") != 0) {
-        return cli_fail(CLI_USAGE, "--output is json or table");
-    }
     CHECK(uv_mutex_init(&verification.lock) == 0);
     verification.damaged = json_array();
     verification.missing = json_array();
@@ -207,9 +202,7 @@ static int run_verify(const struct cli_args *args)
     if (error == OK) {
         error = verify(&verification, given.at, &why);
     }
-    code = error == OK
-               ? report(&verification, given.output != NULL && strcmp(given.output, "json") == 0)
-               : cli_fail_with(error, &why);
+    code = error == OK ? report(&verification, cli_wants_data()) : cli_fail_with(error, &why);
     backup_store_close(verification.store);
     contents_release(&verification.contents);
     json_decref(verification.known);
@@ -220,7 +213,7 @@ static int run_verify(const struct cli_args *args)
 }
 
 const struct cli_command cli_verify_commands[] = {
-    {"backup verify", BACKUP_GROUP, "read a backup again and compare every digest", verify_usage,
+    {"backup verify", CLI_KEPT, "read a backup again and compare every digest", verify_usage,
      CLI_ACTION(run_verify, {1, 1, "name the place of the backups"}, options,
                 .is_standalone = true)},
     {0},

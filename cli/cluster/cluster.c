@@ -8,6 +8,7 @@
 #include "cli/client.h"
 #include "cli/doctor/ask.h"
 #include "cli/doctor/findings.h"
+#include "cli/output.h"
 #include "cli/place.h"
 #include "cli/recovery/lost.h"
 #include "cli/report.h"
@@ -244,7 +245,7 @@ static int run_status(const struct cli_args *args)
     struct cli_reply reply;
     int code = cli_send(args->client, &call, &reply);
 
-    if (code == CLI_OK && cli_client_wants_json(args->client)) {
+    if (code == CLI_OK && cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (code == CLI_OK) {
         print_status(args->client, reply.body);
@@ -308,9 +309,9 @@ static int run_token(const struct cli_args *args)
 }
 
 const struct cli_command cli_cluster_commands[] = {
-    {"cluster status", "Cluster", "show the members, and whether the cluster can lose one",
+    {"cluster status", CLI_KEPT, "show the members, and whether the cluster can lose one",
      status_usage, CLI_ACTION(run_status)},
-    {"cluster token", "Cluster", "create a token that lets a node join", token_usage,
+    {"cluster token", CLI_KEPT, "create a token that lets a node join", token_usage,
      CLI_ACTION(run_token, {1, 1, "it is `caisson cluster token create`", is_create},
                 token_options)},
     {0},

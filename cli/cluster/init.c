@@ -379,9 +379,9 @@ static int run_init(const struct cli_args *args)
 }
 
 const struct cli_command cli_cluster_init_commands[] = {
-    {"cluster init", "Cluster", "create a cluster, or open the installed node to others",
-     init_usage, CLI_ACTION(run_init, CLI_NONE("init"), init_options, .is_standalone = true)},
-    {"cluster move", "Cluster", "give this machine's node a new address", move_usage,
+    {"cluster init", CLI_KEPT, "create a cluster, or open the installed node to others", init_usage,
+     CLI_ACTION(run_init, CLI_NONE("init"), init_options, .is_standalone = true)},
+    {"cluster move", CLI_KEPT, "give this machine's node a new address", move_usage,
      CLI_ACTION(run_move, CLI_NONE("move"), move_options, .is_standalone = true)},
     {0},
 };

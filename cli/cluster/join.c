@@ -389,7 +389,7 @@ static int run_join(const struct cli_args *args)
 }
 
 const struct cli_command cli_cluster_join_commands[] = {
-    {"cluster join", "Cluster", "make this machine a member of a cluster", join_usage,
+    {"cluster join", CLI_KEPT, "make this machine a member of a cluster", join_usage,
      CLI_ACTION(run_join, CLI_NONE("join"), options, .is_standalone = true)},
     {0},
 };

@@ -94,7 +94,7 @@ static int run_transfer(const struct cli_args *args)
 }
 
 const struct cli_command cli_leader_commands[] = {
-    {"cluster transfer-leader", "Cluster", "make another node the leader", usage,
+    {"cluster transfer-leader", CLI_KEPT, "make another node the leader", usage,
      CLI_ACTION(run_transfer, {0, 1, "name one node, or none"})},
     {0},
 };

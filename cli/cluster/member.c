@@ -39,9 +39,9 @@ static int run_remove(const struct cli_args *args)
                                                    given.is_forced ? "?lose_data=true" : "")};
     int code = cli_client_ready(&given.client);
 
-    return code == CLI_OK
-               ? cli_change(&given.client, &call, "%s is not a member any more.", args->items[0])
-               : code;
+    return code == CLI_OK ? cli_send_and_say(&given.client, &call, "%s is not a member any more.",
+                                             args->items[0])
+                          : code;
 }
 
 /* `caisson cluster ca`: the CA of the certificates between members. */
@@ -81,17 +81,17 @@ static int run_ca(const struct cli_args *args)
     if (code != CLI_OK) {
         return code;
     }
-    return is_replace
-               ? cli_change(&given.client, &make,
-                            "There is a new CA; each node gets a certificate of it.")
-               : cli_change(&given.client, &forget, "Only the present CA counts from now on.");
+    return is_replace ? cli_send_and_say(&given.client, &make,
+                                         "There is a new CA; each node gets a certificate of it.")
+                      : cli_send_and_say(&given.client, &forget,
+                                         "Only the present CA counts from now on.");
 }
 
 const struct cli_command cli_member_commands[] = {
-    {"cluster remove", "Cluster", "remove a node from the cluster", remove_usage,
+    {"cluster remove", CLI_KEPT, "remove a node from the cluster", remove_usage,
      CLI_ACTION(run_remove, {1, 1, "which node? `caisson cluster status`"}, remove_options,
                 .is_standalone = true)},
-    {"cluster ca", "Cluster", "replace the CA between nodes", ca_usage,
+    {"cluster ca", CLI_KEPT, "replace the CA between nodes", ca_usage,
      CLI_ACTION(run_ca,
                 {1, 1, "it is `caisson cluster ca replace`, or `forget`, which may be forced"},
                 ca_options, .is_standalone = true)},

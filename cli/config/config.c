@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/config/files.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -13,7 +14,6 @@
 
 /* `caisson config ...`: the settings of a cluster as files. */
 
-#define GROUP      "Cluster"
 #define PATH       "/api/v1/config"
 #define ONE_FOLDER {0, 1, "name one folder: -f DIR"}
 
@@ -178,7 +178,7 @@ static int run_diff(const struct cli_args *args)
         return code == CLI_FAILED ? CLI_USAGE : code; /* 1 means that there are differences. */
     }
     n = json_array_size(json_object_get(answer, "changes"));
-    if (cli_client_wants_json(args->client)) {
+    if (cli_wants_data()) {
         print_json(answer);
     } else if (n == 0) {
         printf("The cluster has the settings in the files.\n");
@@ -233,7 +233,7 @@ static int run_apply(const struct cli_args *args)
 
     code = code != CLI_OK ? code : ask(args->client, settings, NULL, &planned);
     if (code == CLI_OK) {
-        wants_json = cli_client_wants_json(args->client);
+        wants_json = cli_wants_data();
         n = json_array_size(json_object_get(planned, "changes"));
         if (!wants_json) {
             print_changes(planned);
@@ -257,11 +257,11 @@ static int run_apply(const struct cli_args *args)
 }
 
 const struct cli_command cli_config_commands[] = {
-    {"config export", GROUP, "write the cluster's settings to files", export_usage,
+    {"config export", CLI_KEPT, "write the cluster's settings to files", export_usage,
      CLI_ACTION(run_export, {1, 1, "name the folder for the files"}, export_options)},
-    {"config diff", GROUP, "show differences between the cluster and the files", diff_usage,
+    {"config diff", CLI_KEPT, "show differences between the cluster and the files", diff_usage,
      CLI_ACTION(run_diff, ONE_FOLDER, files_options)},
-    {"config apply", GROUP, "change the cluster's settings to those in the files", apply_usage,
+    {"config apply", CLI_KEPT, "change the cluster's settings to those in the files", apply_usage,
      CLI_ACTION(run_apply, ONE_FOLDER, files_options)},
     {0},
 };

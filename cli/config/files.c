@@ -7,9 +7,9 @@
 #include "base/nearest.h"
 #include "base/text/name.h"
 #include "cli/config/folder.h"
-#include "cli/config/yaml_write.h"
 #include "cli/input.h"
 #include "cli/report.h"
+#include "cli/yaml_write.h"
 #include "node/api/config/kinds.h"
 #include "node/api/yaml_json.h"
 

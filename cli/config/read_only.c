@@ -2,6 +2,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -60,9 +61,8 @@ static int switch_off(const struct cli_client *client, const char *glob)
     if (glob != NULL && !cli_is_plain(glob, "*/", 200)) {
         return cli_fail(CLI_USAGE, "--repositories is a pattern such as dev/**");
     }
-    code = cli_change(client, &call, "%s is no longer read-only", glob != NULL ? glob : "**");
-    return code != CLI_OK || cli_client_wants_json(client) ? code
-                                                           : cli_get(client, PATH, print_rest);
+    code = cli_send_and_say(client, &call, "%s is no longer read-only", glob != NULL ? glob : "**");
+    return code != CLI_OK || cli_wants_data() ? code : cli_get(client, PATH, print_rest);
 }
 
 static const struct cli_option options[] = {
@@ -89,7 +89,7 @@ static int run_read_only(const struct cli_args *args)
 }
 
 const struct cli_command cli_read_only_commands[] = {
-    {"settings read-only", "Storage", "refuse all changes to repositories for a while",
+    {"settings read-only", CLI_KEPT, "refuse all changes to repositories for a while",
      "Usage: caisson settings read-only [on|off] [--repositories GLOB] [--text TEXT]\n"
      "\n"
      "  --repositories GLOB  only these (default: all)\n"

@@ -12,8 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GROUP "Storage"
-
 static struct {
     const char *lease, *untagged, *glob, *holder, *time;
     const char *audit, *tag_history, *promotions;
@@ -322,21 +320,21 @@ static int run_end(const struct cli_args *args)
     }
     call.path = CLI_PATH("/api/v1/leases?repository=%s&digest=%s&holder=%s", args->items[0],
                          args->items[1], given.holder);
-    return cli_change(args->client, &call, "ended");
+    return cli_send_and_say(args->client, &call, "ended");
 }
 
 const struct cli_command cli_gc_commands[] = {
-    {"gc", GROUP, "collect unreferenced content now, or show it", gc_usage,
+    {"gc", CLI_KEPT, "collect unreferenced content now, or show it", gc_usage,
      CLI_ACTION(run_gc, CLI_NONE("gc"), gc_options)},
-    {"gc why", GROUP, "show why a blob or manifest is kept, and until when", why_usage,
+    {"gc why", CLI_KEPT, "show why a blob or manifest is kept, and until when", why_usage,
      CLI_ACTION(run_why, {1, 1, "name one digest: caisson gc why sha256:...", is_short_and_plain})},
-    {"gc settings", GROUP, "show or set how long unused content and history stay", settings_usage,
-     CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options)},
-    {"lease list", GROUP, "list the leases: which images are running, and where", list_usage,
+    {"gc settings", CLI_KEPT, "show or set how long unused content and history stay",
+     settings_usage, CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options)},
+    {"lease list", CLI_KEPT, "list the leases: which images are running, and where", list_usage,
      CLI_ACTION(run_list, {0, 1, "name one repository, or none", is_short_and_plain})},
-    {"lease put", GROUP, "keep an image while it is running", put_usage,
+    {"lease put", CLI_KEPT, "keep an image while it is running", put_usage,
      CLI_ACTION(run_put, LEASE, put_options)},
-    {"lease end", GROUP, "end the lease of an image that no longer runs", end_usage,
+    {"lease end", CLI_KEPT, "end the lease of an image that no longer runs", end_usage,
      CLI_ACTION(run_end, LEASE, end_options)},
     {0},
 };

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/place.h"
 #include "cli/report.h"
 
@@ -118,7 +119,7 @@ static int wait_for(struct request *request, const char *id)
             usleep(POLL_US);
             continue;
         }
-        if (code == CLI_OK && cli_client_wants_json(&request->client)) {
+        if (code == CLI_OK && cli_wants_data()) {
             cli_reply_print(&reply);
         } else if (code == CLI_OK) {
             print(reply.body);
@@ -171,7 +172,7 @@ static int run(const struct cli_args *args)
 }
 
 const struct cli_command cli_proof_commands[] = {
-    {"verify-copies", "Storage", "make every node prove its copies of an image", usage,
+    {"verify-copies", CLI_KEPT, "make every node prove its copies of an image", usage,
      CLI_ACTION(run, {1, 1, "verify-copies takes one image"}, options)},
     {0},
 };

@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GROUP "Storage"
-
 static struct {
     const char *glob, *copies, *quorum, *bytes, *tags;
     bool is_forced;
@@ -61,7 +59,7 @@ static int forget(const struct cli_args *args, const char *kind)
     if (!glob_is_plain(args->items[0])) {
         return cli_fail(CLI_USAGE, "name a pattern of repositories such as dev/**");
     }
-    return cli_change(args->client, &call, "removed");
+    return cli_send_and_say(args->client, &call, "removed");
 }
 
 /* --- settings --------------------------------------------------------------------------------- */
@@ -201,10 +199,10 @@ static int run_quota_delete(const struct cli_args *args)
 }
 
 const struct cli_command cli_quota_commands[] = {
-    {"settings show", GROUP, "show how many nodes store each blob",
+    {"settings show", CLI_KEPT, "show how many nodes store each blob",
      "Usage: caisson settings show\n\nExample:\n  caisson settings show -o json\n",
      CLI_ACTION(run_settings_show)},
-    {"settings set", GROUP, "set how many nodes store each blob",
+    {"settings set", CLI_KEPT, "set how many nodes store each blob",
      "Usage: caisson settings set [--repositories GLOB] [--copies N] [--write-quorum N] [--force]\n"
      "\n"
      "  --repositories GLOB  only for these (the longest matching pattern applies)\n"
@@ -215,12 +213,12 @@ const struct cli_command cli_quota_commands[] = {
      "Example:\n  caisson settings set --repositories 'scratch/**' --copies 2\n",
      CLI_ACTION(run_settings_set, {0, 0, "say --copies, --write-quorum or both"},
                 settings_options)},
-    {"settings reset", GROUP, "remove the setting of a pattern",
+    {"settings reset", CLI_KEPT, "remove the setting of a pattern",
      "Usage: caisson settings reset GLOB\n\nExample:\n  caisson settings reset 'scratch/**'\n",
      CLI_ACTION(run_settings_reset, {1, 1, "name the pattern: see caisson settings show"})},
-    {"quota show", GROUP, "list quotas and their usage",
+    {"quota show", CLI_KEPT, "list quotas and their usage",
      "Usage: caisson quota show\n\nExample:\n  caisson quota show\n", CLI_ACTION(run_quota_show)},
-    {"quota set", GROUP, "limit the size and the tags of repositories",
+    {"quota set", CLI_KEPT, "limit the size and the tags of repositories",
      "Usage: caisson quota set GLOB [--bytes SIZE] [--tags N] [--force]\n"
      "\n"
      "Content counts once in each repository, even if several images share it. This replaces the\n"
@@ -231,7 +229,7 @@ const struct cli_command cli_quota_commands[] = {
      CLI_ACTION(run_quota_set,
                 {1, 1, "name a pattern of repositories, and --bytes, --tags or both"},
                 quota_options)},
-    {"quota delete", GROUP, "remove a quota",
+    {"quota delete", CLI_KEPT, "remove a quota",
      "Usage: caisson quota delete GLOB\n\nExample:\n  caisson quota delete 'dev/**'\n",
      CLI_ACTION(run_quota_delete, {1, 1, "name the pattern: see caisson quota show"})},
     {0},

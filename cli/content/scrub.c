@@ -114,9 +114,9 @@ static int run_start(const struct cli_args *args)
 }
 
 const struct cli_command cli_scrub_commands[] = {
-    {"scrub status", "Cluster", "show the progress of a node's scrub, and the damage found",
+    {"scrub status", CLI_KEPT, "show the progress of a node's scrub, and the damage found",
      status_usage, CLI_ACTION(run_status)},
-    {"scrub start", "Cluster", "make a node read and check all of its blobs now", start_usage,
+    {"scrub start", CLI_KEPT, "make a node read and check all of its blobs now", start_usage,
      CLI_ACTION(run_start, CLI_NONE("start"), start_options)},
     {0},
 };

@@ -3,12 +3,11 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/table.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define GROUP "Storage"
 
 static const char *const list_usage =
     "Usage: caisson uploads [CLIENT OPTIONS]\n"
@@ -73,14 +72,14 @@ static int run_cancel(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/uploads/%s", args->items[0])};
 
-    return cli_client_wants_json(args->client)
-               ? cli_change(args->client, &call, "{\"canceled\": \"%s\"}", args->items[0])
-               : cli_change(args->client, &call, "canceled");
+    return cli_wants_data()
+               ? cli_send_and_say(args->client, &call, "{\"canceled\": \"%s\"}", args->items[0])
+               : cli_send_and_say(args->client, &call, "canceled");
 }
 
 const struct cli_command cli_uploads_commands[] = {
-    {"uploads", GROUP, "list unfinished uploads", list_usage, CLI_ACTION(run_list)},
-    {"uploads cancel", GROUP, "end an unfinished upload", cancel_usage,
+    {"uploads", CLI_KEPT, "list unfinished uploads", list_usage, CLI_ACTION(run_list)},
+    {"uploads cancel", CLI_KEPT, "end an unfinished upload", cancel_usage,
      CLI_ACTION(run_cancel, {1, 1, "name one upload by its id: see caisson uploads", is_id})},
     {0},
 };

@@ -11,6 +11,7 @@
 #include "cli/doctor/machine.h"
 #include "cli/installed.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
@@ -241,7 +242,7 @@ static int run_doctor(const struct cli_args *args)
         }
         ask_cluster(&client, found);
     }
-    if (client.output != NULL && strcmp(client.output, "json") == 0) {
+    if (cli_wants_data()) {
         json_t *json = findings_json(found);
         char *text = json_dumps(json, JSON_INDENT(2));
 
@@ -258,7 +259,7 @@ static int run_doctor(const struct cli_args *args)
 }
 
 const struct cli_command cli_doctor_commands[] = {
-    {"doctor", "Cluster", "find problems of this machine and the cluster", usage,
+    {"doctor", CLI_KEPT, "find problems of this machine and the cluster", usage,
      CLI_ACTION(run_doctor, {0, 0, "doctor takes no argument"}, options, .is_standalone = true)},
     {0},
 };

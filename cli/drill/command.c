@@ -17,6 +17,7 @@
 #include "cli/drill/local.h"
 #include "cli/drill/report.h"
 #include "cli/drill/run.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "store/catalog/name.h"
 
@@ -322,7 +323,7 @@ static int conclude(struct drill_command *drill, const struct drill_result *resu
         code = cli_fail(CLI_FAILED, "%s", why.text);
     }
     buffer_init(&text, DRILL_REPORT_MAX);
-    if (cli_client_wants_json(&drill->client)) {
+    if (cli_wants_data()) {
         json_write(&text, report);
         buffer_append_byte(&text, '\n');
     } else {
@@ -473,7 +474,7 @@ static int run_drill(const struct cli_args *args)
 }
 
 const struct cli_command cli_drill_commands[] = {
-    {"drill", "Cluster", "cause failures under load, and measure their effects", usage,
+    {"drill", CLI_KEPT, "cause failures under load, and measure their effects", usage,
      CLI_ACTION(run_drill, {0, CLI_ANY, "name kinds of drills"}, options)},
     {0},
 };

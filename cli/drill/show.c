@@ -150,10 +150,10 @@ static int run_report(const struct cli_args *args)
 }
 
 const struct cli_command cli_drill_show_commands[] = {
-    {"drill list", "Cluster", "list the stored drills", list_usage, CLI_ACTION(run_list)},
-    {"drill show", "Cluster", "show a drill, and who recorded it", show_usage,
+    {"drill list", CLI_KEPT, "list the stored drills", list_usage, CLI_ACTION(run_list)},
+    {"drill show", CLI_KEPT, "show a drill, and who recorded it", show_usage,
      CLI_ACTION(run_show, ONE_DRILL)},
-    {"drill report", "Cluster", "print a drill's report as text, JSON or a page", report_usage,
+    {"drill report", CLI_KEPT, "print a drill's report as text, JSON or a page", report_usage,
      CLI_ACTION(run_report, ONE_DRILL, report_options)},
     {0},
 };

@@ -80,7 +80,7 @@ static int run(const struct cli_args *args)
 }
 
 const struct cli_command cli_provider_commands[] = {
-    {"credential-provider", "Access", "log the kubelet in with a pod's token", usage,
+    {"credential-provider", CLI_KEPT, "log the kubelet in with a pod's token", usage,
      CLI_ACTION(run, {0, 0, "the request is on standard input: there are no arguments"}, options,
                 .is_standalone = true)},
     {0},

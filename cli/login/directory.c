@@ -81,8 +81,9 @@ static int run_put(const struct cli_args *args)
         json_decref(call.body);
         return CLI_USAGE;
     }
-    return cli_change(args->client, &call,
-                      "The directory %s is set. Try it: caisson access test %s USER", name, name);
+    return cli_send_and_say(args->client, &call,
+                            "The directory %s is set. Try it: caisson access test %s USER", name,
+                            name);
 }
 
 /* --- list, remove ----------------------------------------------------------------------------- */
@@ -110,7 +111,7 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/directories/%s", args->items[0])};
 
-    return cli_change(args->client, &call, "removed");
+    return cli_send_and_say(args->client, &call, "removed");
 }
 
 /* --- test ------------------------------------------------------------------------------------- */
@@ -222,17 +223,18 @@ static int link_user(const struct cli_args *args, const char *method)
     call.path = CLI_PATH("/api/v1/users/%s/sources/%s", CLI_ENCODED(args->items[0]), provider);
     if (strcmp(method, "PUT") == 0 && given.id != NULL) {
         call.body = json_pack("{s:s}", "id", given.id);
-        return call.body != NULL ? cli_change(args->client, &call, "%s is linked to %s at %s",
-                                              args->items[0], given.id, provider)
+        return call.body != NULL ? cli_send_and_say(args->client, &call, "%s is linked to %s at %s",
+                                                    args->items[0], given.id, provider)
                                  : cli_fail(CLI_USAGE, "the id is not UTF-8");
     }
     if (strcmp(method, "PUT") == 0) {
         call.body = json_object();
-        return cli_change(args->client, &call, "%s logs in with the password of the directory %s",
-                          args->items[0], provider);
+        return cli_send_and_say(args->client, &call,
+                                "%s logs in with the password of the directory %s", args->items[0],
+                                provider);
     }
-    return cli_change(args->client, &call, "%s is no longer linked to %s", args->items[0],
-                      provider);
+    return cli_send_and_say(args->client, &call, "%s is no longer linked to %s", args->items[0],
+                            provider);
 }
 
 static int run_link(const struct cli_args *args)
@@ -246,17 +248,17 @@ static int run_unlink(const struct cli_args *args)
 }
 
 const struct cli_command cli_directory_commands[] = {
-    {"directory put", "Access", "let users of a company's directory log in", put_usage,
+    {"directory put", CLI_KEPT, "let users of a company's directory log in", put_usage,
      CLI_ACTION(run_put, {1, 1, "name one file"})},
-    {"directory list", "Access", "list directories, and whether they answer",
+    {"directory list", CLI_KEPT, "list directories, and whether they answer",
      "Usage: caisson directory list [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson directory list\n",
      CLI_ACTION(run_list)},
-    {"directory remove", "Access", "remove a directory; accounts stay, but cannot log in",
+    {"directory remove", CLI_KEPT, "remove a directory; accounts stay, but cannot log in",
      "Usage: caisson directory remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson directory remove corp\n",
      CLI_ACTION(run_remove, {1, 1, "name one directory", cli_is_name})},
-    {"access test", "Access", "try a login at a directory or issuer, step by step",
+    {"access test", CLI_KEPT, "try a login at a directory or issuer, step by step",
      "Usage: caisson access test DIRECTORY USER [-o json] [CLIENT OPTIONS]\n"
      "       caisson access test ISSUER [--token-file F] [-o json] [CLIENT OPTIONS]\n"
      "\n"
@@ -274,7 +276,7 @@ const struct cli_command cli_directory_commands[] = {
      "  caisson access test okta\n",
      CLI_ACTION(run_test, {1, 2, "name a directory and a user there, or an issuer", cli_is_name},
                 test_options)},
-    {"user link", "Access", "link a user to a person in a directory or at an issuer",
+    {"user link", CLI_KEPT, "link a user to a person in a directory or at an issuer",
      "Usage: caisson user link NAME --directory DIRECTORY [CLIENT OPTIONS]\n"
      "       caisson user link NAME --issuer ISSUER --id ID [CLIENT OPTIONS]\n"
      "\n"
@@ -286,7 +288,7 @@ const struct cli_command cli_directory_commands[] = {
      "  caisson user link alice --directory corp\n"
      "  caisson user link alice --issuer github --id 583231\n",
      CLI_ACTION(run_link, ONE_USER, link_options)},
-    {"user unlink", "Access", "remove such a link; the user stays",
+    {"user unlink", CLI_KEPT, "remove such a link; the user stays",
      "Usage: caisson user unlink NAME --directory DIRECTORY | --issuer ISSUER\n"
      "                           [CLIENT OPTIONS]\n"
      "\n"

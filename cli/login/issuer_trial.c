@@ -6,6 +6,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/input.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -112,7 +113,7 @@ int issuer_trial_run(const struct cli_client *client, const char *issuer, const 
     json_object_set_new(call.body, "callback",
                         json_sprintf("%.*s/api/v1/access/callback", (int)size, client->server));
     code = cli_show(client, &call, print_trial, judge_trial);
-    if ((code == CLI_OK || code == CLI_FAILED) && !cli_client_wants_json(client)) {
+    if ((code == CLI_OK || code == CLI_FAILED) && !cli_wants_data()) {
         print_failures(client, issuer);
     }
     return code;

@@ -74,7 +74,7 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH(KEYS "/%s", CLI_ENCODED(args->items[0]))};
 
-    return cli_change(args->client, &call, "%s is revoked", args->items[0]);
+    return cli_send_and_say(args->client, &call, "%s is revoked", args->items[0]);
 }
 
 static const char *const list_usage = "Usage: caisson key list [-o json] [CLIENT OPTIONS]\n"
@@ -103,11 +103,11 @@ static int run_list(const struct cli_args *args)
 }
 
 const struct cli_command cli_key_commands[] = {
-    {"key add", "Access", "create a key for your programs", add_usage,
+    {"key add", CLI_KEPT, "create a key for your programs", add_usage,
      CLI_ACTION(run_add, {1, 1, "name the place of one key, such as 'laptop'"}, add_options)},
-    {"key remove", "Access", "revoke a key", remove_usage,
+    {"key remove", CLI_KEPT, "revoke a key", remove_usage,
      CLI_ACTION(run_remove,
                 {1, 1, "name one key as `caisson key list` shows it: alice@laptop", is_key_name})},
-    {"key list", "Access", "list keys", list_usage, CLI_ACTION(run_list)},
+    {"key list", CLI_KEPT, "list keys", list_usage, CLI_ACTION(run_list)},
     {0},
 };

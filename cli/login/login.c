@@ -10,8 +10,8 @@
 #include "cli/login/docker_config.h"
 #include "cli/login/job_key.h"
 #include "cli/login/login_sign_on.h"
-#include "cli/login/prompt.h"
 #include "cli/options.h"
+#include "cli/prompt.h"
 #include "cli/report.h"
 #include "node/core/host.h"
 #include "store/catalog/access/keys.h"
@@ -421,10 +421,10 @@ static int run_logout(const struct cli_args *args)
 }
 
 const struct cli_command cli_login_commands[] = {
-    {"login", "Access", "log in with docker and other clients", login_usage,
+    {"login", CLI_KEPT, "log in with docker and other clients", login_usage,
      CLI_ACTION(run_login, {1, 1, "name one registry: caisson login registry.example.com"},
                 login_options, .is_standalone = true)},
-    {"logout", "Access", "revoke that login", logout_usage,
+    {"logout", CLI_KEPT, "revoke that login", logout_usage,
      CLI_ACTION(run_logout, {1, 1, "name one registry: caisson logout registry.example.com"},
                 logout_options, .is_standalone = true)},
     {0},

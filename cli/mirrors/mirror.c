@@ -229,9 +229,9 @@ static int run_run(const struct cli_args *args)
     const struct cli_call call = {.method = "POST",
                                   .path = CLI_PATH("/api/v1/mirrors/%s/run", args->items[0])};
 
-    return cli_change(args->client, &call,
-                      "%s checks for changes now; `caisson mirror status %s` shows them",
-                      args->items[0], args->items[0]);
+    return cli_send_and_say(args->client, &call,
+                            "%s checks for changes now; `caisson mirror status %s` shows them",
+                            args->items[0], args->items[0]);
 }
 
 static int run_remove(const struct cli_args *args)
@@ -239,32 +239,32 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/mirrors/%s", args->items[0])};
 
-    return cli_change(args->client, &call,
-                      "removed %s; its images stay until their remote needs the space",
-                      args->items[0]);
+    return cli_send_and_say(args->client, &call,
+                            "removed %s; its images stay until their remote needs the space",
+                            args->items[0]);
 }
 
 const struct cli_command cli_mirror_commands[] = {
-    {"mirror put", REMOTE_GROUP, "fetch images of another registry on a schedule", put_usage,
+    {"mirror put", CLI_KEPT, "fetch images of another registry on a schedule", put_usage,
      CLI_ACTION(run_put, {1, 1, "name one file, or '-' for standard input"})},
-    {"mirror list", REMOTE_GROUP, "list the mirrors, and how far behind they are",
+    {"mirror list", CLI_KEPT, "list the mirrors, and how far behind they are",
      "Usage: caisson mirror list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson mirror list\n",
      CLI_ACTION(run_list)},
-    {"mirror show", REMOTE_GROUP, "show the settings of a mirror",
+    {"mirror show", CLI_KEPT, "show the settings of a mirror",
      "Usage: caisson mirror show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson mirror show kube\n",
      CLI_ACTION(run_show, ONE_MIRROR)},
-    {"mirror run", REMOTE_GROUP, "let a mirror check for changes now",
+    {"mirror run", CLI_KEPT, "let a mirror check for changes now",
      "Usage: caisson mirror run NAME [CLIENT OPTIONS]\n\nExample:\n  caisson mirror run kube\n",
      CLI_ACTION(run_run, ONE_MIRROR)},
-    {"mirror status", REMOTE_GROUP, "show the last changes and failures of a mirror",
+    {"mirror status", CLI_KEPT, "show the last changes and failures of a mirror",
      "Usage: caisson mirror status NAME [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "The exit code is 1 if the last check of a repository failed, or nothing is chosen.\n"
      "\n"
      "Example:\n  caisson mirror status kube\n",
      CLI_ACTION(run_status, ONE_MIRROR)},
-    {"mirror remove", REMOTE_GROUP, "remove a mirror; its images stay",
+    {"mirror remove", CLI_KEPT, "remove a mirror; its images stay",
      "Usage: caisson mirror remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson mirror remove kube\n",
      CLI_ACTION(run_remove, ONE_MIRROR)},

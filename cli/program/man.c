@@ -59,9 +59,6 @@ void cli_man_print(const struct cli_command *commands)
                "between stages by promotion, through gates that the replicated state decides.");
     printf(".SH COMMANDS\n");
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (command == commands || strcmp(command[-1].group, command->group) != 0) {
-            printf(".SS %s\n", command->group);
-        }
         print_command(command);
     }
     printf(".SH ENVIRONMENT\n");

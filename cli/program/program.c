@@ -36,9 +36,6 @@ static void print_help(const struct cli_command *commands)
     printf("Caisson, a highly available container registry.\n\n"
            "Usage: caisson COMMAND [OPTIONS]\n");
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (command == commands || strcmp(command[-1].group, command->group) != 0) {
-            printf("\n%s:\n", command->group);
-        }
         printf("  %-24s %s\n", command->name, command->summary);
     }
     printf("\n%s\n%s", cli_client_usage, examples);
@@ -219,7 +216,7 @@ static int run_command(const struct cli_command *commands, int argc, char **argv
         return print_command_help(commands, argc - 1, argv + 1);
     }
     cli_environment_clean();
-    return cli_start(found->action, argc - words, argv + words);
+    return cli_start(found, argc - words, argv + words);
 }
 
 /* The rows of all tables as one, which the caller free()s. */

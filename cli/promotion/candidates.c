@@ -11,8 +11,6 @@
 /* `caisson candidates` and `candidate show`: images that move through a pipeline together, and the
  * stages that they have reached. */
 
-#define GROUP "Promotions"
-
 static struct {
     const char *pipeline;
 } given;
@@ -112,7 +110,7 @@ static int run_show(const struct cli_args *args)
 }
 
 const struct cli_command cli_candidate_commands[] = {
-    {"candidates", GROUP, "list the images in a pipeline, and their stages",
+    {"candidates", CLI_KEPT, "list the images in a pipeline, and their stages",
      "Usage: caisson candidates --pipeline NAME\n"
      "\n"
      "A candidate is one image or a release set. Its id is made of its digests, so it is the\n"
@@ -121,7 +119,7 @@ const struct cli_command cli_candidate_commands[] = {
      "Example:\n"
      "  caisson candidates --pipeline shop\n",
      CLI_ACTION(run_list, {0, 0, "say which: caisson candidates --pipeline NAME"}, options)},
-    {"candidate show", GROUP, "show where the images of a candidate are",
+    {"candidate show", CLI_KEPT, "show where the images of a candidate are",
      "Usage: caisson candidate show ID --pipeline NAME\n\nExample:\n"
      "  caisson candidate show sha256:4f53... --pipeline shop\n",
      CLI_ACTION(run_show, {1, 1, "say which: caisson candidate show ID --pipeline NAME", is_id},

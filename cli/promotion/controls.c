@@ -159,7 +159,7 @@ static int lift_one(const struct cli_client *client, const char *id)
 {
     const struct cli_call request = {.method = "DELETE", .path = CLI_PATH("/api/v1/holds/%s", id)};
 
-    return cli_change(client, &request, "%s is lifted", id);
+    return cli_send_and_say(client, &request, "%s is lifted", id);
 }
 
 /* A digest may be in several quarantines, and is free only when all have ended. */
@@ -257,14 +257,13 @@ static int run_holds(const struct cli_args *args)
     return cli_get(args->client, "/api/v1/holds", print_holds);
 }
 
-#define GROUP "Promotions"
 #define END_OPTIONS                                                                                \
     "  --reason TEXT        shown to everyone who is stopped\n"                                    \
     "  --until TIME         time at which it ends, such as 2030-12-24T18:00:00Z\n"                 \
     "  --for TIME           how long it lasts, such as 4h\n"
 
 const struct cli_command cli_controls_commands[] = {
-    {"status-check", GROUP, "report the result of a check for a digest, or list reports",
+    {"status-check", CLI_KEPT, "report the result of a check for a digest, or list reports",
      "Usage: caisson status-check DIGEST --context NAME --state STATE [OPTIONS]\n"
      "       caisson status-check DIGEST\n"
      "\n"
@@ -281,7 +280,7 @@ const struct cli_command cli_controls_commands[] = {
      "  caisson status-check sha256:4f53...a1 --context e2e --state success --url "
      "https://ci.example/7\n",
      CLI_ACTION(run_status_check, ONE_DIGEST, check_options)},
-    {"freeze", GROUP, "stop promotions: of a stage, a pipeline, some repositories, or all",
+    {"freeze", CLI_KEPT, "stop promotions: of a stage, a pipeline, some repositories, or all",
      "Usage: caisson freeze [STAGE] --reason TEXT [OPTIONS]\n"
      "\n"
      "  --pipeline NAME      only this pipeline\n"
@@ -292,11 +291,11 @@ const struct cli_command cli_controls_commands[] = {
                 {0, 1, "say what to freeze: a stage, --pipeline, --repositories or --all",
                  cli_is_pipeline_name},
                 freeze_options)},
-    {"freeze lift", GROUP, "end a freeze",
+    {"freeze lift", CLI_KEPT, "end a freeze",
      "Usage: caisson freeze lift ID\n\nExample:\n"
      "  caisson freeze lift 01KAEXAMP1E0000000000000AB\n",
      CLI_ACTION(run_freeze_lift, {1, 1, "name one by its id: see caisson holds", is_hold})},
-    {"quarantine", GROUP, "block promotions of images with a digest, or pulls, too",
+    {"quarantine", CLI_KEPT, "block promotions of images with a digest, or pulls, too",
      "Usage: caisson quarantine DIGEST --reason TEXT [OPTIONS]\n"
      "\n"
      "DIGEST is that of a manifest, a config or a layer. Every image that contains it is blocked.\n"
@@ -304,7 +303,7 @@ const struct cli_command cli_controls_commands[] = {
      "  --block-pull         refuse pulls, too\n" END_OPTIONS "\nExample:\n"
      "  caisson quarantine sha256:4f53...a1 --block-pull --reason CVE-2026-1111\n",
      CLI_ACTION(run_quarantine, ONE_DIGEST, quarantine_options)},
-    {"quarantine lift", GROUP, "end a quarantine",
+    {"quarantine lift", CLI_KEPT, "end a quarantine",
      "Usage: caisson quarantine lift ID\n"
      "       caisson quarantine lift DIGEST\n"
      "\n"
@@ -313,7 +312,7 @@ const struct cli_command cli_controls_commands[] = {
      "  caisson quarantine lift 01KAEXAMP1E0000000000000AB\n",
      CLI_ACTION(run_quarantine_lift,
                 {1, 1, "name one by its id or its digest: see caisson holds", is_hold_or_digest})},
-    {"holds", GROUP, "list freezes and quarantined images",
+    {"holds", CLI_KEPT, "list freezes and quarantined images",
      "Usage: caisson holds\n\nExample:\n  caisson holds -o json\n", CLI_ACTION(run_holds)},
     {0},
 };

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 
@@ -49,7 +50,7 @@ static int show_promotion(const struct cli_args *args, bool is_approval, char *p
         return code;
     }
     snprintf(plan, size, "%s", given.plan != NULL ? given.plan : cli_text(reply.body, "plan_hash"));
-    if (!cli_client_wants_json(args->client)) {
+    if (!cli_wants_data()) {
         cli_promotion_print_items(reply.body);
         printf("plan %s\n\n", plan);
         if (is_approval) {
@@ -85,7 +86,7 @@ static int send_decision(const struct cli_args *args, const char *suffix, json_t
     if (code != CLI_OK) {
         return code;
     }
-    if (cli_client_wants_json(args->client)) {
+    if (cli_wants_data()) {
         cli_reply_print(&reply);
     } else {
         print_state(args->items[0], reply.body);

@@ -6,6 +6,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -302,7 +303,7 @@ static int request_rollback(const struct rollback_request *request, const json_t
 
 static int roll_back(const struct rollback_request *request, const json_t *plan)
 {
-    FILE *out = cli_client_wants_json(request->client) ? stderr : stdout;
+    FILE *out = cli_wants_data() ? stderr : stdout;
     const json_t *survey = json_object_get(plan, "rollback");
     const json_t *blocked = json_object_get(survey, "barred");
     json_t *items = items_of(json_object_get(plan, "repositories"));
@@ -341,10 +342,8 @@ static int run_rollback(const struct cli_args *args)
     return code;
 }
 
-#define GROUP "Promotions"
-
 const struct cli_command cli_environment_commands[] = {
-    {"env", GROUP, "show the images of a stage, now, at a revision or at a time",
+    {"env", CLI_KEPT, "show the images of a stage, now, at a revision or at a time",
      "Usage: caisson env STAGE --pipeline NAME [--revision N | --at TIME]\n"
      "\n"
      "Examples:\n"
@@ -353,13 +352,13 @@ const struct cli_command cli_environment_commands[] = {
      CLI_ACTION(run_environment,
                 {1, 1, "say which: caisson env STAGE --pipeline NAME", cli_is_pipeline_name},
                 environment_options)},
-    {"diff", GROUP, "show how the tags of two stages differ",
+    {"diff", CLI_KEPT, "show how the tags of two stages differ",
      "Usage: caisson diff STAGE STAGE --pipeline NAME\n\nExample:\n"
      "  caisson diff test prod --pipeline shop\n",
      CLI_ACTION(run_diff,
                 {2, 2, "say which: caisson diff STAGE STAGE --pipeline NAME", cli_is_pipeline_name},
                 diff_options)},
-    {"rollback", GROUP, "restore the tags of a stage at an earlier revision",
+    {"rollback", CLI_KEPT, "restore the tags of a stage at an earlier revision",
      "Usage: caisson rollback STAGE --pipeline NAME --to-revision N [OPTIONS]\n"
      "\n"
      "Undoes the promotions since then, by a promotion of its own: every tag that they moved gets\n"

@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -348,14 +349,12 @@ static int run_receipt(const struct cli_args *args)
     char path[128];
 
     return cli_promotion_path(args->items[0], "/receipt", path, sizeof path)
-               ? cli_get(args->client, path, cli_print_json)
+               ? cli_get(args->client, path, cli_print_data)
                : CLI_USAGE;
 }
 
-#define GROUP "Promotions"
-
 const struct cli_command cli_history_commands[] = {
-    {"history", GROUP, "list the revisions of a stage",
+    {"history", CLI_KEPT, "list the revisions of a stage",
      "Usage: caisson history STAGE --pipeline NAME [-n N] [--before REVISION]\n"
      "\n"
      "Lists the promotions into the stage, newest first, with their images, times and users.\n"
@@ -366,7 +365,7 @@ const struct cli_command cli_history_commands[] = {
      "  caisson history prod --pipeline shop -n 10\n",
      CLI_ACTION(run_history, {1, 1, "say which: caisson history STAGE --pipeline NAME", is_plain},
                 history_options)},
-    {"lock", GROUP, "print a stage's images by digest, for deployment",
+    {"lock", CLI_KEPT, "print a stage's images by digest, for deployment",
      "Usage: caisson lock STAGE --pipeline NAME [OPTIONS]\n"
      "\n"
      "Prints one image for each repository, all from one revision. By default, this is the image\n"
@@ -385,12 +384,12 @@ const struct cli_command cli_history_commands[] = {
      "  caisson lock prod --pipeline shop --format env > images.env\n",
      CLI_ACTION(run_lock, {1, 1, "say which: caisson lock STAGE --pipeline NAME", is_plain},
                 lock_options)},
-    {"digest", GROUP, "show a digest's stages, past and present, and its evidence",
+    {"digest", CLI_KEPT, "show a digest's stages, past and present, and its evidence",
      "Usage: caisson digest DIGEST\n\nExample:\n"
      "  caisson digest sha256:"
      "4f53cda18c2baa0c0354bb5f9a3ecbe5ed12ab4d8e11ba873c2f11161202b945\n",
      CLI_ACTION(run_digest, ONE_DIGEST)},
-    {"receipt", GROUP, "print the signed statement about a committed promotion",
+    {"receipt", CLI_KEPT, "print the signed statement about a committed promotion",
      "Usage: caisson receipt ID\n"
      "\n"
      "A DSSE envelope with an in-toto statement: subjects, plan, approvals, results of the\n"

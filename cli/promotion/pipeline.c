@@ -9,6 +9,7 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -89,7 +90,7 @@ static int run_apply(const struct cli_args *args)
                         "and dashes",
                         file);
     }
-    if (!given.is_dry_run && !cli_client_wants_json(args->client)) {
+    if (!given.is_dry_run && !cli_wants_data()) {
         number = number_in_force(args->client, name);
     }
     call.path = CLI_PATH("/api/v1/pipelines/%s%s", name, given.is_dry_run ? "?dry_run=1" : "");
@@ -99,7 +100,7 @@ static int run_apply(const struct cli_args *args)
         json_decref(document);
         return code;
     }
-    if (cli_client_wants_json(args->client)) {
+    if (cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (given.is_dry_run) {
         printf("the document is good; its revision would be %s\n",
@@ -117,7 +118,7 @@ static int run_apply(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    return cli_get(args->client, CLI_PATH("/api/v1/pipelines/%s", args->items[0]), cli_print_json);
+    return cli_get(args->client, CLI_PATH("/api/v1/pipelines/%s", args->items[0]), cli_print_data);
 }
 
 static void stages_cell(struct cli_table *table, const json_t *stages)
@@ -160,8 +161,8 @@ static int run_list(const struct cli_args *args)
     int code = cli_fetch(args->client,
                          &(struct cli_call){.method = "GET", .path = "/api/v1/pipelines"}, &body);
 
-    if (code == CLI_OK && cli_client_wants_json(args->client)) {
-        cli_print_json(body);
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(body);
     } else if (code == CLI_OK) {
         print_pipelines(args->client, json_object_get(body, "pipelines"));
     }

@@ -4,6 +4,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -207,7 +208,7 @@ static int show_and_decide(struct deciding *deciding, const struct cli_reply *ch
     char path[160];
     struct cli_call call = {.method = "POST", .path = path};
 
-    if (!cli_client_wants_json(deciding->client)) {
+    if (!cli_wants_data()) {
         print_change(deciding->document, change->body);
     } else if (deciding->decision == NULL) {
         cli_reply_print(change);
@@ -251,8 +252,7 @@ static int take(struct deciding *deciding, const char *revision, bool is_all)
     waiting = json_object_get(first.body, "waiting");
     if (revision != NULL && strcmp(revision, cli_text(first.body, "revision")) != 0) {
         code = cli_fail(CLI_CONFLICT, "another change waits than that of this revision");
-    } else if (json_array_size(waiting) <= 1 ||
-               (deciding->decision == NULL && cli_client_wants_json(deciding->client))) {
+    } else if (json_array_size(waiting) <= 1 || (deciding->decision == NULL && cli_wants_data())) {
         code = show_and_decide(deciding, &first);
     } else if (deciding->decision == NULL || is_all) {
         code = take_all(deciding, waiting);

@@ -10,6 +10,7 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "promotion/policy/pipeline.h"
@@ -382,10 +383,10 @@ static bool brings_nothing(const struct request *request, const json_t *body)
     is_nothing = cli_request(request->client, &call, &reply) == CLI_OK && reply.status == 200 &&
                  json_is_true(json_object_get(reply.body, "brings_nothing"));
     if (is_nothing) {
-        fprintf(cli_client_wants_json(request->client) ? stderr : stdout,
+        fprintf(cli_wants_data() ? stderr : stdout,
                 "nothing to promote: stage %s has everything that is attached\n", given.to);
     }
-    if (is_nothing && cli_client_wants_json(request->client)) {
+    if (is_nothing && cli_wants_data()) {
         cli_reply_print(&reply);
     }
     cli_reply_release(&reply);

@@ -8,6 +8,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -154,7 +155,7 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     if (wait_ms > 0 && !is_dry_run) {
         wait_for(client, wait_ms, &promotion);
     }
-    if (cli_client_wants_json(client)) {
+    if (cli_wants_data()) {
         json_dumpf(promotion, stdout, JSON_INDENT(2));
         printf("\n");
     } else {

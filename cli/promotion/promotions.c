@@ -5,6 +5,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -59,7 +60,7 @@ static int run_why(const struct cli_args *args)
     if (code != CLI_OK) {
         return code;
     }
-    if (cli_client_wants_json(args->client)) {
+    if (cli_wants_data()) {
         cli_reply_print(&reply);
     } else {
         printf("%s is %s\n\n", cli_text(reply.body, "id"), cli_text(reply.body, "state"));
@@ -163,10 +164,8 @@ static int run_list(const struct cli_args *args)
     "  --plan HASH      decide only if this is still the plan (default: the one shown)\n"          \
     "\nExit codes: 0 recorded, 2 not allowed, 4 changed meanwhile, 5 no quorum.\n"
 
-#define GROUP "Promotions"
-
 const struct cli_command cli_promotion_commands[] = {
-    {"promote", GROUP, "request the promotion of images to the next stage",
+    {"promote", CLI_KEPT, "request the promotion of images to the next stage",
      "Usage: caisson promote IMAGE... --to STAGE [OPTIONS]\n"
      "\n"
      "IMAGE is REPOSITORY:TAG or REPOSITORY@DIGEST of the previous stage. All images move\n"
@@ -194,7 +193,7 @@ const struct cli_command cli_promotion_commands[] = {
      "  caisson promote test/shop/web:1.4.2 --to prod --evidence\n"
      "  caisson promote --set release.yaml --to prod --wait 10m\n" EXIT_CODES,
      &cli_promote_action},
-    {"promotions", GROUP, "list promotions",
+    {"promotions", CLI_KEPT, "list promotions",
      "Usage: caisson promotions [--pipeline NAME] [--state STATE]\n"
      "\n"
      "  --pipeline NAME    only promotions of this pipeline\n"
@@ -205,28 +204,28 @@ const struct cli_command cli_promotion_commands[] = {
      "  caisson promotions --state open\n"
      "  caisson promotions --pipeline shop -o json\n",
      CLI_ACTION(run_list, {0, 0, "this command takes no names"}, list_options)},
-    {"promotion show", GROUP, "show one promotion",
+    {"promotion show", CLI_KEPT, "show one promotion",
      "Usage: caisson promotion show ID\n\nExample:\n"
      "  caisson promotion show 01KAEXAMP1E0000000000000AB\n",
      CLI_ACTION(run_show, ONE_PROMOTION)},
-    {"promotion cancel", GROUP, "cancel a promotion",
+    {"promotion cancel", CLI_KEPT, "cancel a promotion",
      "Usage: caisson promotion cancel ID [--comment TEXT]\n\nExample:\n"
      "  caisson promotion cancel 01KAEXAMP1E0000000000000AB --comment 'wrong build'\n",
      &cli_cancel_action},
-    {"why", GROUP, "show why a promotion has not happened, and the remedy",
+    {"why", CLI_KEPT, "show why a promotion has not happened, and the remedy",
      "Usage: caisson why ID\n\nExample:\n"
      "  caisson why 01KAEXAMP1E0000000000000AB\n" EXIT_CODES,
      CLI_ACTION(run_why, ONE_PROMOTION)},
-    {"approve", GROUP, "approve a promotion",
+    {"approve", CLI_KEPT, "approve a promotion",
      "Usage: caisson approve ID [OPTIONS]\n"
      "\nShows what moves, then approves exactly that plan.\n" DECIDE_OPTIONS "\nExample:\n"
      "  caisson approve 01KAEXAMP1E0000000000000AB --comment 'tests are green'\n",
      &cli_approve_action},
-    {"reject", GROUP, "reject a promotion, for good",
+    {"reject", CLI_KEPT, "reject a promotion, for good",
      "Usage: caisson reject ID [OPTIONS]\n" DECIDE_OPTIONS "\nExample:\n"
      "  caisson reject 01KAEXAMP1E0000000000000AB --comment 'not before Monday'\n",
      &cli_reject_action},
-    {"override", GROUP, "override gates of a promotion, together with a second person",
+    {"override", CLI_KEPT, "override gates of a promotion, together with a second person",
      "Usage: caisson override ID --gate GATE... --reason TEXT [OPTIONS]\n"
      "\n"
      "Break-glass, for two or more people: as many as the stage's \"override\" demands have to "
@@ -243,7 +242,7 @@ const struct cli_command cli_promotion_commands[] = {
      "\nExample:\n"
      "  caisson override 01KAEXAMP1E0000000000000AB --gate soak --reason 'incident 1042'\n",
      &cli_override_action},
-    {"pipeline apply", GROUP, "set a pipeline from a file",
+    {"pipeline apply", CLI_KEPT, "set a pipeline from a file",
      "Usage: caisson pipeline apply FILE [--dry-run]\n"
      "       caisson pipeline apply -f FILE [--dry-run]\n"
      "\n"
@@ -268,13 +267,13 @@ const struct cli_command cli_promotion_commands[] = {
      "Example:\n"
      "  caisson pipeline apply -f shop.yaml --dry-run\n",
      &cli_pipeline_apply_action},
-    {"pipeline show", GROUP, "print a pipeline's document",
+    {"pipeline show", CLI_KEPT, "print a pipeline's document",
      "Usage: caisson pipeline show NAME\n\nExample:\n  caisson pipeline show shop\n",
      &cli_pipeline_show_action},
-    {"pipeline list", GROUP, "list pipelines",
+    {"pipeline list", CLI_KEPT, "list pipelines",
      "Usage: caisson pipeline list\n\nExample:\n  caisson pipeline list -o json\n",
      &cli_pipeline_list_action},
-    {"policy lint", GROUP, "check a pipeline's file, without a server",
+    {"policy lint", CLI_KEPT, "check a pipeline's file, without a server",
      "Usage: caisson policy lint FILE\n"
      "       caisson policy lint -f FILE\n"
      "\n"
@@ -283,7 +282,7 @@ const struct cli_command cli_promotion_commands[] = {
      "\nExit codes: 0 valid, 2 invalid.\n"
      "\nExample:\n  caisson policy lint -f shop.yaml\n",
      &cli_policy_lint_action},
-    {"policy test", GROUP, "show the effect of a pipeline's file on open promotions",
+    {"policy test", CLI_KEPT, "show the effect of a pipeline's file on open promotions",
      "Usage: caisson policy test FILE\n"
      "       caisson policy test -f FILE\n"
      "\n"
@@ -291,17 +290,17 @@ const struct cli_command cli_promotion_commands[] = {
      "document and by this one.\n"
      "\nExample:\n  caisson policy test -f shop.yaml\n",
      &cli_policy_test_action},
-    {"policy apply", GROUP, "the same as pipeline apply",
+    {"policy apply", CLI_KEPT, "the same as pipeline apply",
      "Usage: caisson policy apply FILE [--dry-run]\n"
      "       caisson policy apply -f FILE [--dry-run]\n"
      "\nSee caisson pipeline apply --help.\n"
      "\nExample:\n  caisson policy apply -f shop.yaml\n",
      &cli_pipeline_apply_action},
-    {"pipeline change", GROUP, "show a pipeline's changes that wait for approval",
+    {"pipeline change", CLI_KEPT, "show a pipeline's changes that wait for approval",
      "Usage: caisson pipeline change NAME [--revision DIGEST]\n"
      "\nExample:\n  caisson pipeline change shop\n",
      &cli_pipeline_change_action},
-    {"pipeline approve", GROUP, "approve a pipeline's change",
+    {"pipeline approve", CLI_KEPT, "approve a pipeline's change",
      "Usage: caisson pipeline approve NAME [--revision DIGEST | --all]\n"
      "\n"
      "Shows the change, then approves exactly this one. If a pipeline's document has \"changes\",\n"
@@ -313,7 +312,7 @@ const struct cli_command cli_promotion_commands[] = {
      "\nExit codes: 0 in force, 2 not allowed, 3 waiting for more approvals, 4 changed meanwhile.\n"
      "\nExample:\n  caisson pipeline approve shop\n",
      &cli_pipeline_approve_action},
-    {"pipeline reject", GROUP, "reject a pipeline's change",
+    {"pipeline reject", CLI_KEPT, "reject a pipeline's change",
      "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
      "\nExample:\n  caisson pipeline reject shop\n",
      &cli_pipeline_reject_action},

@@ -202,7 +202,7 @@ static int run_recover(const struct cli_args *args)
 }
 
 const struct cli_command cli_recover_commands[] = {
-    {"cluster recover", "Cluster", "create a new cluster after the loss of most nodes", usage,
+    {"cluster recover", CLI_KEPT, "create a new cluster after the loss of most nodes", usage,
      CLI_ACTION(run_recover, CLI_NONE("recover"), options, .is_standalone = true)},
     {0},
 };

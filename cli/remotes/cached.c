@@ -104,13 +104,14 @@ static int run_drop(const struct cli_args *args)
     if (given.is_allowed) {
         call.method = "DELETE";
         call.path = CLI_PATH(REMOTE_PATH "/drops/%s", args->items[0], digest);
-        return cli_change(args->client, &call, "%s is no longer blocked", digest);
+        return cli_send_and_say(args->client, &call, "%s is no longer blocked", digest);
     }
     call.method = "POST";
     call.body = json_pack("{s:s, s:s*}", "digest", digest, "reason", given.reason);
-    return call.body != NULL ? cli_change(args->client, &call, "%s is removed from %s and blocked",
-                                          digest, args->items[0])
-                             : cli_fail(CLI_USAGE, "the reason is not UTF-8");
+    return call.body != NULL
+               ? cli_send_and_say(args->client, &call, "%s is removed from %s and blocked", digest,
+                                  args->items[0])
+               : cli_fail(CLI_USAGE, "the reason is not UTF-8");
 }
 
 /* --- freeze ----------------------------------------------------------------------------------- */
@@ -128,24 +129,24 @@ static int run_freeze(const struct cli_args *args)
 
     if (given.is_lifted) {
         call.method = "DELETE";
-        return cli_change(args->client, &call, "tags of %s follow their registry again",
-                          args->items[0]);
+        return cli_send_and_say(args->client, &call, "tags of %s follow their registry again",
+                                args->items[0]);
     }
     call.body = json_pack("{s:s*}", "reason", given.reason);
     return call.body != NULL
-               ? cli_change(args->client, &call, "tags of %s no longer move", args->items[0])
+               ? cli_send_and_say(args->client, &call, "tags of %s no longer move", args->items[0])
                : cli_fail(CLI_USAGE, "the reason is not UTF-8");
 }
 
 const struct cli_command cli_cached_commands[] = {
-    {"remote gone", REMOTE_GROUP, "list tags that the other registry has deleted",
+    {"remote gone", CLI_KEPT, "list tags that the other registry has deleted",
      "Usage: caisson remote gone NAME [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "The cluster still serves them for the time in `keep.gone`.\n"
      "\n"
      "Example:\n  caisson remote gone hub\n",
      CLI_ACTION(run_gone, ONE_REMOTE)},
-    {"remote drop", REMOTE_GROUP, "remove a digest from a remote, and block it",
+    {"remote drop", CLI_KEPT, "remove a digest from a remote, and block it",
      "Usage: caisson remote drop NAME IMAGE@DIGEST [--reason TEXT] [CLIENT OPTIONS]\n"
      "       caisson remote drop NAME IMAGE@DIGEST --allow [CLIENT OPTIONS]\n"
      "       caisson remote drop NAME [CLIENT OPTIONS]\n"
@@ -159,7 +160,7 @@ const struct cli_command cli_cached_commands[] = {
      CLI_ACTION(run_drop,
                 {1, 2, "name a remote, and a digest: library/nginx@sha256:...", remote_is_name},
                 drop_options)},
-    {"remote freeze", REMOTE_GROUP, "stop the tags of a remote from moving",
+    {"remote freeze", CLI_KEPT, "stop the tags of a remote from moving",
      "Usage: caisson remote freeze NAME [--reason TEXT] [CLIENT OPTIONS]\n"
      "       caisson remote freeze NAME --lift [CLIENT OPTIONS]\n"
      "\n"
@@ -167,7 +168,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote freeze hub --reason 'attack on the official images'\n",
      CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options)},
-    {"remote wanted", REMOTE_GROUP, "list refused pulls from a closed remote",
+    {"remote wanted", CLI_KEPT, "list refused pulls from a closed remote",
      "Usage: caisson remote wanted NAME [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "From a remote with `direct: false`, people get images by promotion only. This lists the\n"

@@ -200,8 +200,7 @@ static const char *const usage =
     "  caisson remote mirror-config containerd --server https://registry.example.com\n";
 
 const struct cli_command cli_mirror_config_commands[] = {
-    {"remote mirror-config", REMOTE_GROUP, "print the mirror settings for a container engine",
-     usage,
+    {"remote mirror-config", CLI_KEPT, "print the mirror settings for a container engine", usage,
      CLI_ACTION(run,
                 {1, 1, "name one of containerd, docker, podman, cri-o and buildkit", is_engine})},
     {0},

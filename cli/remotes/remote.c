@@ -316,7 +316,7 @@ static int run_remove(const struct cli_args *args)
                                   .path = CLI_PATH(REMOTE_PATH, args->items[0]),
                                   .timeout_ms = REMOTE_LONG_MS};
 
-    return cli_change(args->client, &call, "removed %s and its images", args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed %s and its images", args->items[0]);
 }
 
 /* --- check, refresh --------------------------------------------------------------------------- */
@@ -393,20 +393,20 @@ static int run_refresh(const struct cli_args *args)
 }
 
 const struct cli_command cli_remote_commands[] = {
-    {"remote put", REMOTE_GROUP, "serve and cache the images of another registry", put_usage,
+    {"remote put", CLI_KEPT, "serve and cache the images of another registry", put_usage,
      CLI_ACTION(run_put, {0, 1, "name one remote, or a file with -f"}, put_options)},
-    {"remote list", REMOTE_GROUP, "list the registries that are cached here",
+    {"remote list", CLI_KEPT, "list the registries that are cached here",
      "Usage: caisson remote list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson remote list\n",
      CLI_ACTION(run_list)},
-    {"remote show", REMOTE_GROUP, "show the settings and the state of a remote",
+    {"remote show", CLI_KEPT, "show the settings and the state of a remote",
      "Usage: caisson remote show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson remote show hub\n",
      CLI_ACTION(run_show, ONE_REMOTE)},
-    {"remote remove", REMOTE_GROUP, "remove a remote and its cached images",
+    {"remote remove", CLI_KEPT, "remove a remote and its cached images",
      "Usage: caisson remote remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson remote remove hub\n",
      CLI_ACTION(run_remove, ONE_REMOTE)},
-    {"remote check", REMOTE_GROUP, "try a registry: login, tag, manifest, content, attachments",
+    {"remote check", CLI_KEPT, "try a registry: login, tag, manifest, content, attachments",
      "Usage: caisson remote check NAME IMAGE[:TAG] [CLIENT OPTIONS]\n"
      "\n"
      "Goes through the steps of a pull, and stores nothing. A registry with limits may count\n"
@@ -414,7 +414,7 @@ const struct cli_command cli_remote_commands[] = {
      "\n"
      "Example:\n  caisson remote check hub library/nginx\n",
      CLI_ACTION(run_check, REMOTE_AND_IMAGE)},
-    {"remote refresh", REMOTE_GROUP, "check a tag at the registry now",
+    {"remote refresh", CLI_KEPT, "check a tag at the registry now",
      "Usage: caisson remote refresh NAME IMAGE[:TAG] [CLIENT OPTIONS]\n"
      "\n"
      "Otherwise a cached tag is used for the time in `fresh`, or forever if it matches `fixed`.\n"

@@ -8,7 +8,6 @@
 
 /* Shared by the commands about remotes. */
 
-#define REMOTE_GROUP   "Other registries"
 #define REMOTE_LONG_MS 300000u /* For requests that wait for another registry, or delete much. */
 #define REMOTE_PATH    "/api/v1/remotes/%s"
 #define ONE_REMOTE     {1, 1, "name one remote", remote_is_name}

@@ -6,13 +6,12 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "store/catalog/name.h"
 
 #include <string.h>
-
-#define GROUP "Storage"
 
 static struct {
     const char *order, *type, *search;
@@ -27,7 +26,7 @@ static int show_list(const struct cli_client *client, const char *path,
 
     if (code == CLI_OK) {
         json_object_del(document, "last");
-        (cli_client_wants_json(client) ? cli_print_json : print)(document);
+        (cli_wants_data() ? cli_print_data : print)(document);
         json_decref(document);
     }
     return code;
@@ -192,7 +191,7 @@ static int run_usage(const struct cli_args *args)
 }
 
 const struct cli_command cli_list_commands[] = {
-    {"usage", GROUP, "show the size of repositories, and their own part of it",
+    {"usage", CLI_KEPT, "show the size of repositories, and their own part of it",
      "Usage: caisson usage [GLOB] [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "SIZE is all content of a repository, ALONE the part that no other repository uses: deleting\n"
@@ -201,7 +200,7 @@ const struct cli_command cli_list_commands[] = {
      "Examples:\n  caisson usage\n  caisson usage 'team-a/**'\n",
      CLI_ACTION(run_usage,
                 {0, 1, "name at most one pattern of repositories, such as 'dev/**'", is_pattern})},
-    {"tag list", GROUP, "list the tags of a repository with their images",
+    {"tag list", CLI_KEPT, "list the tags of a repository with their images",
      "Usage: caisson tag list REPOSITORY [--order ORDER] [--type TYPE] [--search TEXT] [-o json]\n"
      "                        [CLIENT OPTIONS]\n"
      "\n"
@@ -212,7 +211,7 @@ const struct cli_command cli_list_commands[] = {
      "Examples:\n  caisson tag list dev/shop/web\n  caisson tag list charts/web --order version\n",
      CLI_ACTION(run_tag_list, {1, 1, "name one repository, such as dev/web", is_repository},
                 list_options)},
-    {"tag history", GROUP, "show the history of a tag, and who moved it",
+    {"tag history", CLI_KEPT, "show the history of a tag, and who moved it",
      "Usage: caisson tag history REPOSITORY:TAG [-o json] [CLIENT OPTIONS]\n"
      "\n"
      "The newest image comes first. This also works for deleted tags.\n"

@@ -12,8 +12,6 @@
 #include "cli/table.h"
 #include "store/catalog/name.h"
 
-#define GROUP "Storage"
-
 static struct {
     const char *size, *alias_for;
     bool is_forced;
@@ -82,8 +80,8 @@ static int run_cache_remove(const struct cli_args *args)
     const struct cli_call call = {
         .method = "DELETE", .path = CLI_PATH("/api/v1/caches?repositories=%s", args->items[0])};
 
-    return cli_change(args->client, &call, "%s is no longer a cache; its images stay",
-                      args->items[0]);
+    return cli_send_and_say(args->client, &call, "%s is no longer a cache; its images stay",
+                            args->items[0]);
 }
 
 /* --- repository ------------------------------------------------------------------------------- */
@@ -128,11 +126,11 @@ static int run_unalias(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/aliases?name=%s", args->items[0])};
 
-    return cli_change(args->client, &call, "%s no longer works", args->items[0]);
+    return cli_send_and_say(args->client, &call, "%s no longer works", args->items[0]);
 }
 
 const struct cli_command cli_repository_commands[] = {
-    {"cache put", GROUP, "turn repositories into caches, for content of builds",
+    {"cache put", CLI_KEPT, "turn repositories into caches, for content of builds",
      "Usage: caisson cache put GLOB --bytes SIZE [--force] [CLIENT OPTIONS]\n"
      "\n"
      "Caches have one copy of their content. When they are full, the least recently used images\n"
@@ -144,14 +142,14 @@ const struct cli_command cli_repository_commands[] = {
      "Example:\n  caisson cache put 'cache/**' --bytes 200GiB\n",
      CLI_ACTION(run_cache_put, {1, 1, "name a pattern of repositories, and its size with --bytes"},
                 cache_options)},
-    {"cache list", GROUP, "list the caches and their sizes",
+    {"cache list", CLI_KEPT, "list the caches and their sizes",
      "Usage: caisson cache list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson cache list\n",
      CLI_ACTION(run_cache_list)},
-    {"cache remove", GROUP, "turn caches back into ordinary repositories",
+    {"cache remove", CLI_KEPT, "turn caches back into ordinary repositories",
      "Usage: caisson cache remove GLOB [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson cache remove 'cache/**'\n",
      CLI_ACTION(run_cache_remove, {1, 1, "name one pattern: see caisson cache list", is_plain})},
-    {"repository rename", GROUP, "rename a repository",
+    {"repository rename", CLI_KEPT, "rename a repository",
      "Usage: caisson repository rename FROM TO [--alias-for TIME] [CLIENT OPTIONS]\n"
      "\n"
      "Its tags, their history and its images move at once.\n"
@@ -160,11 +158,11 @@ const struct cli_command cli_repository_commands[] = {
      "\n"
      "Example:\n  caisson repository rename dev/web dev/site --alias-for 90d\n",
      CLI_ACTION(run_rename, {2, 2, "name the repository, then its new name"}, rename_options)},
-    {"repository aliases", GROUP, "list old names that still work",
+    {"repository aliases", CLI_KEPT, "list old names that still work",
      "Usage: caisson repository aliases [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson repository aliases\n",
      CLI_ACTION(run_aliases)},
-    {"repository unalias", GROUP, "remove an old name",
+    {"repository unalias", CLI_KEPT, "remove an old name",
      "Usage: caisson repository unalias NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson repository unalias dev/web\n",
      CLI_ACTION(run_unalias,

@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/retention/image_name.h"
 #include "cli/table.h"
@@ -23,7 +24,6 @@
 #define ROWS_MAX     10000u  /* To list of a run that removes them. */
 #define PREVIEW_PATH "/api/v1/retention-preview"
 #define RULE_PATH    "/api/v1/retention/"
-#define GROUP        "Storage"
 
 static struct {
     bool is_dry;
@@ -104,7 +104,7 @@ static int dry_run(const struct cli_client *client, json_t *draft_taken, const c
                             .timeout_ms = SEARCH_MS};
     int code;
 
-    if (cli_client_wants_json(client)) {
+    if (cli_wants_data()) {
         return cli_show(client, &call, NULL, NULL);
     }
     call.page_cb = print_page;
@@ -238,8 +238,8 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH(RULE_PATH "%s", args->items[0])};
 
-    return cli_change(args->client, &call, "removed the rule %s; it removes no more tags",
-                      args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed the rule %s; it removes no more tags",
+                            args->items[0]);
 }
 
 /* --- run -------------------------------------------------------------------------------------- */
@@ -307,7 +307,7 @@ static int run_run(const struct cli_args *args)
     }
     code = run_now(args->client);
     if (code == CLI_OK || code == CLI_WAITING) {
-        if (cli_client_wants_json(args->client)) {
+        if (cli_wants_data()) {
             cli_reply_print(&reply);
         } else {
             print_removed(reply.body);
@@ -363,20 +363,20 @@ static int run_why(const struct cli_args *args)
 }
 
 const struct cli_command cli_retention_commands[] = {
-    {"retention put", GROUP, "set a rule for the tags to keep", put_usage,
+    {"retention put", CLI_KEPT, "set a rule for the tags to keep", put_usage,
      CLI_ACTION(run_put, {1, 1, "name the file with the rule: caisson retention put builds.yaml"},
                 dry_options)},
-    {"retention list", GROUP, "list the retention rules",
+    {"retention list", CLI_KEPT, "list the retention rules",
      "Usage: caisson retention list [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson retention list\n",
      CLI_ACTION(run_list)},
-    {"retention remove", GROUP, "remove a retention rule",
+    {"retention remove", CLI_KEPT, "remove a retention rule",
      "Usage: caisson retention remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson retention remove builds\n",
      CLI_ACTION(run_remove, {1, 1, "name one rule: see caisson retention list", is_rule_name})},
-    {"retention run", GROUP, "remove tags that no rule keeps, or list them", run_usage,
+    {"retention run", CLI_KEPT, "remove tags that no rule keeps, or list them", run_usage,
      CLI_ACTION(run_run, CLI_NONE("run"), dry_options)},
-    {"retention why", GROUP, "show which rule keeps or removes a tag, and when", why_usage,
+    {"retention why", CLI_KEPT, "show which rule keeps or removes a tag, and when", why_usage,
      CLI_ACTION(run_why, {1, 1, "name one tag: caisson retention why dev/web:pr-42"})},
     {0},
 };

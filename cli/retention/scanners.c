@@ -45,12 +45,12 @@ static int run_ignore(const struct cli_args *args)
     }
     call.path = CLI_PATH("/api/v1/scanners/%s", args->items[0]);
     call.body = given.is_undone ? NULL : json_object();
-    return cli_change(args->client, &call, "pulls by %s %s as use", args->items[0],
-                      given.is_undone ? "count" : "no longer count");
+    return cli_send_and_say(args->client, &call, "pulls by %s %s as use", args->items[0],
+                            given.is_undone ? "count" : "no longer count");
 }
 
 const struct cli_command cli_scanner_commands[] = {
-    {"retention ignore", "Storage", "do not count the pulls of a scanner as use", usage,
+    {"retention ignore", CLI_KEPT, "do not count the pulls of a scanner as use", usage,
      CLI_ACTION(run_ignore, {0, 1, "name one user or robot"}, options)},
     {0},
 };

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/retention/image_name.h"
@@ -89,7 +90,7 @@ static int run_expire(const struct cli_args *args)
     if (given.is_never) {
         call.method = "DELETE";
         call.path = CLI_PATH("/api/v1/tag-ends?repository=%s&tag=%s", name.repository, name.tag);
-        return cli_change(args->client, &call, "%s does not expire", args->items[0]);
+        return cli_send_and_say(args->client, &call, "%s does not expire", args->items[0]);
     }
     call.body = json_pack("{s:s, s:s, s:s}", "repository", name.repository, "tag", name.tag, "in",
                           given.in);
@@ -205,7 +206,7 @@ static int undelete_repository(const struct cli_client *client, const char *repo
         snprintf(path, sizeof path, "/api/v1/untagged?repository=%s", repository);
         code = cli_fetch(client, &call, &untagged);
     }
-    if (code == CLI_OK && is_list && cli_client_wants_json(client)) {
+    if (code == CLI_OK && is_list && cli_wants_data()) {
         json_object_update(deleted, untagged);
         json_dumpf(deleted, stdout, JSON_INDENT(2));
         printf("\n");
@@ -240,10 +241,10 @@ static int run_undelete(const struct cli_args *args)
 }
 
 const struct cli_command cli_undelete_commands[] = {
-    {"tag expire", "Storage", "let a tag expire", expire_usage,
+    {"tag expire", CLI_KEPT, "let a tag expire", expire_usage,
      CLI_ACTION(run_expire, {0, CLI_ANY, "name one tag: caisson tag expire dev/web:pr-42 --in 14d"},
                 expire_options)},
-    {"undelete", "Storage", "restore deleted tags and images", undelete_usage,
+    {"undelete", CLI_KEPT, "restore deleted tags and images", undelete_usage,
      CLI_ACTION(run_undelete, {1, 1, "name a repository, with the tag or digest to restore"},
                 undelete_options)},
     {0},

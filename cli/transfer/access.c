@@ -7,6 +7,7 @@
 #include "base/random.h"
 #include "cli/access/grants.h"
 #include "cli/cli.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/transfer/harbor.h"
@@ -206,7 +207,7 @@ static void print_secrets(const json_t *rows)
 int access_import(const struct cli_client *client, const struct source_options *given,
                   const struct names *names, bool is_wanted)
 {
-    bool is_json = cli_client_wants_json(client);
+    bool is_json = cli_wants_data();
     struct reason why = {""};
     json_t *rows, *row;
     enum error error = harbor_read(given, names, &rows, &why);

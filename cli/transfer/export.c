@@ -13,6 +13,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/transfer/export_plan.h"
 #include "cli/transfer/layout_files.h"
@@ -321,13 +322,13 @@ static void report(const struct export *export)
     size_t images = json_array_size(plan->images);
     char size[BYTE_SIZE_TEXT_MAX];
 
-    if (cli_client_wants_json(&export->client)) {
+    if (cli_wants_data()) {
         json_t *body = json_pack("{s:s, s:I, s:I, s:I, s:I, s:O}", "file", given.to, "images",
                                  (json_int_t)images, "blobs", (json_int_t)plan->n, "bytes",
                                  (json_int_t)plan->bytes, "left_out", (json_int_t)plan->n_left_out,
                                  "skipped", plan->skipped);
 
-        cli_print_json(body);
+        cli_print_data(body);
         json_decref(body);
         return;
     }
@@ -431,8 +432,7 @@ static int run_export(const struct cli_args *args)
 }
 
 const struct cli_command cli_export_commands[] = {
-    {"export", "Other registries", "write images to a file, for an air-gapped network",
-     export_usage,
+    {"export", CLI_KEPT, "write images to a file, for an air-gapped network", export_usage,
      CLI_ACTION(run_export,
                 {1, CLI_ANY, "name what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"},
                 options)},

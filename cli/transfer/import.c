@@ -6,6 +6,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/transfer/access.h"
 #include "cli/transfer/copy.h"
@@ -162,7 +163,7 @@ static enum error run_rounds(struct import *import, struct target *target, struc
                                          .target = target,
                                          .history = import_history_open(import->source->name),
                                          .is_overwriting = given.is_overwriting,
-                                         .is_quiet = cli_client_wants_json(&import->client)};
+                                         .is_quiet = cli_wants_data()};
     struct copy_result result = {.n_copied = 1};
     enum error error = OK;
 
@@ -201,7 +202,7 @@ static int show_names(struct import *import)
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
-    code = outcome_print_names(&plan, cli_client_wants_json(&import->client));
+    code = outcome_print_names(&plan, cli_wants_data());
     plan_release(&plan);
     return code;
 }
@@ -227,8 +228,7 @@ static int copy_all(struct import *import)
     }
     record_transfer(&import->client, "import", import->source->name, &plan);
     if (plan.n > 0 || error == OK) {
-        code = outcome_print(&plan, import->source->name, &total,
-                             cli_client_wants_json(&import->client));
+        code = outcome_print(&plan, import->source->name, &total, cli_wants_data());
     }
     plan_release(&plan);
     target_close(target);
@@ -373,7 +373,7 @@ static int run_import(const struct cli_args *args)
 }
 
 const struct cli_command cli_import_commands[] = {
-    {"import", "Other registries", "copy images from another registry or a file", import_usage,
+    {"import", CLI_KEPT, "copy images from another registry or a file", import_usage,
      CLI_ACTION(run_import, {1, 1, "name one source: a URL, a directory or a file"},
                 import_options)},
     {0},

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -325,7 +326,7 @@ int outcome_print_names(const struct plan *plan, bool is_json)
         for (size_t i = 0; i < plan->n; i++) {
             json_object_set_new(all, plan->items[i].source, json_string(plan->items[i].target));
         }
-        cli_print_json(all);
+        cli_print_data(all);
         json_decref(all);
     } else {
         cli_table_init(&table, 2, headings);

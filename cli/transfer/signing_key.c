@@ -17,7 +17,6 @@
 
 #include <stdio.h>
 
-#define GROUP          "Other registries"
 #define NAME_A_CLUSTER "name one cluster by letters, digits, '.', '_' and '-'"
 
 static void print_key(const json_t *body)
@@ -59,7 +58,7 @@ static int run_add(const struct cli_args *args)
     }
     hex_format(bytes_of(key.bytes, sizeof key.bytes), hex);
     call.body = json_pack("{s:s}", "key", hex);
-    return cli_change(args->client, &call, "exports of %s can be imported", args->items[0]);
+    return cli_send_and_say(args->client, &call, "exports of %s can be imported", args->items[0]);
 }
 
 static int run_remove(const struct cli_args *args)
@@ -67,7 +66,7 @@ static int run_remove(const struct cli_args *args)
     const struct cli_call call = {.method = "DELETE",
                                   .path = CLI_PATH("/api/v1/signing-keys/%s", args->items[0])};
 
-    return cli_change(args->client, &call, "removed the key of %s", args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed the key of %s", args->items[0]);
 }
 
 /* --- for imports ------------------------------------------------------------------------------ */
@@ -105,7 +104,7 @@ void layout_trust_known(struct source *source, const struct cli_client *client)
 }
 
 const struct cli_command cli_signing_key_commands[] = {
-    {"signing-key", GROUP, "print the cluster's public key for signatures",
+    {"signing-key", CLI_KEPT, "print the cluster's public key for signatures",
      "Usage: caisson signing-key [CLIENT OPTIONS]\n"
      "\n"
      "Prints the public key (Ed25519, PEM) of exports, receipts, proofs and drills. It never\n"
@@ -114,12 +113,12 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key > cluster.pub\n",
      CLI_ACTION(run_show)},
-    {"signing-key list", GROUP, "list the trusted keys of other clusters",
+    {"signing-key list", CLI_KEPT, "list the trusted keys of other clusters",
      "Usage: caisson signing-key list [CLIENT OPTIONS]\n"
      "\n"
      "Lists the clusters whose exports can be imported without --trust.\n",
      CLI_ACTION(run_list)},
-    {"signing-key add", GROUP, "trust the exports of another cluster",
+    {"signing-key add", CLI_KEPT, "trust the exports of another cluster",
      "Usage: caisson signing-key add CLUSTER FILE [CLIENT OPTIONS]\n"
      "\n"
      "Adds the key of another cluster, under any name: its exports can then be imported\n"
@@ -128,7 +127,7 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key add headquarters cluster.pub\n",
      CLI_ACTION(run_add, {2, 2, NAME_A_CLUSTER ", then the file with its key", cli_is_name})},
-    {"signing-key remove", GROUP, "remove the key of another cluster",
+    {"signing-key remove", CLI_KEPT, "remove the key of another cluster",
      "Usage: caisson signing-key remove CLUSTER [CLIENT OPTIONS]\n"
      "\n"
      "Removes the key. Images that were imported stay.\n",

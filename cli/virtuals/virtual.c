@@ -206,7 +206,7 @@ static int run_remove(const struct cli_args *args)
                                   .path = CLI_PATH("/api/v1/virtuals/%s", args->items[0]),
                                   .timeout_ms = REMOTE_LONG_MS};
 
-    return cli_change(args->client, &call, "removed %s; its members stay", args->items[0]);
+    return cli_send_and_say(args->client, &call, "removed %s; its members stay", args->items[0]);
 }
 
 /* --- explain ---------------------------------------------------------------------------------- */
@@ -247,22 +247,21 @@ static int run_explain(const struct cli_args *args)
 }
 
 const struct cli_command cli_virtual_commands[] = {
-    {"virtual put", REMOTE_GROUP, "serve the repositories of several members under one name",
-     put_usage,
+    {"virtual put", CLI_KEPT, "serve the repositories of several members under one name", put_usage,
      CLI_ACTION(run_put, {1, 1, "name one virtual repository, and its --members", remote_is_name},
                 put_options)},
-    {"virtual list", REMOTE_GROUP, "list the virtual repositories",
+    {"virtual list", CLI_KEPT, "list the virtual repositories",
      "Usage: caisson virtual list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson virtual list\n",
      CLI_ACTION(run_list)},
-    {"virtual show", REMOTE_GROUP, "show the members and claims of a virtual repository",
+    {"virtual show", CLI_KEPT, "show the members and claims of a virtual repository",
      "Usage: caisson virtual show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson virtual show all\n",
      CLI_ACTION(run_show, ONE_VIRTUAL)},
-    {"virtual remove", REMOTE_GROUP, "remove a virtual repository; its members stay",
+    {"virtual remove", CLI_KEPT, "remove a virtual repository; its members stay",
      "Usage: caisson virtual remove NAME [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson virtual remove all\n",
      CLI_ACTION(run_remove, ONE_VIRTUAL)},
-    {"virtual explain", REMOTE_GROUP, "show which member a name belongs to, and why",
+    {"virtual explain", CLI_KEPT, "show which member a name belongs to, and why",
      "Usage: caisson virtual explain NAME/REPOSITORY [-o json] [CLIENT OPTIONS]\n\nExample:\n"
      "  caisson virtual explain all/library/nginx\n",
      CLI_ACTION(run_explain, {1, 1, "name a repository by its virtual name, such as all/acme/web",

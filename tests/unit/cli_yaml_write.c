@@ -1,9 +1,9 @@
-/* What cli/config/yaml_write.c writes is what yaml_to_json() reads. */
+/* What cli/yaml_write.c writes is what yaml_to_json() reads. */
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "cli/config/yaml_write.h"
+#include "cli/yaml_write.h"
 #include "node/api/yaml_json.h"
 #include "tests/lib/test.h"
 

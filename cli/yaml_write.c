@@ -1,4 +1,4 @@
-#include "cli/config/yaml_write.h"
+#include "cli/yaml_write.h"
 
 #include "base/bytes.h"
 #include "base/json.h"

@@ -1,5 +1,5 @@
-#ifndef CLI_CONFIG_YAML_WRITE_H
-#define CLI_CONFIG_YAML_WRITE_H
+#ifndef CLI_YAML_WRITE_H
+#define CLI_YAML_WRITE_H
 
 #include "base/bytes.h"
 

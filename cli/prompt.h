@@ -1,5 +1,5 @@
-#ifndef CLI_LOGIN_PROMPT_H
-#define CLI_LOGIN_PROMPT_H
+#ifndef CLI_PROMPT_H
+#define CLI_PROMPT_H
 
 #include <stdbool.h>
 

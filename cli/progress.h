@@ -1,5 +1,5 @@
-#ifndef CLI_BACKUP_PROGRESS_H
-#define CLI_BACKUP_PROGRESS_H
+#ifndef CLI_PROGRESS_H
+#define CLI_PROGRESS_H
 
 #include <stdint.h>
 #include <uv.h>

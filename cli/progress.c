@@ -1,4 +1,4 @@
-#include "cli/backup/progress.h"
+#include "cli/progress.h"
 
 #include "base/assert.h"
 #include "base/clock.h"

@@ -1,4 +1,4 @@
-#include "cli/login/prompt.h"
+#include "cli/prompt.h"
 
 #include "base/memory.h"
 

@@ -1,0 +1,56 @@
+#ifndef CLI_CHANGE_H
+#define CLI_CHANGE_H
+
+#include "base/error.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* How a command changes something. Its action has `changes` set.
+ *
+ *   (dry run at the server) --> (show and ask) --> the request --> show what changed
+ *             `--> --dry-run: show, and stop
+ *
+ * New spellings always begin with the dry run, which yields the difference. Released ones only do
+ * for --dry-run, so that they work with servers that have none. */
+
+struct cli_change {
+    struct cli_call call; /* Its body is taken over. */
+    const char *name;     /* Of the object, for -q; NULL: none. */
+    const char *done;     /* The sentence for a success: "Deleted the tag web:v1." */
+    /* The question, if it destroys content or rights: "Delete the tag web:v1?" */
+    const char *question;
+    bool asks_if_removing; /* Ask only if the difference removes something. */
+    /* Sentences on what the difference does not show: "12 cached images (1.2 GiB) go, too". Taken
+     * over; NULL: none. They stand before the question, or go to stderr. */
+    json_t *warnings;
+    /* Prints the answer in place of the difference and `done`, as for a new key; NULL: no. Not
+     * called for a dry run, or for -o json or yaml, which print the answer. */
+    void (*print)(const json_t *answer);
+    /* If call.seen is out of date before anybody was asked: return CLI_CONFLICT without a message,
+     * and set this. NULL: that is a failure like any other. */
+    bool *is_stale;
+};
+
+/* A sentence in storage that lasts until the end of the enclosing block. */
+#define CLI_TEXT_OF(...) CLI_PATH(__VA_ARGS__)
+
+/* Returns the exit code. -o json prints the answer of the request, or {"changes": [...]} if it has
+ * none or this is a dry run. */
+int cli_change(const struct cli_args *args, const struct cli_change *change) MUST_USE;
+
+/* For changes with a preview of their own, or with several requests. */
+
+/* Will cli_confirm() ask? Only a new spelling does, at a terminal, without --yes or --dry-run. The
+ * caller then first shows on stderr what would be lost. */
+bool cli_asks(const struct cli_args *args);
+/* CLI_OK: go on. CLI_FAILED, after a message: the answer was not yes. */
+int cli_confirm(const struct cli_args *args, const char *question) MUST_USE;
+/* The server's dry run of this call, whose body stays the caller's: {"changes": [...]}. Errors as
+ * for cli_fetch(). */
+int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
+                json_t **out) MUST_USE;
+
+#endif

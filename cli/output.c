@@ -1,0 +1,64 @@
+#include "cli/output.h"
+
+#include "base/bytes.h"
+#include "cli/report.h"
+#include "cli/yaml_write.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct {
+    const char *format;
+    bool is_quiet;
+} given;
+
+const struct cli_option cli_output_options[] = {
+    CLI_OPTION("--output", given.format),
+    CLI_OPTION("-o", given.format),
+    CLI_OPTION("--quiet", given.is_quiet),
+    CLI_OPTION("-q", given.is_quiet),
+    {0},
+};
+
+static bool is_format(const char *format)
+{
+    return given.format != NULL && strcmp(given.format, format) == 0;
+}
+
+int cli_output_ready(void)
+{
+    if (given.format != NULL && !is_format("table") && !cli_wants_data()) {
+        return cli_fail(CLI_USAGE, "the output is table, json or yaml, not '%s'", given.format);
+    }
+    return CLI_OK;
+}
+
+bool cli_wants_data(void)
+{
+    return is_format("json") || is_format("yaml");
+}
+
+bool cli_wants_yaml(void)
+{
+    return is_format("yaml");
+}
+
+bool cli_is_quiet(void)
+{
+    return given.is_quiet;
+}
+
+void cli_print_data(const json_t *document)
+{
+    struct buffer text;
+
+    if (!cli_wants_yaml()) {
+        json_dumpf(document, stdout, JSON_INDENT(2) | JSON_SORT_KEYS | JSON_ENCODE_ANY);
+        printf("\n");
+        return;
+    }
+    buffer_init(&text, SIZE_MAX / 8);
+    yaml_write(&text, document);
+    fputs(buffer_string(&text), stdout);
+    buffer_release(&text);
+}

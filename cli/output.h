@@ -1,0 +1,25 @@
+#ifndef CLI_OUTPUT_H
+#define CLI_OUTPUT_H
+
+#include "base/error.h"
+#include "cli/cli.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* The form of a command's results: -o table, json or yaml, and -q. Every command takes these. */
+
+extern const struct cli_option cli_output_options[];
+/* After the options are set. CLI_OK, or CLI_USAGE after a message. */
+int cli_output_ready(void) MUST_USE;
+
+/* -o json or -o yaml: stdout gets one call of cli_print_data(), and nothing else. */
+bool cli_wants_data(void);
+bool cli_wants_yaml(void);
+/* -q: stdout gets only names or ids, one in each line. */
+bool cli_is_quiet(void);
+
+/* Print a document on stdout: as YAML for -o yaml, otherwise as JSON, indented and sorted. */
+void cli_print_data(const json_t *document);
+
+#endif
