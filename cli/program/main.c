@@ -15,6 +15,7 @@
     X(cli_explain_commands) X(cli_promotion_commands) X(cli_environment_commands)                  \
     X(cli_history_commands) X(cli_controls_commands) X(cli_candidate_commands)                     \
     X(cli_quota_commands) X(cli_list_commands) X(cli_repository_commands)                          \
+    X(cli_cache_commands) X(cli_lease_commands)                                                    \
     X(cli_read_only_commands) X(cli_proof_commands) X(cli_gc_commands) X(cli_uploads_commands)     \
     X(cli_audit_commands) X(cli_remote_commands) X(cli_cached_commands)                            \
     X(cli_mirror_config_commands) X(cli_import_commands) X(cli_export_commands)                    \
