@@ -29,8 +29,8 @@ struct cli_change {
     /* Prints the answer in place of the difference and `done`, as for a new key; NULL: no. Not
      * called for a dry run, or for -o json or yaml, which print the answer. */
     void (*print)(const json_t *answer);
-    /* If call.seen is out of date before anybody was asked: return CLI_CONFLICT without a message,
-     * and set this. NULL: that is a failure like any other. */
+    /* If call.seen is out of date: return CLI_CONFLICT without a message, and set this. The next
+     * try asks again only if the difference is another. NULL: that is a failure like any other. */
     bool *is_stale;
 };
 
