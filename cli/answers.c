@@ -67,6 +67,7 @@ static const struct answer_form forms[] = {
     {"POST", "/api/v1/config", "changes", true, NULL, NULL},
     PAGES("deleted", "deleted", by_last),
     PAGES("diff", "differences", by_last),
+    LIST("digests", "images"),
     LIST("digests/*", "residence"),
     LIST("directories", "directories"),
     LIST("drills", "drills"),

@@ -3306,6 +3306,30 @@ paths:
             application/yaml: {schema: {type: object}}
             text/plain: {schema: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/digests:
+    get:
+      summary: Find the images whose digest begins with some digits
+      operationId: findDigests
+      x-caisson-right: pull
+      parameters:
+        - {name: prefix, in: query, required: true, description: 'At least 6 digits, with or without sha256:', schema: {type: string}}
+        - {name: repository, in: query, description: Only in this one, schema: {type: string}}
+        - {name: deleted, in: query, description: 'With repository: also images that can be restored', schema: {type: boolean}}
+      responses:
+        '200':
+          description: Up to 20 matches that the caller may pull, one for each repository of an image
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [images, digests, is_cut]
+                properties:
+                  images:
+                    type: array
+                    items: {type: object, required: [repository, digest]}
+                  digests: {type: integer, description: 'How many different digests match. If the list is cut, only 1 is exact'}
+                  is_cut: {type: boolean, description: There are more}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/digests/{digest}:
     parameters:
       - {name: digest, in: path, required: true, schema: {type: string}}

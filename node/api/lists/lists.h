@@ -21,6 +21,8 @@ enum error board_get(struct api_call *call) MUST_USE;
 /* The charts that the caller may pull, in all repositories, or in one and those below it, in the
  * format for `helm repo add`. */
 enum error charts_get(struct api_call *call) MUST_USE;
+/* The images whose digest begins with some digits. */
+enum error digests_get(struct api_call *call) MUST_USE;
 /* Repositories, by name or by their newest tag. */
 enum error repositories_get(struct api_call *call) MUST_USE;
 /* Find images by tag, digest, commit, repository or vulnerability. */
