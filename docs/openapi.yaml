@@ -2443,6 +2443,15 @@ paths:
         '200': {$ref: '#/components/responses/Object'}
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Delete a pipeline; its repositories keep their images, and take pushes like any other
+      description: Open promotions are cancelled. It is refused while a hold names the pipeline
+      operationId: deletePipeline
+      x-caisson-right: admin
+      responses:
+        '202': {$ref: '#/components/responses/Object'}
+        '204': {description: Deleted}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/pipelines/{pipeline}/revisions:
     parameters: [{$ref: '#/components/parameters/pipeline'}]
     get:

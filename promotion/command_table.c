@@ -8,6 +8,7 @@
 
 const struct command_row promotion_commands[] = {
     {COMMAND_PIPELINE_PUT, "pipeline.put", apply_pipeline_put, .body_level = gate_kinds_level},
+    {COMMAND_PIPELINE_DELETE, "pipeline.delete", apply_pipeline_delete, LEVEL_GUARANTEES},
     {COMMAND_PROMOTION_CREATE, "promotion.create", apply_promotion_create},
     {COMMAND_PROMOTION_APPROVE, "promotion.approve", apply_promotion_decide},
     {COMMAND_PROMOTION_COMMIT, "promotion.commit", apply_promotion_commit,

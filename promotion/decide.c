@@ -156,15 +156,7 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
     }
     if (bytes_equal(context->actor, promotion.requester) ||
         gates_may_approve(context->txn, &promotion, context->actor, context->time_ms)) {
-        json_t *text = json_stringn((const char *)reason.data, reason.size);
-
-        promotion.state = PROMOTION_CANCELLED;
-        promotion.code = BYTES_LITERAL("CANCELLED");
-        promotion.text = reason;
-        promotion.updated_ms = context->time_ms;
-        promotion_save(context->txn, &promotion);
-        audit_append(context, "promotion.cancelled", promotion.pipeline, promotion.id,
-                     json_pack("{s:o}", "reason", text != NULL ? text : json_null()));
+        apply_cancel(context, &promotion, reason);
         apply_answer(outcome, promotion.id, OK, "", "", false);
     } else {
         (void)outcome_fail(outcome, ERROR_NOT_ELIGIBLE,

@@ -11,6 +11,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
+#include "promotion/policy_delete.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
 #include "promotion/retention_vote.h"
@@ -248,6 +249,8 @@ static void approve_pending_change(const struct putting *putting,
     buffer_append(&body, pending->body); /* Its record is about to change. */
     if (pending->kind == COMMAND_STAGE_IMPORT) {
         import_apply(putting->context, buffer_view(&body), revision, putting->outcome);
+    } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
+        policy_delete_apply(putting->context, buffer_view(&body), revision, putting->outcome);
     } else {
         retention_apply(putting->context, pending->kind, buffer_view(&body), revision,
                         putting->outcome);

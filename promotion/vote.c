@@ -161,6 +161,9 @@ struct tally {
 
 static bool is_concerned(const struct pending_change *pending, const struct pipeline *pipeline)
 {
+    if (pending->concerns == NULL) {
+        return bytes_equal_string(pending->pipeline, pipeline->name);
+    }
     for (size_t i = 0; i < pipeline->n_stages; i++) {
         if (pipeline->stages[i].is_promotion_only &&
             pending->concerns(pending->data, &pipeline->stages[i])) {

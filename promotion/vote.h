@@ -9,9 +9,9 @@
 #include "store/catalog/table.h"
 
 /* From LEVEL_GUARANTEES on, a pipeline's "changes" also guards its promotion-only stages against
- * commands that fill or empty them without a gate: imports and retention settings. Such a command
- * is a pending change. It waits like a new document, until the people of every pipeline that it
- * concerns have agreed:
+ * commands that fill or empty them without a gate: imports, retention settings, and the pipeline's
+ * deletion. Such a command is a pending change. It waits like a new document, until the people of
+ * every pipeline that it concerns have agreed:
  *
  *   command --> vote_passes() --> takes effect
  *                    `--> waits --> pipeline.decide --> the same command, by the approver
@@ -35,6 +35,7 @@ struct pending_change {
     /* Can it change what this promotion-only stage serves? */
     bool (*concerns)(const void *data, const struct stage *stage);
     const void *data;
+    struct bytes pipeline; /* In place of both: it concerns this pipeline alone. */
 };
 
 struct vote {

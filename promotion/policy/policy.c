@@ -104,6 +104,9 @@ uint64_t policy_save(const struct command_context *context, const struct pipelin
     uint64_t number;
 
     number = policy_find(context->txn, name, &before) == OK ? before.number + 1 : 1;
+    while (policy_find_number(context->txn, name, number, &before) == OK) {
+        number++; /* Of a deleted pipeline with this name. */
+    }
     buffer_init(&document, POLICY_DOCUMENT_MAX);
     pipeline_write(pipeline, &document);
     buffer_init(&record, POLICY_DOCUMENT_MAX + 1024);
@@ -124,4 +127,12 @@ uint64_t policy_save(const struct command_context *context, const struct pipelin
     buffer_release(&record);
     set_rules(context->txn, pipeline);
     return number;
+}
+
+void policy_remove(struct catalog_txn *txn, struct bytes name)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("p"), name);
+
+    (void)table_delete(txn, TABLE_PIPELINES, table_key_view(&key));
+    catalog_set_rules(txn, name, NULL, NULL, NULL, 0);
 }

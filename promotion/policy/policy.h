@@ -36,5 +36,7 @@ bool policy_next(struct table_cursor *cursor, struct policy_record *out);
 /* In apply: store the pipeline and set the write rules of its repositories. Returns its record's
  * number. */
 uint64_t policy_save(const struct command_context *context, const struct pipeline *pipeline);
+/* In apply: no document is in force any more, and no write rules. Earlier documents stay. */
+void policy_remove(struct catalog_txn *txn, struct bytes name);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 
 /* Helpers for the apply functions of several commands: loading an open promotion, answering. */
@@ -51,4 +52,18 @@ bool apply_load_plan(const struct command_context *context, struct bytes id,
         return false;
     }
     return true;
+}
+
+void apply_cancel(const struct command_context *context, struct promotion *promotion,
+                  struct bytes reason)
+{
+    json_t *text = json_stringn((const char *)reason.data, reason.size);
+
+    promotion->state = PROMOTION_CANCELLED;
+    promotion->code = BYTES_LITERAL("CANCELLED");
+    promotion->text = reason;
+    promotion->updated_ms = context->time_ms;
+    promotion_save(context->txn, promotion);
+    audit_append(context, "promotion.cancelled", promotion->pipeline, promotion->id,
+                 json_pack("{s:o}", "reason", text != NULL ? text : json_null()));
 }

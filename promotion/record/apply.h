@@ -14,6 +14,8 @@ struct unpacker;
 
 void apply_pipeline_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome);
+void apply_pipeline_delete(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome);
 void apply_pipeline_decide(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome);
 void apply_promotion_create(const struct command_context *context, struct unpacker *body,
@@ -86,5 +88,8 @@ bool apply_load_open(const struct command_context *context, struct bytes id, str
 bool apply_load_plan(const struct command_context *context, struct bytes id,
                      const struct digest *plan_hash, struct promotion *out,
                      struct outcome *outcome);
+/* End an open promotion as cancelled, with an audit record. It borrows the reason. */
+void apply_cancel(const struct command_context *context, struct promotion *promotion,
+                  struct bytes reason);
 
 #endif

@@ -137,6 +137,7 @@ struct unpacker;
     X(COMMAND_GROUP_MAP, 19, "group.map")                                                          \
     X(COMMAND_TRANSFER_NOTE, 180, "transfer.note")                                                 \
     X(COMMAND_PIPELINE_PUT, 100, "pipeline.put")                                                   \
+    X(COMMAND_PIPELINE_DELETE, 101, "pipeline.delete")                                             \
     X(COMMAND_PROMOTION_CREATE, 110, "promotion.create")                                           \
     X(COMMAND_PROMOTION_APPROVE, 111, "promotion.approve")                                         \
     X(COMMAND_PROMOTION_COMMIT, 112, "promotion.commit")                                           \

@@ -4,6 +4,7 @@
 #include "promotion/commands.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
+#include "promotion/policy_delete.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -175,6 +176,35 @@ static void test_change__a_document_without_people_is_refused(void **state)
     }
 }
 
+static enum error delete(struct catalog_fixture *fixture, const char *actor) {
+    struct buffer command = fixture_command(); struct command_id id = fixture_id(fixture);
+
+    command_pipeline_delete(&command, &id, text_of(actor), text_of("shop"));
+    return fixture_apply(fixture, &command);
+}
+
+static void test_change__a_deletion_waits_for_the_same_people(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct policy_result owned = put(fixture, "admin", OWNED("*", OWNERS)), deletion, changed;
+
+    assert_int_equal(delete (fixture, "admin"), OK);
+    assert_true(policy_result_waits(fixture->result.body, &deletion));
+    assert_int_equal(decide(fixture, "admin", &deletion.revision, true), ERROR_NOT_ELIGIBLE);
+    assert_int_equal(decide(fixture, "alice", &deletion.revision, true), OK);
+    assert_true(is_in_force(fixture, &owned));
+    /* An agreement was for the document of its time. */
+    (void)put(fixture, "alice", OWNED("x-*", OWNERS));
+    changed = put(fixture, "bob", OWNED("x-*", OWNERS));
+    assert_int_equal(decide(fixture, "bob", &deletion.revision, true), ERROR_CONFLICT);
+    assert_int_equal(delete (fixture, "alice"), OK);
+    assert_true(policy_result_waits(fixture->result.body, &deletion));
+    assert_int_equal(decide(fixture, "bob", &deletion.revision, true), OK);
+    assert_int_equal(delete (fixture, "alice"), ERROR_NOT_FOUND);
+    /* No earlier document is overwritten. */
+    assert_int_equal(put(fixture, "admin", OWNED("*", OWNERS)).number, changed.number + 1);
+}
+
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
 int main(void)
@@ -186,6 +216,7 @@ int main(void)
         SHOP_TEST(test_change__a_removed_account_does_not_agree),
         SHOP_TEST(test_change__ends_by_time_by_a_no_and_by_its_author),
         SHOP_TEST(test_change__a_document_without_people_is_refused),
+        SHOP_TEST(test_change__a_deletion_waits_for_the_same_people),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
+#include "promotion/policy_delete.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
 #include "promotion/view.h"
@@ -279,6 +280,14 @@ enum error pipeline_put_view(struct api_call *call)
         set_etag(call, &put.revision);
     }
     json_object_set_new(call->answer, "state", json_string(is_waiting ? "waiting" : "in force"));
+    return OK;
+}
+
+/* --- DELETE /pipelines/{pipeline} ------------------------------------------------------------- */
+
+enum error pipeline_delete(struct api_call *call)
+{
+    command_pipeline_delete(call->command, call->id, call->actor, call->name);
     return OK;
 }
 

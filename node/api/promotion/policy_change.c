@@ -147,6 +147,8 @@ static json_t *pending_change_json(const struct showing *showing,
     if (pending->kind == COMMAND_STAGE_IMPORT) {
         json_object_set_new(object, "after",
                             import_view(showing->txn, pending->body, &pending->change.revision));
+    } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
+        json_object_set(object, "before", json_object_get(object, "document"));
     } else {
         add_retention(showing->txn, pending, object);
     }

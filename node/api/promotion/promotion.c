@@ -40,6 +40,8 @@ const struct route routes_promotion[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/pipelines/{pipeline}", ACCESS_ADMIN, .check = pipeline_check_name,
               .body = API_BODY_JSON, .body_max = PIPELINE_SIZE_MAX, .change = pipeline_put,
               .view = pipeline_put_view, .views_votes = true, .conflict_status = 412),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/pipelines/{pipeline}", ACCESS_ADMIN,
+              .check = pipeline_check_name, .change = pipeline_delete),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/pipelines/{pipeline}/revisions", ACCESS_LOGIN,
               .view = pipeline_list_revisions),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/pipelines/{pipeline}/change", ACCESS_LOGIN,

@@ -23,6 +23,7 @@ struct stage;
  *   GET  /api/v1/pipelines/{name}               the document, its revision as ETag; ?number=N: an
  *                                               earlier one
  *   PUT  /api/v1/pipelines/{name}               If-Match; ?dry_run=1 only checks; 200
+ *   DELETE /api/v1/pipelines/{name}             204; 202: it waits for approval
  *   GET  /api/v1/pipelines/{name}/revisions     ?n=&before=: newest first
  *   GET  /api/v1/pipelines/{name}/change        a change that waits for approval
  *   POST /api/v1/pipelines/{name}/change        {"decision": "approve" or "reject", "revision"}
@@ -87,6 +88,7 @@ enum error pipeline_list_revisions(struct api_call *call) MUST_USE;
 enum error pipeline_check_name(struct api_call *call) MUST_USE;
 enum error pipeline_put(struct api_call *call) MUST_USE; /* Also for `caisson config apply`. */
 enum error pipeline_put_view(struct api_call *call) MUST_USE;
+enum error pipeline_delete(struct api_call *call) MUST_USE;
 /* For files of settings (node/api/config/kinds.h). */
 json_t *pipelines_export(struct catalog_txn *txn);
 enum error policy_change_get(struct api_call *call) MUST_USE;

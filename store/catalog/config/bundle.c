@@ -68,6 +68,7 @@ static const struct {
     {COMMAND_READ_ONLY_DELETE, true},
     {COMMAND_PIPELINE_PUT, true},
     {COMMAND_PIPELINE_DECIDE, false},
+    {COMMAND_PIPELINE_DELETE, false},
     {COMMAND_KNOWN_KEY_PUT, true},
     {COMMAND_SETTINGS_BUNDLE, false},
 };

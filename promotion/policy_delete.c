@@ -1,0 +1,125 @@
+#include "promotion/policy_delete.h"
+
+#include "base/assert.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/holds.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/policy_change.h"
+#include "promotion/record/apply.h"
+#include "promotion/record/promotion.h"
+#include "promotion/view.h"
+#include "promotion/vote.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+
+#include <stdio.h>
+
+/* pipeline.delete: the name. */
+
+#define CANCELLED_BECAUSE "its pipeline was deleted"
+
+void command_pipeline_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                             struct bytes name)
+{
+    command_begin(out, COMMAND_PIPELINE_DELETE, id, actor);
+    pack_string(out, name);
+}
+
+/* Deleting opens every stage to pushes, so it must not be a way around a freeze. */
+static bool is_free(const struct command_context *context, struct bytes name,
+                    struct outcome *outcome)
+{
+    struct hold hold;
+
+    HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
+        if (bytes_equal(hold.pipeline, name)) {
+            (void)outcome_fail(outcome, ERROR_CONFLICT,
+                               "a hold is in force in pipeline " BYTES_FMT
+                               ": end it first, with caisson hold delete " BYTES_FMT,
+                               BYTES_ARG(name), BYTES_ARG(hold.id));
+            return false;
+        }
+    }
+    return true;
+}
+
+static void cancel_promotions(const struct command_context *context, struct bytes name)
+{
+    struct promotion promotion;
+    struct buffer ids; /* The list of open promotions must not change while it is read. */
+    struct bytes id;
+
+    buffer_init(&ids, SIZE_MAX / 8);
+    OPEN_PROMOTION_FOR_EACH (id, context->txn) {
+        CHECK(id.size == PROMOTION_ID_SIZE);
+        buffer_append(&ids, id);
+    }
+    for (size_t at = 0; at < ids.size; at += PROMOTION_ID_SIZE) {
+        if (promotion_load(context->txn, bytes_of(ids.data + at, PROMOTION_ID_SIZE), &promotion) !=
+            OK) {
+            continue;
+        }
+        if (bytes_equal(promotion.pipeline, name)) {
+            apply_cancel(context, &promotion, BYTES_LITERAL(CANCELLED_BECAUSE));
+        }
+        promotion_release(&promotion);
+    }
+    buffer_release(&ids);
+}
+
+static void carry_out(const struct command_context *context, const struct policy_record *record)
+{
+    cancel_promotions(context, record->name);
+    policy_change_drop(context->txn, record->name);
+    pending_changes_drop(context->txn, record->name);
+    policy_remove(context->txn, record->name);
+    audit_append(context, "policy.deleted", record->name, BYTES_NONE,
+                 json_pack("{s:I, s:o}", "number", (json_int_t)record->number, "revision",
+                           view_digest(&record->revision)));
+}
+
+void policy_delete_apply(const struct command_context *context, struct bytes body,
+                         const struct digest *approved, struct outcome *outcome)
+{
+    struct pending_change pending = {
+        .kind = COMMAND_PIPELINE_DELETE, .body = body, .approved = approved};
+    struct command_context acting = *context;
+    char effect[PENDING_CHANGE_SUBJECT_MAX + 32];
+    struct policy_record record;
+    struct unpacker in;
+    struct vote vote;
+
+    unpack_start(&in, body);
+    pending.pipeline = unpack_string(&in, PIPELINE_NAME_MAX);
+    if (!body_check(&in, outcome)) {
+        return;
+    }
+    if (policy_find(context->txn, pending.pipeline, &record) != OK) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND,
+                           "there is no such pipeline: see `caisson pipeline list`");
+        return;
+    }
+    if (!is_free(context, record.name, outcome)) {
+        return;
+    }
+    /* People agree to the end of this very document. */
+    snprintf(pending.subject, sizeof pending.subject, "deletion of pipeline " BYTES_FMT,
+             BYTES_ARG(record.name));
+    snprintf(effect, sizeof effect, "%s, number %llu", pending.subject,
+             (unsigned long long)record.number);
+    digest_of(DIGEST_SHA256, bytes_of_string(effect), &pending.revision);
+    if (vote_passes(context, &pending, &vote, outcome)) {
+        acting.actor = vote.change.author;
+        carry_out(&acting, &record);
+    }
+    vote_release(&vote);
+}
+
+void apply_pipeline_delete(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome)
+{
+    policy_delete_apply(context, unpack_raw(body), NULL, outcome);
+}
