@@ -27,14 +27,14 @@ static struct {
 } given;
 
 static const char *const import_usage =
-    "Usage: caisson user import --htpasswd FILE [--grant ACTIONS:PATTERN]...\n"
-    "                           [-o json] [CLIENT OPTIONS]\n"
-    "\n"
-    "Imports users with their passwords, which must be bcrypt hashes, as `htpasswd -B` writes\n"
-    "them. Lines with other hashes are reported and skipped. Existing users stay unchanged.\n"
+    "Usage: caisson user import --htpasswd FILE [OPTIONS]\n"
     "\n"
     "  --htpasswd FILE          the file ('-': standard input)\n"
-    "  --grant ACTIONS:PATTERN  what each of these users may do, as for `caisson user add`\n"
+    "  --grant ACTIONS:PATTERN  what each user may do, as for `caisson user create`\n"
+    "\n"
+    "Imports users with their passwords, which must be bcrypt hashes, as\n"
+    "`htpasswd -B` writes them. Lines with other hashes are reported and skipped.\n"
+    "Existing users stay unchanged.\n"
     "\n"
     "Example:\n"
     "  caisson user import --htpasswd htpasswd --grant 'pull:**'\n";
@@ -44,7 +44,7 @@ struct import {
     json_t *bindings;
     struct bytes text; /* The whole file. */
     unsigned line, n_new, n_kept, n_refused;
-    bool has_named_one;
+    bool has_named_one, is_dry_run;
 };
 
 /* The reason to refuse a hash; NULL: it is accepted. */
@@ -84,7 +84,8 @@ static int import_user(struct import *import, struct bytes name, struct bytes ha
     struct cli_reply reply;
     int code;
 
-    snprintf(path, sizeof path, "/api/v1/users/%.*s/password-hash", BYTES_ARG(name));
+    snprintf(path, sizeof path, "/api/v1/%susers/%.*s/password-hash",
+             import->is_dry_run ? "dry-run/" : "", BYTES_ARG(name));
     code = cli_request(&import->client, &call, &reply);
     if (code == CLI_OK && (reply.status == 409 || reply.status == 412)) {
         fprintf(stderr, "%s:%u: the user %.*s already exists, and stays unchanged\n", given.file,
@@ -93,6 +94,9 @@ static int import_user(struct import *import, struct bytes name, struct bytes ha
     } else if (code == CLI_OK) {
         code = cli_reply_check(&reply);
         import->n_new += code == CLI_OK;
+        if (code == CLI_OK && !cli_wants_data() && (import->is_dry_run || cli_is_quiet())) {
+            cli_line("%s" BYTES_FMT, cli_is_quiet() ? "" : "+ user ", BYTES_ARG(name));
+        }
     }
     if (code != CLI_OK && reply.status == 400) {
         import->n_refused++;
@@ -151,16 +155,23 @@ static int import_line(struct import *import, struct bytes line)
 static void print_result(const struct import *import)
 {
     if (cli_wants_data()) {
-        printf("{\"imported\": %u, \"kept\": %u, \"not_taken\": %u}\n", import->n_new,
-               import->n_kept, import->n_refused);
+        json_t *result = json_pack("{s:I, s:I, s:I}", "imported", (json_int_t)import->n_new, "kept",
+                                   (json_int_t)import->n_kept, "not_taken",
+                                   (json_int_t)import->n_refused);
+
+        cli_print_data(result);
+        json_decref(result);
+    }
+    if (cli_wants_data() || cli_is_quiet()) {
         return;
     }
-    printf("%u user%s imported", import->n_new, cli_plural(import->n_new));
+    printf("%u user%s %simported", import->n_new, cli_plural(import->n_new),
+           import->is_dry_run ? "would be " : "");
     if (import->n_kept > 0) {
         printf(", %u kept", import->n_kept);
     }
     if (import->n_refused > 0) {
-        printf(", %u not taken: give them a password with `caisson user add`", import->n_refused);
+        printf(", %u not taken: make them with `caisson user create`", import->n_refused);
     }
     puts("");
 }
@@ -193,7 +204,7 @@ static const struct cli_option options[] = {
 
 static int run_import(const struct cli_args *args)
 {
-    struct import import = {.client = *args->client};
+    struct import import = {.client = *args->client, .is_dry_run = args->is_dry_run};
     struct reason why = {""};
     struct buffer content;
     struct bytes text;
@@ -221,6 +232,6 @@ static int run_import(const struct cli_args *args)
 
 const struct cli_command cli_user_import_commands[] = {
     {"user import", CLI_KEPT, "import users of another registry", import_usage,
-     CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE"}, options)},
+     CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE"}, options, .changes = true)},
     {0},
 };
