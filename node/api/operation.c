@@ -133,6 +133,10 @@ static bool take_step(struct run *run, api_step step)
     error = step(&run->call);
     run->call.txn = NULL;
     catalog_read_end(&txn);
+    if (error == ERROR_NOT_FOUND && run->operation->change == NULL) {
+        /* Whoever creates it next can say when it was not there. */
+        exchange_set_index(run->call.exchange, run->result.index);
+    }
     if (error != OK) {
         run_fail(run, error);
     }
