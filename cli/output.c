@@ -25,12 +25,27 @@ static bool is_format(const char *format)
     return given.format != NULL && strcmp(given.format, format) == 0;
 }
 
+int cli_output_take(const char *format, const char *own)
+{
+    given.format = format;
+    if (format == NULL || is_format("table") || cli_wants_data()) {
+        return CLI_OK;
+    }
+    for (const char *at = own; *at != '\0'; at += strspn(at, ", ")) {
+        size_t size = strcspn(at, ", ");
+
+        if (bytes_equal_string(bytes_of(at, size), format)) {
+            return CLI_OK;
+        }
+        at += size;
+    }
+    return cli_fail(CLI_USAGE, "the output is %s%stable, json or yaml, not '%s'", own,
+                    own[0] != '\0' ? ", " : "", format);
+}
+
 int cli_output_ready(void)
 {
-    if (given.format != NULL && !is_format("table") && !cli_wants_data()) {
-        return cli_fail(CLI_USAGE, "the output is table, json or yaml, not '%s'", given.format);
-    }
-    return CLI_OK;
+    return cli_output_take(given.format, "");
 }
 
 bool cli_wants_data(void)
@@ -45,7 +60,7 @@ bool cli_wants_yaml(void)
 
 bool cli_is_quiet(void)
 {
-    return given.is_quiet;
+    return given.is_quiet && !cli_wants_data();
 }
 
 void cli_print_data(const json_t *document)

@@ -12,11 +12,15 @@
 extern const struct cli_option cli_output_options[];
 /* After the options are set. CLI_OK, or CLI_USAGE after a message. */
 int cli_output_ready(void) MUST_USE;
+/* For an action with formats of its own. Its rows for -o and --output hide the common ones, and it
+ * passes their value (or NULL) on. own: its formats, for the check and its message: "text, html".
+ * Returns like cli_output_ready(). */
+int cli_output_take(const char *format, const char *own) MUST_USE;
 
 /* -o json or -o yaml: stdout gets one call of cli_print_data(), and nothing else. */
 bool cli_wants_data(void);
 bool cli_wants_yaml(void);
-/* -q: stdout gets only names or ids, one in each line. */
+/* -q: stdout gets only names or ids, one in each line. -o json and -o yaml win over it. */
 bool cli_is_quiet(void);
 
 /* Print a document on stdout: as YAML for -o yaml, otherwise as JSON, indented and sorted. */

@@ -2,49 +2,127 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/text/byte_size.h"
-#include "cli/report.h"
+#include "cli/quantity.h"
+#include "cli/terminal.h"
 
-#include <unistd.h>
+#include <stdarg.h>
+#include <stdio.h>
 
-#define SHOWN_MS 200u
+#define DRAWN_NS 250000000u
+#define SAMPLES  20 /* The rate is that of so many drawings: five seconds. */
 
-void progress_begin(struct progress *progress, uint64_t all)
+bool progress_is_shown(void)
 {
-    *progress = (struct progress){.all = all};
-    CHECK(uv_mutex_init(&progress->lock) == 0);
+    return terminal_has_status();
 }
 
-uint64_t progress_add(struct progress *progress, uint64_t bytes)
+void progress_format(const char *what, uint64_t done, uint64_t all, uint64_t rate,
+                     char text[PROGRESS_TEXT_MAX])
 {
-    char done[BYTE_SIZE_TEXT_MAX], all[BYTE_SIZE_TEXT_MAX];
-    uint64_t now_ms = clock_monotonic_ms(), sum;
+    bool has_total = all > 0 && done <= all;
+    int at = snprintf(text, PROGRESS_TEXT_MAX, "%.40s  %s", what, CLI_SIZE(done));
+
+    if (has_total) {
+        at += snprintf(text + at, PROGRESS_TEXT_MAX - (size_t)at, " of %s  %d%%", CLI_SIZE(all),
+                       (int)(100.0 * (double)done / (double)all));
+    }
+    if (rate > 0) {
+        at += snprintf(text + at, PROGRESS_TEXT_MAX - (size_t)at, "  %s/s", CLI_SIZE(rate));
+    }
+    if (rate > 0 && has_total && done < all && (all - done) / rate < UINT32_MAX) {
+        snprintf(text + at, PROGRESS_TEXT_MAX - (size_t)at, "  %s left",
+                 CLI_DURATION(((all - done - 1) / rate + 1) * 1000));
+    }
+}
+
+static void draw(struct progress *progress, uint64_t rate)
+{
+    char text[PROGRESS_TEXT_MAX];
+
+    progress_format(progress->what, progress->done, progress->all, rate, text);
+    terminal_status(text);
+}
+
+static void keep_drawing(void *argument)
+{
+    struct progress *progress = argument;
+    struct sample {
+        uint64_t ms, moved;
+    } samples[SAMPLES] = {{clock_monotonic_ms(), 0}};
 
     uv_mutex_lock(&progress->lock);
-    progress->done += bytes;
-    sum = progress->done + progress->vain;
-    if (now_ms >= progress->shown_ms + SHOWN_MS && isatty(STDERR_FILENO)) {
-        progress->shown_ms = now_ms;
-        byte_size_format(progress->done, done);
-        byte_size_format(progress->all, all);
-        cli_progress("%s of %s ", done, all);
+    for (size_t n = 1; !progress->is_over; n++) {
+        struct sample old = samples[n < SAMPLES ? 0 : n % SAMPLES], *now = &samples[n % SAMPLES];
+
+        (void)uv_cond_timedwait(&progress->ended, &progress->lock, DRAWN_NS);
+        *now = (struct sample){clock_monotonic_ms(), progress->moved};
+        draw(progress, now->ms > old.ms ? (now->moved - old.moved) * 1000 / (now->ms - old.ms) : 0);
     }
     uv_mutex_unlock(&progress->lock);
-    return sum;
 }
 
-void progress_take_back(struct progress *progress, uint64_t bytes)
+void progress_begin(struct progress *progress, const char *what, uint64_t all)
 {
-    uv_mutex_lock(&progress->lock);
-    progress->done -= bytes;
-    progress->vain += bytes;
-    uv_mutex_unlock(&progress->lock);
+    *progress = (struct progress){.all = all, .what = what, .is_shown = progress_is_shown()};
+    if (progress->is_shown) {
+        draw(progress, 0);
+        CHECK(uv_mutex_init(&progress->lock) == 0);
+        CHECK(uv_cond_init(&progress->ended) == 0);
+        CHECK(uv_thread_create(&progress->thread, keep_drawing, progress) == 0);
+    }
 }
 
 void progress_end(struct progress *progress)
 {
-    if (progress->shown_ms > 0) {
-        cli_progress("%s", "");
+    if (!progress->is_shown) {
+        return;
     }
+    uv_mutex_lock(&progress->lock);
+    progress->is_over = true;
+    uv_cond_signal(&progress->ended);
+    uv_mutex_unlock(&progress->lock);
+    CHECK(uv_thread_join(&progress->thread) == 0);
+    uv_cond_destroy(&progress->ended);
     uv_mutex_destroy(&progress->lock);
+    progress->is_shown = false;
+    terminal_status("");
+}
+
+uint64_t progress_add(struct progress *progress, uint64_t bytes)
+{
+    progress->done += bytes;
+    return progress->moved += bytes;
+}
+
+void progress_skip(struct progress *progress, uint64_t bytes)
+{
+    progress->done += bytes;
+}
+
+void progress_take_back(struct progress *progress, uint64_t bytes)
+{
+    progress->done -= bytes;
+}
+
+void progress_expect(struct progress *progress, uint64_t bytes)
+{
+    progress->all += bytes;
+}
+
+void progress_wait(uint64_t began_ms, const char *format, ...)
+{
+    char text[TERMINAL_STATUS_MAX];
+    uint64_t seconds = (clock_monotonic_ms() - began_ms) / 1000;
+    int at = snprintf(text, sizeof text, "%s  ", CLI_DURATION(seconds * 1000));
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text + at, sizeof text - (size_t)at, format, args);
+    va_end(args);
+    terminal_status(text);
+}
+
+void progress_wait_end(void)
+{
+    terminal_status("");
 }

@@ -1,24 +1,62 @@
 #ifndef CLI_PROGRESS_H
 #define CLI_PROGRESS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
-/* Shows "1.2 GiB of 40 GiB" on stderr, if that is a terminal. */
+/* The one line that shows long work on stderr, if that is a terminal:
+ *
+ *     Importing  1.2 GiB of 40.0 GiB  3%  96.4 MiB/s  6m52s left
+ *     1m5s  waiting: 1 of 2 approvals
+ *
+ * It is cut to the terminal's width, and other output erases it first. */
+
+bool progress_is_shown(void);
+
+/* --- work that is counted in bytes ------------------------------------------------------------ */
 
 struct progress {
-    uint64_t all, done; /* Bytes. Read done only after progress_end(). */
+    _Atomic uint64_t all, done; /* Bytes. */
     /* Private. */
+    _Atomic uint64_t moved; /* Also of interrupted transfers; without what was skipped. */
+    const char *what;
+    bool is_shown, is_over;
+    uv_thread_t thread; /* Draws the line, so that it also tells when nothing moves. */
     uv_mutex_t lock;
-    uint64_t vain; /* Bytes of interrupted transfers. */
-    uint64_t shown_ms;
+    uv_cond_t ended;
 };
 
-void progress_begin(struct progress *progress, uint64_t all);
-/* From any thread. Returns all bytes so far, including those of interrupted transfers. */
-uint64_t progress_add(struct progress *progress, uint64_t bytes);
-/* From any thread: subtract these bytes, because their transfer was interrupted. */
-void progress_take_back(struct progress *progress, uint64_t bytes);
+/* what: "Importing"; it must outlive the progress. all: the bytes, as far as they are known. */
+void progress_begin(struct progress *progress, const char *what, uint64_t all);
+/* Erases the line. all and done can still be read. */
 void progress_end(struct progress *progress);
+
+/* From any thread: */
+
+/* These bytes have moved. Returns all that have, including those of interrupted transfers. */
+uint64_t progress_add(struct progress *progress, uint64_t bytes);
+/* These bytes need not move: they count as done, but not for the rate. */
+void progress_skip(struct progress *progress, uint64_t bytes);
+/* Subtract these bytes, because their transfer was interrupted. */
+void progress_take_back(struct progress *progress, uint64_t bytes);
+/* There is this much more to do. */
+void progress_expect(struct progress *progress, uint64_t bytes);
+
+/* --- waiting ---------------------------------------------------------------------------------- */
+
+/* Show the time since began_ms (monotonic), and what is waited for. Call it at every poll. */
+void progress_wait(uint64_t began_ms, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Erases the line. */
+void progress_wait_end(void);
+
+/* --- for tests -------------------------------------------------------------------------------- */
+
+#define PROGRESS_TEXT_MAX 256
+
+/* The line for these numbers. rate: bytes in a second; 0: unknown, or nothing moves. */
+void progress_format(const char *what, uint64_t done, uint64_t all, uint64_t rate,
+                     char text[PROGRESS_TEXT_MAX]);
 
 #endif

@@ -3,20 +3,25 @@
 #include "base/assert.h"
 #include "base/controls.h"
 #include "base/memory.h"
-#include "base/text/byte_size.h"
 #include "cli/answers.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
+#include "cli/table_layout.h"
+#include "cli/terminal.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CELL_MAX 4096 /* Has room for the reason of a gate with its remedy. */
 
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings)
 {
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX);
-    *table = (struct cli_table){.columns = columns};
+    *table = (struct cli_table){.columns = columns, .has_headings = headings != NULL};
     for (size_t i = 0; headings != NULL && i < columns; i++) {
         cli_table_cell(table, "%s", headings[i]);
     }
@@ -39,26 +44,30 @@ void cli_table_cell(struct cli_table *table, const char *format, ...)
     table->cells[table->n_cells++] = memory_string(text);
 }
 
-void cli_table_print(struct cli_table *table)
+static void release(struct cli_table *table)
 {
-    size_t widths[CLI_COLUMNS_MAX] = {0};
-    size_t rows = table->n_cells / table->columns;
-
-    for (size_t i = 0; i < rows * table->columns; i++) {
-        size_t size = strlen(table->cells[i]);
-        size_t *width = &widths[i % table->columns];
-        *width = size > *width ? size : *width;
-    }
-    for (size_t i = 0; i < rows * table->columns; i++) {
-        bool is_last = (i + 1) % table->columns == 0;
-        printf("%-*s%s", is_last ? 0 : (int)widths[i % table->columns], table->cells[i],
-               is_last ? "\n" : "  ");
-    }
     for (size_t i = 0; i < table->n_cells; i++) {
         free(table->cells[i]);
     }
     free(table->cells);
     *table = (struct cli_table){0};
+}
+
+void cli_table_print(struct cli_table *table)
+{
+    size_t rows = table->n_cells / table->columns, first = table->has_headings ? 1 : 0;
+    size_t width = terminal_columns(STDOUT_FILENO);
+
+    if (cli_is_quiet()) {
+        for (size_t row = first; row < rows; row++) {
+            puts(table->cells[row * table->columns]);
+        }
+    } else if (width > 0 && table->has_headings && rows == 1) {
+        fputs("Nothing to list.\n", stderr);
+    } else {
+        table_layout_print(stdout, table->cells, rows, table->columns, width);
+    }
+    release(table);
 }
 
 /* --- described columns ------------------------------------------------------------------------ */
@@ -71,6 +80,7 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
         n++;
     }
     cli_table_init(table, n, NULL);
+    table->has_headings = true;
     for (size_t i = 0; i < n; i++) {
         cli_table_cell(table, "%s", columns[i].heading);
     }
@@ -116,6 +126,48 @@ void cli_table_list(const struct cli_column *columns, const json_t *list)
     cli_table_print(&table);
 }
 
+/* "Last push:" for "LAST PUSH". Abbreviations stay. */
+static void add_label(struct cli_table *table, const char *heading)
+{
+    static const char abbreviations[] = " CA CVE ID IP OS TLS URL ";
+    bool is_capitals = strpbrk(heading, "abcdefghijklmnopqrstuvwxyz") == NULL;
+    char *label;
+
+    cli_table_cell(table, "%s:", heading);
+    label = table->cells[table->n_cells - 1];
+    for (size_t at = 0, size; is_capitals && label[at] != '\0'; at += size + 1) {
+        char word[8];
+
+        size = strcspn(label + at, " :");
+        snprintf(word, sizeof word, " %.*s ", size < 5 ? (int)size : 5, label + at);
+        for (size_t i = at > 0 ? at : 1; i < at + size && !strstr(abbreviations, word); i++) {
+            label[i] = (char)tolower((unsigned char)label[i]);
+        }
+    }
+}
+
+void cli_fields_print(const struct cli_column *columns, const json_t *object)
+{
+    struct cli_table table;
+
+    if (cli_is_quiet()) {
+        cli_table_init(&table, 1, NULL);
+        add_cell(&table, &columns[0], object);
+        cli_table_print(&table);
+        return;
+    }
+    cli_table_init(&table, 2, NULL);
+    for (const struct cli_column *column = columns; column->heading != NULL; column++) {
+        add_label(&table, column->heading);
+        add_cell(&table, column, object);
+        if (table.cells[table.n_cells - 1][0] == '\0') {
+            free(table.cells[--table.n_cells]);
+            free(table.cells[--table.n_cells]);
+        }
+    }
+    cli_table_print(&table);
+}
+
 void cli_cell_number(struct cli_table *table, const json_t *value)
 {
     cli_table_cell(table, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
@@ -128,21 +180,27 @@ void cli_cell_yes(struct cli_table *table, const json_t *value)
 
 void cli_cell_size(struct cli_table *table, const json_t *value)
 {
-    char text[BYTE_SIZE_TEXT_MAX];
-
-    byte_size_format((uint64_t)json_integer_value(value), text);
-    cli_table_cell(table, "%s", text);
+    cli_table_cell(table, "%s", CLI_SIZE((uint64_t)json_integer_value(value)));
 }
 
-void cli_cell_minute(struct cli_table *table, const json_t *value)
+void cli_cell_time(struct cli_table *table, const json_t *value)
 {
-    const char *time = json_is_string(value) ? json_string_value(value) : "";
+    cli_table_cell(table, "%s", CLI_TIME(cli_time_of(value)));
+}
 
-    if (strlen(time) < 16) {
-        cli_table_cell(table, "%s", time);
-    } else {
-        cli_table_cell(table, "%.10s %.5s", time, time + 11);
-    }
+void cli_cell_age(struct cli_table *table, const json_t *value)
+{
+    cli_table_cell(table, "%s", CLI_AGE(cli_time_of(value)));
+}
+
+void cli_cell_duration(struct cli_table *table, const json_t *value)
+{
+    cli_table_cell(table, "%s", CLI_DURATION((uint64_t)json_integer_value(value)));
+}
+
+void cli_cell_seconds(struct cli_table *table, const json_t *value)
+{
+    cli_table_cell(table, "%s", CLI_DURATION((uint64_t)json_integer_value(value) * 1000));
 }
 
 void cli_cell_short(struct cli_table *table, const json_t *value)

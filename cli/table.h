@@ -6,7 +6,10 @@
 #include <stddef.h>
 
 /* Aligned columns on stdout. Other users write names and comments, so
- * bytes that could control a terminal are shown as '?'. */
+ * bytes that could control a terminal are shown as '?'.
+ *
+ * At a terminal a table fits the width (cli/table_layout.h), and one without rows says so on
+ * stderr. In a pipe each row is one whole line. -q prints the first column without its heading. */
 
 #define CLI_COLUMNS_MAX 12
 
@@ -14,6 +17,7 @@ struct cli_table {
     /* Private. */
     char **cells;
     size_t n_cells, capacity, columns;
+    bool has_headings;
 };
 
 /* --- lists of JSON objects, by a description of the columns ----------------------------------- */
@@ -34,16 +38,24 @@ void cli_table_list(const struct cli_column *columns, const json_t *list);
 /* The same in steps, for rows from several places; cli_table_print() follows. */
 void cli_table_open(struct cli_table *table, const struct cli_column *columns);
 void cli_table_row(struct cli_table *table, const struct cli_column *columns, const json_t *object);
+/* Print one object as rows of "Name: value", without the empty ones; -q: only the first value.
+ * Headings in capitals are rewritten, so that `show` can use the columns of `list`. */
+void cli_fields_print(const struct cli_column *columns, const json_t *object);
 
-/* Cells for common values. */
+/* Cells for common values. Times are read by cli_time_of(); cli/quantity.h has the same forms for
+ * sentences. */
 void cli_cell_number(struct cli_table *table, const json_t *value);
-void cli_cell_yes(struct cli_table *table, const json_t *value);    /* "yes" or "no". */
-void cli_cell_size(struct cli_table *table, const json_t *value);   /* "9.6 GiB". */
-void cli_cell_minute(struct cli_table *table, const json_t *value); /* "2026-11-23 18:00". */
-void cli_cell_short(struct cli_table *table, const json_t *value);  /* A digest's start. */
-void cli_cell_count(struct cli_table *table, const json_t *value);  /* The length of a list. */
-void cli_cell_list(struct cli_table *table, const json_t *value);   /* "a, b". */
-void cli_cell_words(struct cli_table *table, const json_t *value);  /* "a,b". */
+void cli_cell_yes(struct cli_table *table, const json_t *value);      /* "yes" or "no". */
+void cli_cell_size(struct cli_table *table, const json_t *value);     /* "9.6 GiB". */
+void cli_cell_time(struct cli_table *table, const json_t *value);     /* "2026-11-23 18:00". */
+void cli_cell_age(struct cli_table *table, const json_t *value);      /* "3h ago", "in 2d". */
+void cli_cell_duration(struct cli_table *table, const json_t *value); /* "1h30m", from ms. */
+void cli_cell_seconds(struct cli_table *table, const json_t *value);  /* The same, from s. */
+void cli_cell_short(struct cli_table *table, const json_t *value);    /* A digest's start. */
+void cli_cell_count(struct cli_table *table, const json_t *value);    /* The length of a list. */
+void cli_cell_list(struct cli_table *table, const json_t *value);     /* "a, b". */
+void cli_cell_words(struct cli_table *table, const json_t *value);    /* "a,b". */
+#define cli_cell_minute cli_cell_time
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 

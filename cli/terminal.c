@@ -3,11 +3,74 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/controls.h"
+#include "cli/width.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
-#define UTF8_MAX 4
+#define UTF8_MAX        4
+#define DEFAULT_COLUMNS 80
+#define ERASE           "\r\x1b[K"
+
+/* The terminal's last line. The lock is recursive, since a failed assertion prints, too. */
+static struct {
+    pthread_mutex_t lock;
+    bool has_status;
+    bool has_text; /* Output that has not ended its line yet, which a status must not replace. */
+} last = {.lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP};
+
+size_t terminal_columns(int fd)
+{
+    struct winsize size;
+
+    if (ioctl(fd, TIOCGWINSZ, &size) != 0) {
+        return 0;
+    }
+    return size.ws_col > 0 ? size.ws_col : DEFAULT_COLUMNS;
+}
+
+bool terminal_has_status(void)
+{
+    const char *kind = getenv("TERM");
+
+    return isatty(STDERR_FILENO) == 1 && (kind == NULL || strcmp(kind, "dumb") != 0);
+}
+
+/* Past the guard of stderr, which lets no escape sequence through. */
+static void write_status(const char *line)
+{
+    ssize_t written = write(STDERR_FILENO, line, strlen(line));
+
+    (void)written; /* Nothing is lost with a status. */
+}
+
+void terminal_status(const char *text)
+{
+    char line[sizeof ERASE + TERMINAL_STATUS_MAX], *shown = line + strlen(ERASE);
+    size_t columns = terminal_columns(STDERR_FILENO);
+
+    if (columns == 0 || !terminal_has_status()) {
+        return;
+    }
+    snprintf(line, sizeof line, ERASE "%s", text);
+    controls_hide(shown);
+    /* The last column stays free: some terminals begin a new line when it is written. */
+    if (width_of(bytes_of_string(shown)) >= columns) {
+        size_t size = width_cut(bytes_of_string(shown), columns > 4 ? columns - 4 : 0);
+
+        snprintf(shown + size, TERMINAL_STATUS_MAX - size, "%s", columns > 4 ? "..." : "");
+    }
+    pthread_mutex_lock(&last.lock);
+    if (!last.has_text && (last.has_status || shown[0] != '\0')) {
+        write_status(line);
+        last.has_status = shown[0] != '\0';
+    }
+    pthread_mutex_unlock(&last.lock);
+}
 
 static bool may_be_cut(struct bytes rest)
 {
@@ -35,10 +98,8 @@ static struct bytes pass_on(FILE *to, struct bytes text)
     return text;
 }
 
-static ssize_t write_cb(void *cookie, const char *data, size_t size)
+static ssize_t write_guarded(struct terminal_guard *guard, const char *data, size_t size)
 {
-    struct terminal_guard *guard = cookie;
-
     for (size_t done = 0; done < size;) {
         size_t room = sizeof guard->text - guard->size, n = size - done < room ? size - done : room;
         struct bytes rest;
@@ -57,12 +118,31 @@ static ssize_t write_cb(void *cookie, const char *data, size_t size)
     return guard->errnum == 0 ? (ssize_t)size : 0;
 }
 
+static ssize_t write_cb(void *cookie, const char *data, size_t size)
+{
+    struct terminal_guard *guard = cookie;
+    ssize_t written;
+
+    if (!guard->is_terminal || size == 0) {
+        return write_guarded(guard, data, size);
+    }
+    pthread_mutex_lock(&last.lock);
+    if (last.has_status) {
+        write_status(ERASE);
+    }
+    last.has_status = false;
+    last.has_text = data[size - 1] != '\n';
+    written = write_guarded(guard, data, size);
+    pthread_mutex_unlock(&last.lock);
+    return written;
+}
+
 FILE *terminal_guard(struct terminal_guard *guard, FILE *to, int buffering)
 {
     FILE *stream = fopencookie(guard, "w", (cookie_io_functions_t){.write = write_cb});
 
     CHECK(stream != NULL);
-    *guard = (struct terminal_guard){.to = to};
+    *guard = (struct terminal_guard){.to = to, .is_terminal = isatty(fileno(to)) == 1};
     (void)setvbuf(stream, NULL, buffering, 0);
     return stream;
 }

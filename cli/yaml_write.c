@@ -194,7 +194,6 @@ static void write_list(struct buffer *out, const json_t *list, unsigned indent)
     json_t *item;
     size_t i;
 
-    buffer_append_byte(out, '\n');
     json_array_foreach(list, i, item)
     {
         write_spaces(out, indent);
@@ -216,6 +215,7 @@ static void write_value(struct buffer *out, const json_t *value, unsigned indent
     } else if (json_array_size(value) > 0 && is_flow(value)) {
         write_flow(out, value);
     } else if (json_array_size(value) > 0) {
+        buffer_append_byte(out, '\n');
         write_list(out, value, indent);
     } else if (json_is_string(value) &&
                is_block(json_string_value(value), json_string_length(value))) {
@@ -227,7 +227,14 @@ static void write_value(struct buffer *out, const json_t *value, unsigned indent
     }
 }
 
-void yaml_write(struct buffer *out, const json_t *object)
+void yaml_write(struct buffer *out, const json_t *value)
 {
-    write_object(out, object, 0, false);
+    if (json_object_size(value) > 0) {
+        write_object(out, value, 0, false);
+    } else if (json_array_size(value) > 0) {
+        write_list(out, value, 0);
+    } else {
+        write_scalar(out, value);
+        buffer_append_byte(out, '\n');
+    }
 }

@@ -8,7 +8,7 @@
 /* Writes JSON as YAML for people who keep it in Git: a line for each value, the name of an object
  * first. The same value always gives the same text, and yaml_to_json() restores it exactly. */
 
-/* Append the object, with its members at the left margin. */
-void yaml_write(struct buffer *out, const json_t *object);
+/* Append any value, beginning at the left margin. */
+void yaml_write(struct buffer *out, const json_t *value);
 
 #endif

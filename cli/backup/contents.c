@@ -175,7 +175,7 @@ enum error contents_read(const struct contents *contents, struct backup_store *s
     struct reading reading = {.contents = contents, .store = store, .take = take, .data = data};
     enum error error;
 
-    progress_begin(&reading.progress, contents->bytes);
+    progress_begin(&reading.progress, "Reading", contents->bytes);
     error = parallel_run(contents->n, LENT_FILES, read_range, &reading, why);
     progress_end(&reading.progress);
     return error;

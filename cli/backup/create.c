@@ -427,7 +427,7 @@ static enum error make(struct creation *creation, struct reason *why)
     error = error != OK ? error : find_needed(creation, why);
     if (error == OK) {
         creation->begun_ms = clock_monotonic_ms();
-        progress_begin(&creation->progress, creation->needed_bytes);
+        progress_begin(&creation->progress, "Copying", creation->needed_bytes);
         error = copy_all(creation, why);
         progress_end(&creation->progress);
     }
