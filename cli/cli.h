@@ -97,6 +97,8 @@ struct cli_action {
     bool is_standalone;
     bool changes; /* It takes --dry-run and --yes, and must heed them (cli/change.h). */
     const struct cli_setting *setting; /* For the steps of cli/config/setting.h. */
+    bool has_no_results;               /* It takes neither -o nor -q. */
+    bool is_hidden;                    /* Only programs call it, so no list names it. */
 };
 
 /* An action that only one row leads to. */

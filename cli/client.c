@@ -22,14 +22,6 @@
 #define CONNECT_MS 5000
 #define TIMEOUT_MS 60000
 
-const char cli_client_usage[] =
-    "CLIENT OPTIONS, which every command that contacts a server accepts:\n"
-    "    --server URL            any node; default: CAISSON_URL, else http://127.0.0.1:5000\n"
-    "    --user NAME             the user; default: CAISSON_USER, else the one of caisson login\n"
-    "    --password-file FILE    a file with the password; default: the one in CAISSON_PASSWORD\n"
-    "    --ca-file FILE          the CA of the server's certificate; default: CAISSON_CA_FILE\n"
-    "    -o, --output FORMAT     table (the default) or json\n";
-
 const char *cli_path(char path[CLI_URL_MAX], const char *format, ...)
 {
     va_list args;

@@ -15,7 +15,7 @@
 
 /* The server, and the user to log in as. Options are read first; the environment fills the rest. */
 struct cli_client {
-    const char *server;        /* --server, CAISSON_URL; default http://127.0.0.1:5000. */
+    const char *server;        /* --server, CAISSON_URL, the last login, 127.0.0.1:5000. */
     const char *user;          /* --user, CAISSON_USER. */
     const char *password_file; /* --password-file; CAISSON_PASSWORD holds the password itself. */
     const char *ca_file;       /* --ca-file, CAISSON_CA_FILE: the CA of the server's certificate. */
@@ -25,13 +25,11 @@ struct cli_client {
     bool blames_input;         /* The exit code for a 400 is CLI_USAGE, not CLI_FAILED. */
 };
 
-/* The rows of a table of options that fill a client, and their help. Only standalone actions name
- * them. */
+/* The rows of a table of options that fill a client. Only standalone actions name them. */
 #define CLI_CLIENT_OPTIONS(client)                                                                 \
     CLI_OPTION("--server", (client).server), CLI_OPTION("--user", (client).user),                  \
         CLI_OPTION("--password-file", (client).password_file),                                     \
         CLI_OPTION("--ca-file", (client).ca_file)
-extern const char cli_client_usage[];
 /* After the options are set: fills in the environment and checks the result. CLI_OK, or CLI_USAGE
  * after a message. */
 int cli_client_ready(struct cli_client *client) MUST_USE;

@@ -25,11 +25,12 @@ static const struct cli_option change_options[] = {
     {0},
 };
 
-static const struct cli_option *find_option(const struct cli_option *const *tables,
-                                            const char *argument)
+const struct cli_option *cli_option_find(const struct cli_action *action, const char *argument)
 {
+    const struct cli_option *tables[CLI_TABLES_MAX];
     size_t size = strncmp(argument, "--", 2) == 0 ? strcspn(argument, "=") : strlen(argument);
 
+    cli_option_tables(action, tables);
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct cli_option *option = tables[i]; option->name != NULL; option++) {
             if (strlen(option->name) == size && strncmp(option->name, argument, size) == 0) {
@@ -68,14 +69,15 @@ static bool set_option(const struct cli_option *option, const char *value,
 }
 
 /* Read the option at argv[*i]. Advances *i if the value is an argument of its own. */
-static bool take_option(int argc, char **argv, int *i, const struct cli_option *const *tables,
+static bool take_option(int argc, char **argv, int *i, const struct cli_command *command,
                         const struct cli_option **given)
 {
-    const struct cli_option *option = find_option(tables, argv[*i]);
+    const struct cli_option *option = cli_option_find(command->action, argv[*i]);
     const char *equals = strchr(argv[*i], '=');
 
     if (option == NULL) {
-        cli_fail(CLI_USAGE, "'%s' takes no option %s; its --help lists them", argv[0], argv[*i]);
+        cli_fail(CLI_USAGE, "'%s' takes no option %s; its --help lists them", command->name,
+                 argv[*i]);
         return false;
     }
     if (option->kind == CLI_FLAG) {
@@ -99,19 +101,19 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_option *
 
 /* Take the options out of argv, and leave the arguments in argv[1..]. Returns their number, or -1
  * after a message. */
-static int take_options(int argc, char **argv, const struct cli_option *const *tables)
+static int take_options(int argc, char **argv, const struct cli_command *command)
 {
     const struct cli_option **given;
     int n = 0;
     bool is_over = false, is_valid = true;
 
-    PRE(argc >= 1 && tables != NULL);
+    PRE(argc >= 1);
     given = memory_zero((size_t)(argc + 1) * sizeof(struct cli_option *));
     for (int i = 1; i < argc && is_valid; i++) {
         if (!is_over && strcmp(argv[i], "--") == 0) {
             is_over = true;
         } else if (!is_over && argv[i][0] == '-' && argv[i][1] != '\0') {
-            is_valid = take_option(argc, argv, &i, tables, given);
+            is_valid = take_option(argc, argv, &i, command, given);
         } else {
             argv[++n] = argv[i];
         }
@@ -135,15 +137,22 @@ void cli_option_tables(const struct cli_action *action,
     if (!action->is_standalone) {
         tables[n++] = common_options;
     }
-    tables[n++] = cli_output_options;
+    if (!action->has_no_results) {
+        tables[n++] = cli_output_options;
+    }
     tables[n] = NULL;
 }
 
-static int check_arity(const struct cli_arity *arity, const struct cli_args *args)
+static int check_arity(const struct cli_command *command, const struct cli_args *args)
 {
+    const struct cli_arity *arity = &command->action->arity;
+
     if (args->n >= arity->least && args->n <= arity->most &&
         (args->n == 0 || arity->is_valid == NULL || arity->is_valid(args->items[0]))) {
         return CLI_OK;
+    }
+    if (arity->most == 0 && (arity->hint == NULL || arity->shows_first)) {
+        return cli_fail(CLI_USAGE, "%s takes no argument '%s'", command->name, args->items[0]);
     }
     return arity->shows_first ? cli_fail(CLI_USAGE, "%s '%s'", arity->hint, args->items[0])
                               : cli_usage(args);
@@ -151,25 +160,22 @@ static int check_arity(const struct cli_arity *arity, const struct cli_args *arg
 
 int cli_start(const struct cli_command *command, int argc, char **argv)
 {
-    static const struct cli_arity none = CLI_NONE("this command");
     const struct cli_action *action = command->action;
-    const struct cli_arity *arity = action->arity.hint != NULL ? &action->arity : &none;
-    const struct cli_option *tables[CLI_TABLES_MAX];
     int n, code;
 
     PRE(action->arity.hint != NULL || action->arity.most == 0);
     client = (struct cli_client){.blames_input = command->spelling == CLI_NEW};
     started = (struct cli_args){.items = argv + 1,
-                                .hint = arity->hint,
+                                .hint = action->arity.hint != NULL ? action->arity.hint
+                                                                   : "see its --help",
                                 .setting = action->setting,
                                 .spelling = command->spelling};
-    cli_option_tables(action, tables);
-    n = take_options(argc, argv, tables);
+    n = take_options(argc, argv, command);
     if (n < 0) {
         return CLI_USAGE;
     }
     started.n = (size_t)n;
-    code = check_arity(arity, &started);
+    code = check_arity(command, &started);
     code = code == CLI_OK ? cli_output_ready() : code;
     if (code == CLI_OK && !action->is_standalone) {
         code = cli_client_ready(&client);

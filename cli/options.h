@@ -21,6 +21,8 @@ int cli_usage(const struct cli_args *args);
 #define CLI_TABLES_MAX 5
 void cli_option_tables(const struct cli_action *action,
                        const struct cli_option *tables[CLI_TABLES_MAX]);
+/* The option of an action that "--name" or "--name=value" sets; NULL: none. */
+const struct cli_option *cli_option_find(const struct cli_action *action, const char *argument);
 
 /* Can the text stand in a path or a query without encoding? True for 1 to `most` letters, digits,
  * '.', '_', '-' and characters of `more`. */

@@ -175,6 +175,7 @@ static int run_serve(const struct cli_args *args)
 
 const struct cli_command cli_serve_commands[] = {
     {"serve", CLI_KEPT, "run a node", usage,
-     CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true)},
+     CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true,
+                .has_no_results = true)},
     {0},
 };

@@ -11,9 +11,9 @@ else()
     file(MAKE_DIRECTORY ${MADE})
     add_custom_command(TARGET caisson POST_BUILD
         COMMAND caisson help --man > ${MADE}/caisson.1
-        COMMAND caisson help --completion bash > ${MADE}/caisson
-        COMMAND caisson help --completion zsh > ${MADE}/_caisson
-        COMMAND caisson help --completion fish > ${MADE}/caisson.fish
+        COMMAND caisson completion bash > ${MADE}/caisson
+        COMMAND caisson completion zsh > ${MADE}/_caisson
+        COMMAND caisson completion fish > ${MADE}/caisson.fish
         VERBATIM)
 endif()
 

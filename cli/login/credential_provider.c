@@ -82,6 +82,6 @@ static int run(const struct cli_args *args)
 const struct cli_command cli_provider_commands[] = {
     {"credential-provider", CLI_KEPT, "log the kubelet in with a pod's token", usage,
      CLI_ACTION(run, {0, 0, "the request is on standard input: there are no arguments"}, options,
-                .is_standalone = true)},
+                .is_standalone = true, .has_no_results = true, .is_hidden = true)},
     {0},
 };

@@ -1,6 +1,7 @@
 
 #include "base/assert.h"
 #include "cli/cli.h"
+#include "cli/program/grammar.h"
 #include "cli/program/program.h"
 #include "cli/program/takes.h"
 #include "cli/report.h"
@@ -8,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson help --completion SHELL`. A script is a text with lists in it, one row for each command.
+/* `caisson completion SHELL`. A script is a text with lists in it, one row for each command.
  * The shell code in the text decides which words to offer. */
 
 #define LISTS 2
@@ -37,7 +38,7 @@ static void print_quoted(const char *text, const char *escaped, const char *quot
 /* --- bash ------------------------------------------------------------------------------------- */
 
 static const char bash_begin[] =
-    "# Completion of caisson for bash, made by `caisson help --completion bash`.\n"
+    "# Completion of caisson for bash, made by `caisson completion bash`.\n"
     "\n"
     "# What each command takes: words, --flags, --options= with any value, or with these.\n"
     "declare -gA _caisson_commands=(\n";
@@ -60,7 +61,7 @@ static const char bash_end[] =
     "    if ((${#line[@]} == 0)); then\n"
     "        takes='help --help --version'\n"
     "    elif [[ ${line[0]} == help ]]; then\n"
-    "        takes='--man --completion=bash,zsh,fish'\n"
+    "        takes='--all --man'\n"
     "        line=(\"${line[@]:1}\")\n"
     "    else\n"
     "        takes=${_caisson_commands[\"${line[0]} "
@@ -119,7 +120,7 @@ static void bash_row(const struct cli_command *command)
 
 static const char zsh_begin[] =
     "#compdef caisson\n"
-    "# Completion of caisson for zsh, made by `caisson help --completion zsh`.\n"
+    "# Completion of caisson for zsh, made by `caisson completion zsh`.\n"
     "_caisson() {\n"
     "    local one name\n"
     "    local -a found takes commands=(\n";
@@ -131,8 +132,7 @@ static const char zsh_middle[] =
     "    if [[ $words[2] == help ]] && (( CURRENT > 2 )); then\n"
     "        shift words\n"
     "        (( CURRENT-- ))\n"
-    "        takes=('--man[print the manual page]' '--completion=[for a shell]:shell:(bash zsh "
-    "fish)')\n"
+    "        takes=('--all[list all commands]' '--man[print the manual page]')\n"
     "    fi\n"
     "    for one in $commands; do\n"
     "        name=${one%%:*}\n"
@@ -147,7 +147,7 @@ static const char zsh_middle[] =
     "        _describe command found\n"
     "    fi\n"
     "    if (( CURRENT == 2 && ! $#takes )); then\n"
-    "        _arguments '--help[list all commands]' '--version[print the version]'\n"
+    "        _arguments '--help[show the commands and nouns]' '--version[print the version]'\n"
     "        return\n"
     "    fi\n"
     "    if (( $#takes )); then\n"
@@ -222,7 +222,7 @@ static void zsh_row(const struct cli_command *command)
 /* --- fish ------------------------------------------------------------------------------------- */
 
 static const char fish_begin[] =
-    "# Completion of caisson for fish, made by `caisson help --completion fish`.\n"
+    "# Completion of caisson for fish, made by `caisson completion fish`.\n"
     "set -g __caisson_commands \\\n";
 
 static const char fish_middle[] =
@@ -247,11 +247,10 @@ static const char fish_middle[] =
     "\n"
     "complete -c caisson -f\n"
     "complete -c caisson -n '__caisson_after' -a help -d 'explain a command'\n"
-    "complete -c caisson -n '__caisson_after' -l help -d 'list all commands'\n"
+    "complete -c caisson -n '__caisson_after' -l help -d 'show the commands and nouns'\n"
     "complete -c caisson -n '__caisson_after' -l version -d 'print the version'\n"
     "complete -c caisson -n '__caisson_runs help' -l man -d 'print the manual page'\n"
-    "complete -c caisson -n '__caisson_runs help' -l completion -x -a 'bash zsh fish' -d 'for a "
-    "shell'\n";
+    "complete -c caisson -n '__caisson_runs help' -l all -d 'list all commands'\n";
 
 static void fish_name(const struct cli_command *command)
 {
@@ -328,7 +327,9 @@ int cli_completion_print(const struct cli_command *commands, const char *shell)
             fputs(found.text[part], stdout);
             for (size_t k = 0; part < LISTS && found.row[part] != NULL && commands[k].name != NULL;
                  k++) {
-                found.row[part](&commands[k]);
+                if (cli_command_is_offered(&commands[k])) {
+                    found.row[part](&commands[k]);
+                }
             }
         }
         return CLI_OK;

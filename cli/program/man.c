@@ -1,5 +1,7 @@
 
 #include "cli/cli.h"
+#include "cli/program/grammar.h"
+#include "cli/program/help.h"
 #include "cli/program/program.h"
 
 #include <stdio.h>
@@ -38,14 +40,20 @@ static void print_text(const char *text)
     }
 }
 
+static void print_verbatim(const char *text)
+{
+    printf(".nf\n");
+    print_text(text);
+    printf(".fi\n");
+}
+
 static void print_command(const struct cli_command *command)
 {
     printf(".TP\n.B caisson ");
     print_line(command->name, strlen(command->name));
     print_text(command->summary);
-    printf(".sp\n.nf\n");
-    print_text(command->usage);
-    printf(".fi\n");
+    printf(".sp\n");
+    print_verbatim(command->usage);
 }
 
 void cli_man_print(const struct cli_command *commands)
@@ -53,13 +61,18 @@ void cli_man_print(const struct cli_command *commands)
     printf(".TH CAISSON 1 \"\" \"Caisson %s\" \"User Commands\"\n", CAISSON_VERSION);
     printf(".SH NAME\ncaisson \\- a highly available container registry with promotion gates\n");
     printf(".SH SYNOPSIS\n.B caisson\n.I COMMAND\n[\\fIOPTIONS\\fR]\n");
+    printf(".br\n.B caisson\n.I NOUN VERB\n[\\fINAME\\fR] [\\fIOPTIONS\\fR]\n");
     printf(".SH DESCRIPTION\n");
     print_text("One program: the server (serve), and the commands that talk to one over its API.\n"
                "Three servers make a cluster that survives the loss of any of them; images move\n"
                "between stages by promotion, through gates that the replicated state decides.");
+    printf(".SH COMMON OPTIONS\n");
+    print_verbatim(cli_common_usage);
     printf(".SH COMMANDS\n");
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        print_command(command);
+        if (cli_command_is_offered(command)) {
+            print_command(command);
+        }
     }
     printf(".SH ENVIRONMENT\n");
     printf(".TP\n.B CAISSON_URL\nThe server (\\-\\-server): a node or a load balancer.\n");
@@ -69,11 +82,5 @@ void cli_man_print(const struct cli_command *commands)
     printf(".TP\n.B HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY\nProxies, as for "
            "curl(1). Connections to this machine never use one.\n");
     printf(".SH EXIT STATUS\n");
-    printf(".TP\n.B 0\nDone.\n.TP\n.B 1\nAny other failure.\n");
-    printf(".TP\n.B 2\nRefused by a gate, a rule or a missing right.\n");
-    printf(".TP\n.B 3\nAccepted, but not finished yet.\n");
-    printf(".TP\n.B 4\nChanged meanwhile, or exists already.\n");
-    printf(".TP\n.B 5\nThe cluster has no majority, or no node answered.\n");
-    printf(".TP\n.B 6\nA drill found a lost write or a stale read.\n");
-    printf(".TP\n.B 64\nThe command line itself is wrong.\n");
+    print_verbatim(cli_exit_usage);
 }

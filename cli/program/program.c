@@ -1,11 +1,10 @@
 #include "cli/program/program.h"
 
-#include "base/assert.h"
-#include "base/memory.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/login/credential_helper.h"
 #include "cli/options.h"
+#include "cli/program/grammar.h"
+#include "cli/program/help.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
@@ -19,142 +18,74 @@
 
 /* Finds the command in the tables, and handles --help and --version. */
 
-#define COMMANDS_MAX 512
+static const struct cli_command *commands;
 
-static const char *const examples =
-    "Start:\n"
-    "  caisson serve                                  a one-node registry on 127.0.0.1:5000\n"
-    "  caisson cluster init --data-dir D --name n1    the first of several nodes\n"
-    "\n"
-    "`caisson COMMAND --help` shows the options and examples of a command.\n"
-    "The manual page: caisson help --man | man -l -\n"
-    "Completion for bash and zsh: source <(caisson help --completion bash)\n"
-    "Completion for fish: caisson help --completion fish | source\n";
-
-static void print_help(const struct cli_command *commands)
+static int run_completion(const struct cli_args *args)
 {
-    printf("Caisson, a highly available container registry.\n\n"
-           "Usage: caisson COMMAND [OPTIONS]\n");
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        printf("  %-24s %s\n", command->name, command->summary);
-    }
-    printf("\n%s\n%s", cli_client_usage, examples);
+    return cli_completion_print(commands, args->items[0]);
 }
 
-/* Is the command's name two words, starting with this one? */
-static bool is_in_group(const struct cli_command *command, const char *first)
-{
-    size_t head = strcspn(command->name, " ");
+const struct cli_command cli_program_commands[] = {
+    {"completion", CLI_NEW, "print the script that completes commands in a shell",
+     "Usage: caisson completion SHELL\n"
+     "\n"
+     "  bash   for the current shell: source <(caisson completion bash)\n"
+     "  zsh    for the current shell: source <(caisson completion zsh)\n"
+     "  fish   for the current shell: caisson completion fish | source\n"
+     "\n"
+     "An installation puts these scripts where the shells find them.\n"
+     "\n"
+     "Example:\n"
+     "  caisson completion bash > ~/.local/share/bash-completion/completions/caisson\n",
+     CLI_ACTION(run_completion, {1, 1, "name the shell: bash, zsh or fish"}, .is_standalone = true,
+                .has_no_results = true)},
+    {0},
+};
 
-    return command->name[head] == ' ' && strlen(first) == head &&
-           strncmp(command->name, first, head) == 0;
+/* argv[i], unless that is an option or the end. */
+static const char *word_at(int argc, char **argv, int i)
+{
+    return i < argc && argv[i][0] != '-' ? argv[i] : NULL;
 }
 
-/* The command that these words begin with, preferably one of two words. second may be NULL. */
-static const struct cli_command *find_command(const struct cli_command *commands, const char *first,
-                                              const char *second)
+/* A word such as `gc` is a noun and a command, and gets the help of both. */
+static int print_help_of(const char *first, const char *second)
 {
-    const struct cli_command *found = NULL;
+    const struct cli_command *command = cli_command_meant(commands, first, second);
+    const struct cli_word *noun = cli_noun_meant(commands, first);
+    bool is_noun = noun != NULL &&
+                   (command != NULL ? strcmp(command->name, noun->name) == 0 : second == NULL);
 
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (is_in_group(command, first) && second != NULL &&
-            strcmp(command->name + strlen(first) + 1, second) == 0) {
-            return command;
-        }
-        if (strchr(command->name, ' ') == NULL && strcmp(command->name, first) == 0) {
-            found = command;
-        }
+    if (command == NULL && !is_noun) {
+        return cli_unknown_command(commands, first, second);
     }
-    return found;
+    if (is_noun) {
+        cli_help_noun(commands, noun, stdout);
+    }
+    if (command != NULL) {
+        fputs(is_noun ? "\n" : "", stdout);
+        cli_help_command(command);
+    }
+    return CLI_OK;
 }
 
-/* The number of insertions, deletions or changes between a and b, for suggestions; 99 for long
- * words. */
-static size_t edit_distance(const char *a, const char *b)
+/* argv: what follows `help`. */
+static int run_help(int argc, char **argv)
 {
-    size_t row[33];
-    size_t size = strlen(b);
-
-    if (strlen(a) > 32 || size > 32) {
-        return 99;
-    }
-    for (size_t j = 0; j <= size; j++) {
-        row[j] = j;
-    }
-    for (size_t i = 1; a[i - 1] != '\0'; i++) {
-        size_t corner = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= size; j++) {
-            size_t above = row[j];
-            size_t best = corner + (a[i - 1] == b[j - 1] ? 0 : 1);
-            best = above + 1 < best ? above + 1 : best;
-            row[j] = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
-            corner = above;
-        }
-    }
-    return row[size];
-}
-
-/* Print the commands whose two-word name begins with this word. False: there are none. */
-static bool print_group(const struct cli_command *commands, const char *first, FILE *to)
-{
-    size_t n = 0;
-
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (is_in_group(command, first)) {
-            if (n++ == 0) {
-                fprintf(to, "caisson %s: say which:\n", first);
-            }
-            fprintf(to, "  %-24s %s\n", command->name, command->summary);
-        }
-    }
-    return n > 0;
-}
-
-/* Print the commands that begin with first, or that resemble words. False: there are none. */
-static bool suggest(const struct cli_command *commands, const char *first, const char *words)
-{
-    size_t n = 0;
-
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (is_in_group(command, first) || edit_distance(words, command->name) <= 2) {
-            fprintf(stderr, "%s  caisson %s\n", n++ == 0 ? "Did you mean:\n" : "", command->name);
-        }
-    }
-    return n > 0;
-}
-
-static int unknown_command(const struct cli_command *commands, const char *first,
-                           const char *second)
-{
-    bool has_second = second != NULL && second[0] != '-';
-    char words[64];
-
-    snprintf(words, sizeof words, "%s%s%s", first, has_second ? " " : "", has_second ? second : "");
-    fprintf(stderr, "caisson: there is no command '%s'.\n", words);
-    if (!suggest(commands, first, words)) {
-        (void)suggest(commands, first, first);
-    }
-    fprintf(stderr, "`caisson --help` lists all commands.\n");
-    return CLI_USAGE;
-}
-
-static int print_command_help(const struct cli_command *commands, int argc, char **argv)
-{
-    const char *first = argv[0], *second = argc > 1 ? argv[1] : NULL;
-    const struct cli_command *found = find_command(commands, first, second);
-
-    if (found == NULL) {
-        return (second == NULL || second[0] == '-') && print_group(commands, first, stdout)
-                   ? CLI_OK
-                   : unknown_command(commands, first, second);
-    }
-    printf("caisson %s: %s.\n\n%s", found->name, found->summary, found->usage);
-    /* Commands on a data directory contact no server, and some describe these options
-     * themselves. */
-    if (strstr(found->usage, "--data-dir") == NULL &&
-        strstr(found->usage, "--server URL") == NULL) {
-        printf("\n%s", cli_client_usage);
+    if (argc == 0 || strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "help") == 0) {
+        cli_help_overview(commands);
+    } else if (strcmp(argv[0], "--all") == 0) {
+        cli_help_all(commands);
+    } else if (strcmp(argv[0], "--man") == 0) {
+        cli_man_print(commands);
+    } else if (strcmp(argv[0], "exit-codes") == 0) {
+        printf("Exit codes:\n%s", cli_exit_usage);
+    } else if (strcmp(argv[0], "--completion") == 0) {
+        return cli_completion_print(commands, argc == 2 ? argv[1] : "");
+    } else if (argv[0][0] == '-') {
+        return cli_fail(CLI_USAGE, "'help' takes a command, a noun, exit-codes, --all or --man");
+    } else {
+        return print_help_of(argv[0], word_at(argc, argv, 1));
     }
     return CLI_OK;
 }
@@ -169,17 +100,18 @@ static bool wants_help(int argc, char **argv)
     return false;
 }
 
-static int run_command(const struct cli_command *commands, int argc, char **argv)
+static int run_command(int argc, char **argv)
 {
-    const struct cli_command *found;
-    const char *second = argc > 2 ? argv[2] : NULL;
+    const char *second = word_at(argc, argv, 2);
+    const struct cli_command *command;
+    const struct cli_word *noun;
     int words;
 
     if (argc > 0 && credential_helper_is_meant(argv[0])) {
         return credential_helper_run(argc, argv);
     }
     if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
-        print_help(commands);
+        cli_help_overview(commands);
         return argc < 2 ? CLI_USAGE : CLI_OK;
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "version") == 0) {
@@ -189,63 +121,38 @@ static int run_command(const struct cli_command *commands, int argc, char **argv
         return CLI_OK;
     }
     if (strcmp(argv[1], "help") == 0) {
-        if (argc == 3 && strcmp(argv[2], "--man") == 0) {
-            cli_man_print(commands);
-            return CLI_OK;
-        }
-        if (argc > 2 && strcmp(argv[2], "--completion") == 0) {
-            return cli_completion_print(commands, argc == 4 ? argv[3] : "");
-        }
-        if (argc > 2) {
-            return print_command_help(commands, argc - 2, argv + 2);
-        }
-        print_help(commands);
-        return CLI_OK;
+        return run_help(argc - 2, argv + 2);
     }
-    found = find_command(commands, argv[1], second);
-    if (found == NULL && wants_help(argc - 1, argv + 1)) {
-        return print_command_help(commands, argc - 1, argv + 1);
+    if (wants_help(argc - 1, argv + 1)) {
+        return print_help_of(argv[1], second);
     }
-    if (found == NULL) {
-        return second == NULL && print_group(commands, argv[1], stderr)
-                   ? CLI_USAGE
-                   : unknown_command(commands, argv[1], second);
+    command = cli_command_meant(commands, argv[1], second);
+    if (command != NULL) {
+        words = strchr(command->name, ' ') != NULL ? 2 : 1;
+        cli_environment_clean();
+        return cli_start(command, argc - words, argv + words);
     }
-    words = strchr(found->name, ' ') != NULL ? 2 : 1;
-    if (wants_help(argc - words, argv + words)) {
-        return print_command_help(commands, argc - 1, argv + 1);
+    noun = cli_noun_meant(commands, argv[1]);
+    if (noun == NULL || second != NULL) {
+        return cli_unknown_command(commands, argv[1], second);
     }
-    cli_environment_clean();
-    return cli_start(found, argc - words, argv + words);
-}
-
-/* The rows of all tables as one, which the caller free()s. */
-static struct cli_command *join_tables(const struct cli_command *const *tables)
-{
-    struct cli_command *commands = memory_zero((COMMANDS_MAX + 1) * sizeof *commands);
-    size_t n = 0;
-
-    for (size_t i = 0; tables[i] != NULL; i++) {
-        for (const struct cli_command *command = tables[i]; command->name != NULL; command++) {
-            CHECK(n < COMMANDS_MAX);
-            commands[n++] = *command;
-        }
-    }
-    return commands;
+    cli_help_noun(commands, noun, stderr);
+    return CLI_USAGE;
 }
 
 int cli_main(const struct cli_command *const *tables, int argc, char **argv)
 {
     static struct terminal_guard out, err;
-    struct cli_command *commands = join_tables(tables);
+    struct cli_command *joined = cli_commands_join(tables);
     int code;
 
+    commands = joined;
     stdout = terminal_guard(&out, stdout, isatty(STDOUT_FILENO) == 1 ? _IOLBF : _IOFBF);
     stderr = terminal_guard(&err, stderr, _IONBF);
-    code = run_command(commands, argc, argv);
-    free(commands);
+    code = run_command(argc, argv);
+    free(joined);
     (void)fflush(stdout);
-    /* `caisson lock > FILE` on a full disk must not leave half a list and succeed. A reader that
+    /* Output to a file on a full disk must not leave half a list and succeed. A reader that
      * has seen enough is no failure of commands that outlive it, such as a drill. */
     if (code == CLI_OK && out.errnum != 0 && out.errnum != EPIPE) {
         return cli_fail(CLI_FAILED, "the output is incomplete: it could not be written: %s",

@@ -9,6 +9,9 @@ int cli_main(const struct cli_command *const *tables, int argc, char **argv);
 
 /* For the other files of this folder. commands: all of them, with a row of zeros at the end. */
 
+/* Say that these words are no command, and what was probably meant. second may be NULL. Returns
+ * CLI_USAGE. */
+int cli_unknown_command(const struct cli_command *commands, const char *first, const char *second);
 /* Print the manual page. */
 void cli_man_print(const struct cli_command *commands);
 /* Print the script that completes commands in this shell; returns the exit code. */

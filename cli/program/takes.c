@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/options.h"
+#include "cli/program/help.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -106,9 +106,7 @@ static const char *find_option(const char *text, const char *name)
     return NULL;
 }
 
-/* Read the placeholder of the option's value: "FILE", "text
- * json
- * html". */
+/* Read the placeholder of the option's value: "FILE", "text|json|html". */
 static void read_value(struct cli_taken *option, const char *after)
 {
     size_t size = *after == ' ' ? strcspn(after + 1, " ],:\n") : 0;
@@ -130,6 +128,28 @@ static void read_value(struct cli_taken *option, const char *after)
     }
 }
 
+/* The row that describes the option at `at` of text; NULL if that is no row's head. */
+static const char *row_of(const char *text, const char *at)
+{
+    const char *line = at;
+
+    while (line > text && line[-1] != '\n') {
+        line--;
+    }
+    return line[strspn(line, " ")] == '-' && (size_t)(at - line) < description_column(line) ? line
+                                                                                            : NULL;
+}
+
+bool cli_usage_describes(const char *usage, const char *name)
+{
+    const char *at = find_option(usage, name);
+
+    while (at != NULL && row_of(usage, at) == NULL) {
+        at = find_option(at + 1, name);
+    }
+    return at != NULL;
+}
+
 static void read_option(struct cli_taken *option, const char *text)
 {
     const char *examples = strstr(text, "\nExample");
@@ -137,15 +157,11 @@ static void read_option(struct cli_taken *option, const char *text)
     for (const char *at = find_option(text, option->name);
          at != NULL && (examples == NULL || at < examples);
          at = find_option(at + 1, option->name)) {
-        const char *line = at;
+        const char *row = row_of(text, at);
 
-        while (line > text && line[-1] != '\n') {
-            line--;
-        }
         read_value(option, at + strlen(option->name));
-        if (option->about[0] == '\0' && line[strspn(line, " ")] == '-' &&
-            (size_t)(at - line) < description_column(line)) {
-            read_description(line, option->about, sizeof option->about);
+        if (option->about[0] == '\0' && row != NULL) {
+            read_description(row, option->about, sizeof option->about);
         }
     }
     if (option->value == CLI_VALUE_ANY) {
@@ -154,23 +170,12 @@ static void read_option(struct cli_taken *option, const char *text)
     }
 }
 
-/* Known arguments: lower-case words after the command's name, as in "cluster token create", and the
- * first words of rows, as for the kinds of drills. */
-static void read_words(const struct cli_command *command, struct cli_takes *takes)
+/* Known arguments: the first words of rows, as for the kinds of drills. */
+static void read_words(const char *text, struct cli_takes *takes)
 {
-    const char *text = command->usage;
     const char *examples = strstr(text, "\nExample");
-    const char *at = strstr(text, command->name);
 
-    CHECK(at != NULL);
-    at += strlen(command->name);
-    while (at[0] == ' ' && islower((unsigned char)at[1])) {
-        size_t size = strcspn(at + 1, " \n");
-
-        add_word(takes->words, sizeof takes->words, at + 1, size);
-        at += 1 + size;
-    }
-    for (at = strchr(text, '\n'); at != NULL && (examples == NULL || at < examples);
+    for (const char *at = strchr(text, '\n'); at != NULL && (examples == NULL || at < examples);
          at = strchr(at + 1, '\n')) {
         size_t size = strspn(at + 1, " ") == 2 ? strspn(at + 3, LOWER "-") : 0;
 
@@ -189,6 +194,9 @@ static void take_tables(const struct cli_action *action, struct cli_takes *takes
     cli_option_tables(action, tables);
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct cli_option *option = tables[i]; option->name != NULL; option++) {
+            if (option->is_old || cli_option_find(action, option->name) != option) {
+                continue;
+            }
             CHECK(takes->n < CLI_TAKES_MAX);
             takes->options[takes->n++] = (struct cli_taken){
                 .name = option->name,
@@ -223,7 +231,7 @@ static void drop_untold(const struct cli_command *command, struct cli_takes *tak
 
     for (size_t i = 0; i < takes->n; i++) {
         if (find_option(command->usage, takes->options[i].name) != NULL ||
-            find_option(cli_client_usage, takes->options[i].name) != NULL) {
+            find_option(cli_common_usage, takes->options[i].name) != NULL) {
             takes->options[kept++] = takes->options[i];
         }
     }
@@ -234,11 +242,11 @@ void cli_takes_read(const struct cli_command *command, struct cli_takes *takes)
 {
     *takes = (struct cli_takes){0};
     take_tables(command->action, takes);
-    read_words(command, takes);
+    read_words(command->usage, takes);
     drop_untold(command, takes);
     for (size_t i = 0; i < takes->n; i++) {
         read_option(&takes->options[i], command->usage);
-        read_option(&takes->options[i], cli_client_usage);
+        read_option(&takes->options[i], cli_common_usage);
     }
     CHECK(takes->n < CLI_TAKES_MAX);
     takes->options[takes->n++] =

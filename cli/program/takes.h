@@ -27,7 +27,7 @@ struct cli_taken {
     char about[200]; /* From --help; may be empty. */
 };
 
-#define CLI_TAKES_MAX 40
+#define CLI_TAKES_MAX 64
 
 struct cli_takes {
     struct cli_taken options[CLI_TAKES_MAX];
@@ -35,6 +35,9 @@ struct cli_takes {
     char words[200]; /* Known arguments, separated by spaces: "handover kill-leader". */
 };
 
+/* Leaves out old options. */
 void cli_takes_read(const struct cli_command *command, struct cli_takes *takes);
+/* Has this text of a --help a row for the option? */
+bool cli_usage_describes(const char *usage, const char *name);
 
 #endif

@@ -1,0 +1,217 @@
+#include "cli/program/grammar.h"
+
+#include "base/memory.h"
+#include "cli/cli.h"
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+const struct cli_word cli_single_words[] = {
+    {"Start", "serve", NULL},
+    {"Start", "login", NULL},
+    {"Start", "logout", NULL},
+    {"Start", "whoami", NULL},
+    {"Start", "search", NULL},
+    {"Start", "apply", "config apply"},
+    {"Release", "promote", "promotion create"},
+    {"Release", "approve", "promotion approve"},
+    {"Release", "reject", "promotion reject"},
+    {"Release", "why", "promotion why"},
+    {"Release", "rollback", "stage rollback"},
+    {"Watch", "status", "cluster status"},
+    {"Watch", "doctor", NULL},
+    {"Watch", "health", NULL},
+    {0},
+};
+
+const struct cli_word cli_nouns[] = {
+    {"Images", "repository", "the images under one name"},
+    {"Images", "tag", "a name for an image in a repository"},
+    {"Images", "image", "a manifest with its layers and attachments"},
+    {"Images", "lease", "keeps an image while it is running"},
+    {"Images", "alias", "a former name of a repository that still works"},
+    {"Images", "upload", "a push of a blob that has not finished"},
+    {"Releases", "pipeline", "stages, and the gates between them"},
+    {"Releases", "stage", "one step of a pipeline, such as test or prod"},
+    {"Releases", "promotion", "a request to move images to a stage"},
+    {"Releases", "check", "the result of a test of an image, for gates"},
+    {"Releases", "hold", "a freeze or a quarantine, which stops promotions"},
+    {"Releases", "candidate", "images on their way through a pipeline"},
+    {"Registries", "remote", "another registry, whose images are cached here"},
+    {"Registries", "mirror", "fetches images of a remote on a schedule"},
+    {"Registries", "virtual", "serves several sources of images under one name"},
+    {"Registries", "signing-key", "proves which cluster made an export"},
+    {"Access", "user", "the account of a person"},
+    {"Access", "group", "users who share rights"},
+    {"Access", "robot", "the account of a program"},
+    {"Access", "key", "stands for a user's password, for a limited time"},
+    {"Access", "access", "the rights of users, groups and everybody"},
+    {"Access", "directory", "a company's LDAP server, whose users may log in"},
+    {"Access", "issuer", "a service whose tokens or certificates are accepted"},
+    {"Access", "trust", "a rule that lets jobs log in with their own tokens"},
+    {"Storage", "retention", "a rule for the tags to keep"},
+    {"Storage", "scanner", "a client whose pulls do not count as use"},
+    {"Storage", "quota", "limits the size and the tags of repositories"},
+    {"Storage", "cache", "repositories that drop what was unused longest"},
+    {"Storage", "replication", "how many nodes store each blob"},
+    {"Storage", "gc", "the collection of content that nothing refers to"},
+    {"Storage", "scrub", "a node's check of all of its blobs"},
+    {"Cluster", "cluster", "the nodes that form one registry"},
+    {"Cluster", "node", "a member of the cluster"},
+    {"Cluster", "join-token", "lets a node join the cluster"},
+    {"Cluster", "ca", "signs the certificates between nodes"},
+    {"Cluster", "backup", "a copy of the cluster in another place"},
+    {"Cluster", "config", "all settings of the cluster, as files"},
+    {"Cluster", "read-only", "refuses changes to repositories for a while"},
+    {"Cluster", "drill", "a failure on purpose, with its measured effects"},
+    {"Records", "audit", "who changed what, and what it was before"},
+    {"Records", "request", "a request that a node has answered"},
+    {0},
+};
+
+const struct cli_word *cli_word_find(const struct cli_word *table, const char *text)
+{
+    size_t size = strcspn(text, " ");
+
+    for (; table->name != NULL; table++) {
+        if (strlen(table->name) == size && strncmp(table->name, text, size) == 0) {
+            return table;
+        }
+    }
+    return NULL;
+}
+
+/* Commands of one word, then noun by noun with the five common verbs first, then all others. */
+static size_t rank_of(const struct cli_command *command)
+{
+    static const char *const verbs[] = {"", " list", " show", " create", " update", " delete"};
+    const size_t n_verbs = sizeof verbs / sizeof verbs[0];
+    const size_t n_single = sizeof cli_single_words / sizeof cli_single_words[0];
+    const struct cli_word *single = cli_word_find(cli_single_words, command->name);
+    const struct cli_word *noun = cli_word_find(cli_nouns, command->name);
+    size_t verb = 0;
+
+    if (noun == NULL) {
+        return single != NULL ? (size_t)(single - cli_single_words) : SIZE_MAX;
+    }
+    while (verb < n_verbs && strcmp(command->name + strlen(noun->name), verbs[verb]) != 0) {
+        verb++;
+    }
+    return n_single + (size_t)(noun - cli_nouns) * (n_verbs + 1) + verb;
+}
+
+struct cli_command *cli_commands_join(const struct cli_command *const *tables)
+{
+    struct cli_command *commands;
+    size_t *ranks, n = 0;
+
+    for (size_t i = 0; tables[i] != NULL; i++) {
+        for (const struct cli_command *row = tables[i]; row->name != NULL; row++) {
+            n++;
+        }
+    }
+    commands = memory_zero((n + 1) * sizeof *commands);
+    ranks = memory_zero((n + 1) * sizeof *ranks);
+    n = 0;
+    for (size_t i = 0; tables[i] != NULL; i++) {
+        /* By insertion, so that rows of one rank keep their order. */
+        for (const struct cli_command *row = tables[i]; row->name != NULL; row++) {
+            size_t rank = rank_of(row), at = n++;
+
+            for (; at > 0 && ranks[at - 1] > rank; at--) {
+                commands[at] = commands[at - 1];
+                ranks[at] = ranks[at - 1];
+            }
+            commands[at] = *row;
+            ranks[at] = rank;
+        }
+    }
+    free(ranks);
+    return commands;
+}
+
+bool cli_command_is_offered(const struct cli_command *command)
+{
+    return command->spelling != CLI_OLD && !command->action->is_hidden;
+}
+
+const char *cli_command_verb(const struct cli_command *command, const char *first)
+{
+    size_t size = strlen(first);
+
+    return strncmp(command->name, first, size) == 0 && command->name[size] == ' '
+               ? command->name + size + 1
+               : NULL;
+}
+
+const struct cli_command *cli_command_named(const struct cli_command *commands, const char *first,
+                                            const char *second)
+{
+    for (const struct cli_command *command = commands; command->name != NULL; command++) {
+        const char *verb = cli_command_verb(command, first);
+
+        if (second != NULL ? verb != NULL && strcmp(verb, second) == 0
+                           : strchr(first, ' ') == NULL && strcmp(command->name, first) == 0) {
+            return command;
+        }
+    }
+    return NULL;
+}
+
+/* Is the word this noun, or its plural: users, aliases, directories? */
+static bool is_form_of(const char *word, const char *noun)
+{
+    size_t stem = strlen(noun) - 1;
+
+    if (strncmp(word, noun, stem) != 0) {
+        return false;
+    }
+    if (word[stem] != noun[stem]) {
+        return noun[stem] == 'y' && strcmp(word + stem, "ies") == 0;
+    }
+    return word[stem + 1] == '\0' || strcmp(word + stem + 1, noun[stem] == 's' ? "es" : "s") == 0;
+}
+
+const struct cli_word *cli_noun_meant(const struct cli_command *commands, const char *word)
+{
+    word = is_form_of(word, "repo") ? "repository" : word;
+    for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
+        if (!is_form_of(word, noun->name)) {
+            continue;
+        }
+        for (const struct cli_command *command = commands; command->name != NULL; command++) {
+            if (cli_command_is_offered(command) && cli_command_verb(command, noun->name) != NULL) {
+                return noun;
+            }
+        }
+    }
+    return NULL;
+}
+
+const char *cli_verb_meant(const char *word)
+{
+    return strcmp(word, "ls") == 0 ? "list" : strcmp(word, "rm") == 0 ? "delete" : word;
+}
+
+const struct cli_command *cli_command_meant(const struct cli_command *commands, const char *first,
+                                            const char *second)
+{
+    const struct cli_command *exact = cli_command_named(commands, first, second);
+    const struct cli_command *bare = cli_command_named(commands, first, NULL), *aliased;
+    const struct cli_word *noun = cli_noun_meant(commands, first);
+
+    if (exact != NULL || second == NULL) {
+        return exact;
+    }
+    /* `candidates list` may name a pipeline, but no kind of `drill` is called "ls". */
+    if (noun == NULL ||
+        (bare != NULL && bare->action->arity.most > 0 && strcmp(first, noun->name) != 0)) {
+        return bare;
+    }
+    aliased = cli_command_named(commands, noun->name, cli_verb_meant(second));
+    if (aliased != NULL && cli_command_is_offered(aliased)) {
+        return aliased;
+    }
+    return bare != NULL && bare->action->arity.most > 0 ? bare : NULL;
+}

@@ -1,0 +1,24 @@
+#ifndef CLI_PROGRAM_HELP_H
+#define CLI_PROGRAM_HELP_H
+
+#include <stdio.h>
+
+/* The help, made from the tables of commands and of nouns (cli/program/grammar.h). Each line has at
+ * most 80 columns. */
+
+struct cli_command;
+struct cli_word;
+
+/* The rows for options that many commands take, in the form of a command's own. */
+extern const char cli_common_usage[];
+/* The one table of exit codes. */
+extern const char cli_exit_usage[];
+
+/* The first screen. */
+void cli_help_overview(const struct cli_command *commands);
+/* One line for each command that is offered. */
+void cli_help_all(const struct cli_command *commands);
+void cli_help_noun(const struct cli_command *commands, const struct cli_word *noun, FILE *to);
+void cli_help_command(const struct cli_command *command);
+
+#endif
