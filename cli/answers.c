@@ -55,6 +55,8 @@ static const struct answer_form forms[] = {
     ONE("access/explain", "allowed"),
     LIST("access/failures", "failures"),
     LIST("access/keys", "keys"),
+    ONE("access/own", "subject"),
+    LIST("access/shortfalls", "shortfalls"),
     ONE("access/sources", "sources"),
     ONE("access/subjects/*", "subject"),
     LIST("aliases", "aliases"),

@@ -1492,12 +1492,46 @@ paths:
                         cut: {type: boolean, description: The answer did not come to its end}
                         peer: {type: string, description: The member that sent the request for the client; absent if the client did}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/access/own:
+    get:
+      summary: List your own rights, including those of your groups
+      operationId: getOwnRights
+      x-caisson-right: login
+      responses:
+        '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/access/shortfalls:
+    get:
+      summary: List the gates and votes that cannot pass, for lack of accounts or of their right to approve
+      operationId: listShortfalls
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The gates and votes
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [shortfalls]
+                properties:
+                  shortfalls:
+                    type: array
+                    items:
+                      type: object
+                      required: [pipeline, what, because]
+                      properties:
+                        pipeline: {type: string}
+                        what: {type: string, description: 'Such as "the gate 4eyes of stage prod"'}
+                        because: {type: string}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/subjects/{subject}:
     parameters: [{name: subject, in: path, required: true, schema: {type: string}, description: 'A user or robot, group:NAME or anonymous'}]
     get:
       summary: List the rights of a subject, including those of its groups
       operationId: getSubject
       x-caisson-right: admin
+      parameters:
+        - {name: account, in: query, schema: {type: string}, description: 'With any value, the answer about a user or robot has account'}
       responses:
         '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -3960,6 +3994,8 @@ components:
         lapse: {type: string}
         audience: {type: string}
         certificate_ca: {type: string, description: 'Of an issuer of certificates: the CA, PEM'}
+        ca: {type: string, description: 'The CA of its certificate, PEM'}
+        jwks: {type: object, description: 'Its keys, if they were given and not fetched'}
         has_secret: {type: boolean}
         keys: {type: integer, description: 'Those that are known, or the certificates in certificate_ca'}
         fetched: {type: string, format: date-time, description: When they last changed}
@@ -3972,6 +4008,7 @@ components:
         issuer: {type: string}
         claims: {type: object, additionalProperties: {type: string}, description: 'The claims that a token must have; only ref may hold a pattern. For certificates: {"uri": "spiffe://..."}'}
         bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
+        deny: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         expires: {type: string, description: 'How long the keys of jobs are valid: "1h" by default, at most "6h"'}
         person: {type: string, description: The user who is responsible for the jobs}
         person_claim: {type: string, description: The claim with the id of the user who started the job}
@@ -4124,6 +4161,12 @@ components:
         has_password: {type: boolean, description: 'Logs in with a password of this registry, unlike robots, groups and users of a directory or issuer'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
         deny: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        account:
+          type: object
+          properties:
+            groups: {type: array, items: {type: string}}
+            sources: {type: array, items: {type: string}, description: The directories and issuers that it is linked to}
+            disabled: {type: boolean}
     Grant:
       type: object
       required: [repositories, actions]

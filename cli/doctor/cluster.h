@@ -22,5 +22,7 @@ void robots_find(const json_t *answer, struct findings *out);
 void failures_find(const json_t *answer, struct findings *out);
 /* For GET /api/v1/overlaps. */
 void overlaps_find(const json_t *answer, struct findings *out);
+/* For GET /api/v1/access/shortfalls. */
+void shortfalls_report(const json_t *answer, struct findings *out);
 
 #endif

@@ -163,6 +163,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         findings_ask(client, "/api/v1/read-only", frozen_find, out);
         findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
         findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
+        findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
         ask_directories(client, out);
         issuers_ask(client, out);
         findings_ask(client, "/api/v1/access/failures", failures_find, out);

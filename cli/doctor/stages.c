@@ -25,3 +25,22 @@ void overlaps_find(const json_t *answer, struct findings *out)
                      cli_text_or(overlap, "remedy", "?"));
     }
 }
+
+void shortfalls_report(const json_t *answer, struct findings *out)
+{
+    json_t *shortfall;
+    size_t i;
+
+    json_array_foreach(json_object_get(answer, "shortfalls"), i, shortfall)
+    {
+        const char *pipeline = cli_text_or(shortfall, "pipeline", "?");
+
+        findings_add(out, FINDING_SOON, "gate", "in pipeline %s, %s cannot pass: %s", pipeline,
+                     cli_text_or(shortfall, "what", "?"), cli_text_or(shortfall, "because", "?"));
+        findings_fix(
+            out,
+            "Create the accounts, grant them approve (caisson access grant), or name others: "
+            "caisson pipeline show %s",
+            pipeline);
+    }
+}

@@ -101,7 +101,25 @@ static void list_steps(const struct gate_input *input, json_t *steps)
     }
 }
 
+static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
+                         struct reason *why)
+{
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        const struct gate *part = &gate->parts[i];
+
+        if (part->kind->lacks_people == NULL ||
+            !part->kind->lacks_people(part, stage, roster, why)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static const char *const members[] = {"gates", NULL};
 
-const struct gate_kind gate_kind_any = {
-    .name = "any", .members = members, .parse = parse, .decide = decide, .list_steps = list_steps};
+const struct gate_kind gate_kind_any = {.name = "any",
+                                        .members = members,
+                                        .parse = parse,
+                                        .decide = decide,
+                                        .list_steps = list_steps,
+                                        .lacks_people = lacks_people};

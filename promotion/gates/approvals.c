@@ -11,6 +11,8 @@
 #include "promotion/gates/gates.h"
 #include "promotion/gates/seats.h"
 #include "promotion/policy/people.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/roster.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/groups.h"
@@ -398,6 +400,32 @@ static void sum_up(const struct gate_input *input, json_t *view)
     json_decref(people);
 }
 
+static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
+                         struct reason *why)
+{
+    const struct approvals_settings *settings = gate->settings;
+    struct seats seats = {.n_people = 0};
+    unsigned lacking;
+
+    for (size_t i = 0; i < settings->n_rules; i++) {
+        if (roster_lacks(roster, &settings->rules[i], &stage->repos, why)) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < settings->n_rules && settings->is_distinct; i++) {
+        struct bytes people[DOCUMENT_NAMES_MAX];
+        size_t n =
+            roster_find(roster, &settings->rules[i], &stage->repos, people, DOCUMENT_NAMES_MAX);
+
+        seats.wanted[i] = n < DOCUMENT_NAMES_MAX ? settings->rules[i].min : 0; /* Else: plenty. */
+        for (size_t k = 0; k < n; k++) {
+            seats_add(&seats, people[k], 1u << i);
+        }
+    }
+    snprintf(why->text, sizeof why->text, "its rules want more different people than can approve");
+    return seats_empty(&seats, &lacking) > 0;
+}
+
 static const char *const members[] = {
     "rules", "requesterMayApprove", "builderMayApprove", "expire", "distinct", NULL};
 
@@ -406,7 +434,8 @@ const struct gate_kind gate_kind_approvals = {.name = "approvals",
                                               .is_for_people = true,
                                               .parse = parse,
                                               .decide = decide,
-                                              .sum_up = sum_up};
+                                              .sum_up = sum_up,
+                                              .lacks_people = lacks_people};
 
 bool approvals_may_count_twice(const struct gate *gate, const struct gate *other)
 {

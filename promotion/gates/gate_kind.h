@@ -31,6 +31,7 @@ struct catalog_txn;
 struct gate;
 struct gate_outcome;
 struct promotion;
+struct roster;
 struct stage;
 
 /* A gate with its place in the document. */
@@ -74,6 +75,10 @@ struct gate_kind {
     /* Set "short", and "have", "want" and "people" if there are any, as described in
      * promotion/gates/brief.h. Never stored, either. NULL if the outcome's code is enough. */
     void (*sum_up)(const struct gate_input *input, json_t *view);
+    /* True, with the reason, if no promotion can pass with the accounts that there are
+     * (promotion/shortfalls.h). NULL if the gate waits for no account. */
+    bool (*lacks_people)(const struct gate *gate, const struct stage *stage, struct roster *roster,
+                         struct reason *why);
 };
 
 /* All kinds: gate_kind_age and so on. */

@@ -7,8 +7,10 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/roster.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
+#include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
@@ -257,10 +259,42 @@ static void list_steps(const struct gate_input *input, json_t *steps)
     }
 }
 
+static bool can_report(struct catalog_txn *txn, const json_t *reporters)
+{
+    struct bytes name = bytes_of(json_string_value(reporters), json_string_length(reporters));
+    struct user_record user;
+
+    for (size_t i = 0; i < json_array_size(reporters); i++) {
+        if (can_report(txn, json_array_get(reporters, i))) {
+            return true;
+        }
+    }
+    return bytes_equal_string(name, SUBJECT_ANONYMOUS) ||
+           (account_name_is_valid(name) && catalog_user(txn, name, &user) == OK &&
+            !user.is_blocked);
+}
+
+static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
+                         struct reason *why)
+{
+    const struct status_settings *settings = gate->settings;
+
+    (void)stage;
+    for (size_t i = 0; i < settings->n; i++) {
+        if (!can_report(roster->txn, settings->contexts[i].reporters)) {
+            snprintf(why->text, sizeof why->text, "no account exists that may report the check %s",
+                     settings->contexts[i].name);
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *const members[] = {"contexts", NULL};
 
 const struct gate_kind gate_kind_status = {.name = "status",
                                            .members = members,
                                            .parse = parse,
                                            .decide = decide,
-                                           .list_steps = list_steps};
+                                           .list_steps = list_steps,
+                                           .lacks_people = lacks_people};

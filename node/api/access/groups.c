@@ -216,6 +216,34 @@ static enum error change_members(const json_t *body, struct bytes old, struct bu
     return error;
 }
 
+/* People type the name that a directory has, such as o'brien, for an account that is called
+ * otherwise here. */
+static enum error check_spelling(struct api_call *call)
+{
+    static const char *const lists[] = {"members", "add_members", "remove_members"};
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        const json_t *list = json_object_get(call->body, lists[i]);
+
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            const json_t *member = json_array_get(list, k);
+            struct bytes name = bytes_of(json_string_value(member), json_string_length(member));
+            char here[ACCOUNT_NAME_PLAIN_MAX + 1];
+            struct user_record user;
+
+            if (name.size > 0 && name.size <= SUBJECT_MAX && !account_name_is_plain(name) &&
+                bytes_find(name, ':') < 0 && catalog_user(call->txn, name, &user) != OK) {
+                (void)account_name_from_outside(name, here);
+                return fail(call->why, ERROR_NOT_FOUND,
+                            "there is no user " BYTES_FMT
+                            ": a person of this name is called %s here",
+                            BYTES_ARG(name), here);
+            }
+        }
+    }
+    return OK;
+}
+
 enum error group_put(struct api_call *call)
 {
     static const char *const allowed[] = {"members", "bindings", "deny", "outside", "name", NULL};
@@ -239,6 +267,7 @@ enum error group_put(struct api_call *call)
     if (error == OK) {
         error = json_body_check_name(call->body, "the group", group.name, call->why);
     }
+    error = error != OK ? error : check_spelling(call);
     if (error == OK) {
         error = change_members(call->body, old.members, &packed_members, call->why);
     }

@@ -76,7 +76,7 @@ static json_t *issuer_json(struct worker *worker, const struct identity_provider
     struct reason problem;
     char fetched[CLOCK_TEXT_MAX];
     size_t n_keys = count_keys(provider);
-    json_t *object;
+    json_t *object, *keys;
 
     if (!issuer_open(provider, &issuer)) {
         return authority_json(provider);
@@ -93,6 +93,11 @@ static json_t *issuer_json(struct worker *worker, const struct identity_provider
     set_text(object, "groups_claim", issuer.groups_claim);
     set_text(object, "recheck", json_member_string(issuer.settings, "recheck"));
     set_text(object, "lapse", json_member_string(issuer.settings, "lapse"));
+    set_text(object, "ca", json_member_string(issuer.settings, "ca"));
+    if (issuer.has_fixed_keys &&
+        json_parse(provider->keys, PROVIDER_KEYS_SIZE, &keys, NULL) == OK) {
+        json_object_set_new(object, "jwks", keys);
+    }
     if (n_keys > 0) {
         clock_format(provider->keys_ms, fetched);
         set_text(object, "fetched", fetched);

@@ -14,29 +14,12 @@
 #include "node/http/response.h"
 #include "node/http/session.h"
 #include "promotion/view.h"
-#include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/name_set.h"
 #include "store/catalog/table.h"
 
-#include <stdlib.h>
-
 /* --- GET -------------------------------------------------------------------------------------- */
-
-static json_t *groups_of(struct catalog_txn *txn, struct bytes user)
-{
-    struct names names = {.n = 0};
-    json_t *list = json_array();
-
-    subject_groups(txn, user, &names);
-    for (size_t i = 0; i < names.n; i++) {
-        json_array_append_new(list, view_text(names_at(&names, i)));
-    }
-    free(names.more);
-    return list;
-}
 
 /* session: the caller's session; NULL: none. */
 static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
@@ -44,8 +27,9 @@ static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
 {
     struct bytes user = exchange_actor(exchange);
     json_t *person = json_pack("{s:o, s:o, s:o, s:b, s:b}", "name", view_text(user), "person",
-                               view_text(catalog_person(txn, user)), "groups", groups_of(txn, user),
-                               "has_password", subject_has_password(txn, user), "administrator",
+                               view_text(catalog_person(txn, user)), "groups",
+                               subject_groups_json(txn, user), "has_password",
+                               subject_has_password(txn, user), "administrator",
                                exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE));
 
     if (session != NULL) {

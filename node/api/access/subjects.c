@@ -5,13 +5,18 @@
 #include "base/text/document.h"
 #include "node/access/bindings.h"
 #include "node/api/operation.h"
+#include "promotion/shortfalls.h"
 #include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/name_set.h"
 #include "store/catalog/table.h"
+
+#include <stdlib.h>
 
 /* The record that holds a subject's own grants. */
 struct subject {
@@ -147,17 +152,61 @@ bool subject_has_password(struct catalog_txn *txn, struct bytes text)
     return has_password(txn, &subject);
 }
 
-static enum error subject_view(struct api_call *call)
+json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject)
+{
+    struct names names = {.n = 0};
+    json_t *list = json_array();
+
+    subject_groups(txn, subject, &names);
+    for (size_t i = 0; i < names.n; i++) {
+        json_array_append_new(list, view_text(names_at(&names, i)));
+    }
+    free(names.more);
+    return list;
+}
+
+static json_t *account_json(struct catalog_txn *txn, const struct user_record *user)
+{
+    struct external_identity person;
+    json_t *sources = json_array();
+
+    EXTERNAL_IDENTITY_FOR_EACH (person, txn, user->name) {
+        json_array_append_new(sources, view_text(person.provider));
+    }
+    return json_pack("{s:o, s:o, s:b}", "groups", subject_groups_json(txn, user->name), "sources",
+                     sources, "disabled", user->is_blocked);
+}
+
+static enum error show_subject(struct api_call *call, struct bytes name)
 {
     struct subject subject;
 
-    subject_read(call->txn, call->name, &subject);
+    subject_read(call->txn, name, &subject);
     if (!subject.is_known) {
-        return refuse_unknown(call->name, call->why);
+        return refuse_unknown(name, call->why);
     }
-    call->answer = json_pack("{s:o, s:b, s:[], s:[]}", "subject", view_text(call->name),
-                             "has_password", has_password(call->txn, &subject), "grants", "deny");
-    subject_walk(call->txn, call->name, list_grants, call->answer);
+    call->answer = json_pack("{s:o, s:b, s:[], s:[]}", "subject", view_text(name), "has_password",
+                             has_password(call->txn, &subject), "grants", "deny");
+    subject_walk(call->txn, name, list_grants, call->answer);
+    if (!subject.is_group && api_query(call, "account").size > 0) {
+        json_object_set_new(call->answer, "account", account_json(call->txn, &subject.user));
+    }
+    return OK;
+}
+
+static enum error subject_view(struct api_call *call)
+{
+    return show_subject(call, call->name);
+}
+
+static enum error own_view(struct api_call *call)
+{
+    return show_subject(call, call->actor);
+}
+
+static enum error shortfalls_view(struct api_call *call)
+{
+    call->answer = json_pack("{s:o}", "shortfalls", shortfalls_find(call->txn));
     return OK;
 }
 
@@ -269,6 +318,9 @@ enum error everybody_put(struct api_call *call)
 }
 
 const struct route routes_subjects[] = {
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/own", ACCESS_LOGIN, .view = own_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/shortfalls", ACCESS_ADMIN,
+              .view = shortfalls_view),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN,
               .view = subject_view),
     API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN, .body = API_BODY_JSON,

@@ -37,6 +37,8 @@ void subject_show_deny(json_t *object, struct bytes grants);
 /* Add "inherited": {"grants", "deny"} to an item of a list, if the subject has any through groups
  * or as everybody. */
 void subject_show_inherited(json_t *object, struct catalog_txn *txn, struct bytes subject);
+/* The names of its groups, also through other groups. The caller owns the list. */
+json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject);
 /* Does the subject have a password in this registry, which can be changed here? */
 bool subject_has_password(struct catalog_txn *txn, struct bytes text);
 

@@ -73,7 +73,17 @@ json_t *trust_rules_export(struct catalog_txn *txn)
 
 static enum error trust_view(struct api_call *call)
 {
-    call->answer = json_pack("{s:o}", "rules", trust_rules_export(call->txn));
+    json_t *rules = trust_rules_export(call->txn);
+
+    for (size_t i = 0; i < json_array_size(rules); i++) {
+        json_t *rule = json_array_get(rules, i);
+        struct user_record user;
+
+        if (catalog_user(call->txn, json_member_bytes(rule, "name"), &user) == OK) {
+            subject_show_deny(rule, user.bindings);
+        }
+    }
+    call->answer = json_pack("{s:o}", "rules", rules);
     return OK;
 }
 
@@ -125,8 +135,8 @@ static enum error check_texts(const json_t *claims, const char *place, struct re
 static enum error take_rule(const json_t *body, struct trust_rule *rule, struct user_record *user,
                             struct reason *why)
 {
-    static const char *const allowed[] = {"name",   "issuer",  "claims",       "bindings",
-                                          "person", "expires", "person_claim", NULL};
+    static const char *const allowed[] = {"name",    "issuer",       "claims", "bindings", "person",
+                                          "expires", "person_claim", "deny",   NULL};
     static const char place[] = "the trust rule";
     enum error error = document_check_members(body, place, allowed, NULL, why);
 

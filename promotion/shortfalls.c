@@ -1,0 +1,90 @@
+#include "promotion/shortfalls.h"
+
+#include "base/error.h"
+#include "base/json.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/roster.h"
+#include "promotion/policy_load.h"
+
+static void add(json_t *list, const struct pipeline *pipeline, json_t *what,
+                const struct reason *why)
+{
+    json_array_append_new(list, json_pack("{s:s, s:o, s:s}", "pipeline", pipeline->name, "what",
+                                          what, "because", why->text));
+}
+
+static void find_in_stage(struct roster *roster, const struct pipeline *pipeline,
+                          const struct stage *stage, json_t *list)
+{
+    struct reason why;
+
+    for (size_t i = 0; i < stage->n_gates; i++) {
+        const struct gate *gate = &stage->gates[i];
+
+        if (gate->mode == GATE_ENFORCE && gate->kind->lacks_people != NULL &&
+            gate->kind->lacks_people(gate, stage, roster, &why)) {
+            add(list, pipeline, json_sprintf("the gate %s of stage %s", gate->id, stage->name),
+                &why);
+        }
+    }
+    if (stage->override.min > 0 && roster_lacks(roster, &stage->override, &stage->repos, &why)) {
+        add(list, pipeline, json_sprintf("an override for stage %s", stage->name), &why);
+    }
+}
+
+json_t *shortfalls_find(struct catalog_txn *txn)
+{
+    struct roster roster = {.txn = txn};
+    struct policy_record policy;
+    json_t *list = json_array();
+
+    POLICY_FOR_EACH (policy, txn) {
+        struct pipeline *pipeline;
+        struct reason why;
+
+        if (policy_load(txn, policy.name, &pipeline, &why) != OK) {
+            continue;
+        }
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            find_in_stage(&roster, pipeline, &pipeline->stages[i], list);
+        }
+        if (pipeline->changes.min > 0 && roster_lacks(&roster, &pipeline->changes, NULL, &why)) {
+            add(list, pipeline, json_string("the vote on changes"), &why);
+        }
+        pipeline_release(pipeline);
+    }
+    roster_release(&roster);
+    return list;
+}
+
+static json_t *place_of(const json_t *shortfall)
+{
+    return json_sprintf("in pipeline %s, %s", json_member_string(shortfall, "pipeline"),
+                        json_member_string(shortfall, "what"));
+}
+
+json_t *shortfalls_warn(const json_t *before, const json_t *after)
+{
+    json_t *known = json_object(), *warnings = json_array();
+
+    for (size_t i = 0; i < json_array_size(before); i++) {
+        json_t *place = place_of(json_array_get(before, i));
+
+        json_object_set_new(known, json_string_value(place), place);
+    }
+    for (size_t i = 0; i < json_array_size(after); i++) {
+        const json_t *shortfall = json_array_get(after, i);
+        json_t *place = place_of(shortfall);
+
+        if (json_object_get(known, json_string_value(place)) == NULL) {
+            json_array_append_new(warnings, json_sprintf("%s can no longer pass: %s",
+                                                         json_string_value(place),
+                                                         json_member_string(shortfall, "because")));
+        }
+        json_decref(place);
+    }
+    json_decref(known);
+    return warnings;
+}
