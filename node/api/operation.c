@@ -8,6 +8,8 @@
 #include "base/text/document.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
+#include "node/http/caller.h"
+#include "node/http/dry_run.h"
 #include "node/http/error.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/applied_wait.h"
@@ -18,6 +20,7 @@
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/bundle.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -39,6 +42,7 @@ struct run {
     struct buffer result_body;
     struct reason why;
     unsigned n_conflicts;
+    uint64_t settings_seen; /* From the request, until a command was applied; 0: none. */
 };
 
 static void run_free(void *data)
@@ -173,12 +177,33 @@ static void all_applied_cb(void *exchange)
     exchange_release(exchange);
 }
 
+/* result: of the command that was tried; NULL: there was none. */
+static void answer_dry_run(struct run *run, const struct command_result *result)
+{
+    const struct api_operation *operation = run->operation;
+    struct policy_result vote;
+    json_t *waits = NULL;
+    bool more = false;
+
+    if (result != NULL && policy_result_waits(result->body, &vote)) {
+        waits = api_waiting_json(&vote, bytes_of_string(vote.pipeline));
+    } else if (result != NULL) {
+        more = run->call.has_more || run->call.starts_again ||
+               (operation->has_more != NULL && operation->has_more(result));
+    }
+    exchange_set_index(run->call.exchange, run->result.index);
+    dry_run_answer(run->call.exchange, result != NULL ? run->propose.difference : NULL, more,
+                   waits);
+}
+
 /* There is nothing more to change. */
 static void finish(struct run *run)
 {
     struct exchange *exchange = run->call.exchange;
 
-    if (run->operation->waits_for_all && run->call.result != NULL) {
+    if (exchange_is_dry_run(exchange)) {
+        answer_dry_run(run, NULL);
+    } else if (run->operation->waits_for_all && run->call.result != NULL) {
         exchange_hold(exchange);
         applied_wait_start(run->call.worker, run->result.index, all_applied_cb, exchange);
     } else {
@@ -191,6 +216,24 @@ static void finish(struct run *run)
 static void start(struct run *run);
 static void change(struct exchange *exchange);
 
+/* False: settings have changed since the client read them, which was answered. */
+static bool settings_are_as_seen(struct run *run)
+{
+    struct catalog_txn txn;
+    enum error error;
+
+    if (run->settings_seen == 0) {
+        return true;
+    }
+    catalog_read(run->call.worker->catalog, &txn);
+    error = settings_check_seen(&txn, run->settings_seen, &run->why);
+    catalog_read_end(&txn);
+    if (error != OK) {
+        exchange_fail_as(run->call.exchange, 409, "SETTINGS_CHANGED", NULL, "%s", run->why.text);
+    }
+    return error == OK;
+}
+
 static void keep_result(struct run *run, const struct command_result *result)
 {
     buffer_clear(&run->result_body);
@@ -198,6 +241,7 @@ static void keep_result(struct run *run, const struct command_result *result)
     run->result = *result;
     run->result.body = buffer_view(&run->result_body);
     run->call.result = &run->result;
+    run->settings_seen = 0; /* The command itself may have changed them. */
 }
 
 /* A command has ended. This node has applied it, so the next one seldom needs to catch up. */
@@ -237,11 +281,15 @@ static void proposed_cb(struct control_propose *request, enum error error,
 
     if (error != OK) {
         take_refusal(run, &(struct command_result){.error = error});
+    } else if (result->error == ERROR_CONFLICT && !settings_are_as_seen(run)) {
+        /* Answered. */
     } else if (result->error == ERROR_CONFLICT && operation->retries &&
                ++run->n_conflicts < TRIES_MAX) {
         start(run);
     } else if (result->error != OK) {
         take_refusal(run, result);
+    } else if (request->is_dry_run) {
+        answer_dry_run(run, result);
     } else if (!operation->views_votes && policy_result_waits(result->body, &vote)) {
         exchange_set_index(exchange, result->index);
         exchange_answer_json(exchange, 202,
@@ -273,6 +321,9 @@ static void change(struct exchange *exchange)
     struct run *run = exchange_data(exchange);
     struct buffer *command = run->call.command;
 
+    if (!settings_are_as_seen(run)) {
+        return;
+    }
     json_decref(run->call.answer);
     run->call.answer = NULL;
     run->call.has_more = run->call.starts_again = false;
@@ -291,6 +342,7 @@ static void change(struct exchange *exchange)
         finish(run);
     } else {
         job_origin_add(exchange, command);
+        exchange_expect_settings(exchange, run->settings_seen);
         exchange_hold(exchange);
         exchange_propose(exchange, &run->propose, proposed_cb);
     }
@@ -305,7 +357,8 @@ static void start(struct run *run)
 
     if (operation->change == NULL) {
         exchange_read_fresh(exchange, operation->is_local ? FRESH_LOCAL : FRESH_LATEST, answer);
-    } else if (operation->reads_first || operation->retries) {
+    } else if (operation->reads_first || operation->retries || run->settings_seen != 0 ||
+               exchange_is_dry_run(exchange)) {
         exchange_read_fresh(exchange, FRESH_LATEST, change);
     } else {
         change(exchange);
@@ -334,10 +387,31 @@ static void body_cb(struct exchange *exchange, struct bytes text)
     }
 }
 
+static enum error read_settings_seen(struct run *run)
+{
+    struct bytes text = exchange_header(run->call.exchange, "X-Settings-Seen");
+
+    if (text.data != NULL &&
+        (bytes_to_uint(text, &run->settings_seen) != OK || run->settings_seen == 0)) {
+        return fail(&run->why, ERROR_INVALID, "X-Settings-Seen must be the X-Raft-Index of a read");
+    }
+    return OK;
+}
+
 void api_run(struct exchange *exchange)
 {
     struct run *run = run_create(exchange, exchange_route(exchange)->operation);
+    bool is_change = run->operation->change != NULL &&
+                     (exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) == 0;
 
+    if (!is_change && exchange_is_dry_run(exchange)) {
+        dry_run_refuse(exchange);
+        return;
+    }
+    if (is_change && read_settings_seen(run) != OK) {
+        run_fail(run, ERROR_INVALID);
+        return;
+    }
     if (run->operation->check != NULL && !take_step(run, run->operation->check)) {
         return;
     }

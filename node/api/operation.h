@@ -44,6 +44,11 @@
  * only possible right after catching up: in the view of a read, or in the first call of a change
  * with reads_first.
  *
+ * A dry run (node/http/dry_run.h) catches up, takes CHECK and CHANGE, only tries the first command,
+ * and answers with its changes: no VIEW, no `then`. So a change step must have no effect but its
+ * command, or else ask exchange_is_dry_run(). With X-Settings-Seen, the first command only counts
+ * if no setting has changed after that index.
+ *
  * `caisson config apply` calls the same change steps without a request (node/api/config/kinds.h).
  * For pages of lists, see node/api/list_page.h. Only routes that stream, log in or ask other
  * servers have handlers of their own (ROUTE). */

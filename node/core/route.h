@@ -1,6 +1,8 @@
 #ifndef NODE_CORE_ROUTE_H
 #define NODE_CORE_ROUTE_H
 
+#include <stdbool.h>
+
 /* Route tables: each row has the requests that it matches, the callers who may send them, and the
  * handler that answers. */
 
@@ -33,10 +35,16 @@ enum access {
 };
 
 /* Use this macro for every row: access 0 does not compile. */
-#define ROUTE(methods, pattern, class, handler) ROUTE_WITH(methods, pattern, class, handler, 0)
+#define ROUTE(methods, pattern, class, handler)                                                    \
+    ROUTE_ROW(methods, pattern, class, handler, 0, false)
+/* For a handler that does nothing but propose one command, and heeds node/http/dry_run.h. */
+#define ROUTE_WITH_DRY_RUN(methods, pattern, class, handler)                                       \
+    ROUTE_ROW(methods, pattern, class, handler, 0, true)
 #define ROUTE_WITH(methods, pattern, class, handler, operation)                                    \
-    {(methods), (pattern), (enum access)((class) + 0 * (int)sizeof(char[(class) ? 1 : -1])),       \
-     (handler), (operation)}
+    ROUTE_ROW(methods, pattern, class, handler, operation, true)
+#define ROUTE_ROW(methods, pattern, class, handler, operation, heeds_dry_run)                      \
+    {(methods), (pattern),   (enum access)((class) + 0 * (int)sizeof(char[(class) ? 1 : -1])),     \
+     (handler), (operation), (heeds_dry_run)}
 
 /* Path patterns: literal components, {name} for a repository name (one or more components, matched
  * from the right), {x} for any single component. */
@@ -46,6 +54,7 @@ struct route {
     enum access access;
     void (*handler)(struct exchange *exchange);
     const struct api_operation *operation; /* For the handler of node/api/operation.h. */
+    bool heeds_dry_run;                    /* Otherwise a dry run is refused before the handler. */
 };
 
 #endif

@@ -116,12 +116,19 @@ void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out)
     remote_names_pack(exchange, &names);
     is_whole = buffer_status(&exchange->rights) == OK && buffer_status(&names) == OK;
     auth.names = is_whole ? buffer_view(&names) : BYTES_NONE;
+    auth.settings_seen = exchange->settings_seen;
     /* An auth context that lacks some of the rights or names must not be used: it overflows. */
     buffer_init(out, is_whole ? AUTH_CONTEXT_SIZE_MAX : 1);
-    if (auth.user.size > 0 || exchange->rights.size > 0 || names.size > 0) {
+    if (auth.user.size > 0 || exchange->rights.size > 0 || names.size > 0 ||
+        auth.settings_seen != 0) {
         auth_context_pack(out, &auth);
     }
     buffer_release(&names);
+}
+
+void exchange_expect_settings(struct exchange *exchange, uint64_t seen)
+{
+    exchange->settings_seen = seen;
 }
 
 void exchange_write_credential(const struct exchange *exchange, struct buffer *out)

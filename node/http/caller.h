@@ -39,6 +39,8 @@ bool exchange_is_confirmed(struct exchange *exchange);
  * ends the caller's own login. out is initialised here, and overflows if the request relies on too
  * many rights. */
 void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out);
+/* From now on, auth contexts demand that no setting has changed after this index; 0: no more. */
+void exchange_expect_settings(struct exchange *exchange, uint64_t seen);
 /* The value of CREDENTIAL_HEADER. */
 void exchange_write_credential(const struct exchange *exchange, struct buffer *out);
 

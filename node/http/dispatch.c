@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "node/core/route.h"
 #include "node/http/cors.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/login.h"
 #include "node/http/network.h"
@@ -36,6 +37,7 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
     if (asks_for_health(exchange)) {
         error = router_match(router, HTTP_GET_, BYTES_LITERAL("/"), &exchange->match);
     } else if (remote_mirror_path(exchange, &path)) {
+        path = dry_run_strip(exchange, path);
         error = router_match(router, exchange->message.method, path, &exchange->match);
     } else {
         return fail(why, ERROR_NOT_FOUND, "this port is a mirror: it only has images, below /v2/");
@@ -113,6 +115,8 @@ void exchange_dispatch(struct exchange *exchange)
         }
         exchange_set_header(exchange, "Allow", "%s", allow);
         exchange_fail_as(exchange, 405, "UNSUPPORTED", NULL, "this path takes %s", allow);
+    } else if (exchange_is_dry_run(exchange) && !exchange->match.route->heeds_dry_run) {
+        dry_run_refuse(exchange);
     } else if (exchange->match.repository.size > 0) {
         exchange_open_view(exchange, enter_route);
     } else {

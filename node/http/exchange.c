@@ -86,6 +86,7 @@ void exchange_release(struct exchange *exchange)
     http_message_release(&exchange->message);
     remote_names_release(exchange);
     free(exchange->mirror_path);
+    free(exchange->dry_run_path);
     buffer_release(&exchange->rights);
     buffer_release(&exchange->headers);
     buffer_release(&exchange->body);

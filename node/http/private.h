@@ -139,6 +139,7 @@ struct exchange {
     const struct request_name *named; /* The route's, one of them; NULL: it has none. */
     enum remote_state remote;         /* Of match.repository, see exchange_serve_from(). */
     char *mirror_path;                /* The path below /mirror/ on a mirror's port; owned. */
+    char *dry_run_path;               /* The route's path, if this is a dry run; owned. */
     bool is_mirror;                   /* Requested below /mirror/. */
     bool is_settled;                  /* http_listener_options.settle has had its answers. */
     bool shows_repository;            /* The refusal may name it: node/http/hidden_names.h. */
@@ -161,6 +162,7 @@ struct exchange {
     struct credential credential; /* See node/http/caller.h, as for the next three. */
     struct buffer rights;         /* Those that were relied on; none for GET and HEAD. */
     bool is_admitted, has_proposed;
+    uint64_t settings_seen;             /* See exchange_expect_settings(). */
     uint64_t checked_index, checked_ms; /* Of the last check, or of the request's start. */
     struct access_refresh refresh;
     bool is_refreshed;         /* A refusal is reconsidered at most once. */

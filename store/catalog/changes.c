@@ -101,14 +101,19 @@ void changes_publish(struct catalog *catalog)
     pthread_mutex_unlock(&catalog->lock);
 }
 
+void changes_drop_pending(struct changes *changes)
+{
+    changes->n_pending = 0;
+    changes->is_cut = false;
+}
+
 void changes_forget(struct catalog *catalog)
 {
     struct changes *changes = &catalog->changes;
 
     pthread_mutex_lock(&catalog->lock);
     forget(changes);
-    changes->n_pending = 0;
-    changes->is_cut = false;
+    changes_drop_pending(changes);
     if (changes->cb != NULL) {
         changes->cb(changes->data);
     }

@@ -62,6 +62,8 @@ void changes_release(struct changes *changes);
 void changes_note(struct changes *changes, enum table table, struct bytes key);
 /* The entry is committed: publish its changes to readers. */
 void changes_publish(struct catalog *catalog);
+/* The transaction was aborted: its changes never happened. */
+void changes_drop_pending(struct changes *changes);
 /* Forget all changes: the whole state was replaced. */
 void changes_forget(struct catalog *catalog);
 

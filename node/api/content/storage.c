@@ -11,6 +11,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/lost.h"
 #include "node/http/response.h"
@@ -98,7 +99,7 @@ static enum error scrub_post(struct api_call *call)
     if (error == OK) {
         error = document_size(call->body, place, "bytes_per_second", 0, &rate, call->why);
     }
-    if (error == OK) {
+    if (error == OK && !exchange_is_dry_run(call->exchange)) {
         scrub_start(call->worker->upkeep->scrub, (uint64_t)rate);
         call->answer = scrub_json(call->worker);
     }

@@ -9,6 +9,7 @@
 #include "node/api/promotion/call.h"
 #include "node/api/promotion/visible.h"
 #include "node/core/worker.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/propose.h"
 #include "node/http/response.h"
@@ -44,6 +45,9 @@ static void decision_applied(struct promotion_call *call, enum error error,
 
         (void)fail(&why, decided.status, "%.*s", BYTES_ARG(decided.text));
         promotion_call_fail(call, decided.status, &why);
+    } else if (exchange_is_dry_run(call->exchange)) {
+        dry_run_answer(call->exchange, call->propose.difference, false, NULL);
+        promotion_call_end(call);
     } else {
         promotion_call_evaluate_after(call, result);
     }

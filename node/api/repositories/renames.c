@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
+#include "node/http/dry_run.h"
 #include "promotion/holds.h"
 #include "promotion/view.h"
 #include "store/catalog/command.h"
@@ -117,7 +118,7 @@ static enum error rename_step(struct api_call *call)
 {
     const struct renaming *renaming = call->state;
 
-    call->has_more = true;
+    call->has_more = !exchange_is_dry_run(call->exchange); /* Only the history follows. */
     if (call->result == NULL) {
         return rename_begin(call);
     }

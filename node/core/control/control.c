@@ -20,6 +20,7 @@
 #include "node/core/config.h"
 #include "node/core/control/announcer.h"
 #include "node/core/control/leader_space.h"
+#include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
@@ -29,6 +30,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 
 /* Interval for comparing Raft's configuration with the catalog's members. */
@@ -174,6 +176,7 @@ static void propose_answer(struct task *task)
 {
     struct control_propose *request = container_of(task, struct control_propose, task);
     struct buffer bytes = request->bytes;
+    json_t *difference = request->difference;
     struct command_result result = {.error = OK};
 
     CHECK(request->worker->control_pending > 0);
@@ -185,6 +188,7 @@ static void propose_answer(struct task *task)
     /* The callback may free the request. */
     request->cb(request, request->status, request->status == OK ? &result : NULL);
     buffer_release(&bytes);
+    json_decref(difference);
     log_origin_set(&log_origin_none);
 }
 
@@ -229,6 +233,17 @@ static void propose_applied_cb(struct proposal *proposal, enum error error, uint
     propose_post_back(request, error);
 }
 
+static void try_command(struct control *control, struct control_propose *request)
+{
+    struct buffer command = request->bytes;
+
+    buffer_init(&request->bytes, command.limit);
+    request->difference = catalog_try(control->catalog, buffer_view(&command),
+                                      agreed_time_ms(request->worker), &request->bytes);
+    buffer_release(&command);
+    propose_post_back(request, buffer_status(&request->bytes));
+}
+
 static void propose_run(struct task *task)
 {
     struct control_propose *request = container_of(task, struct control_propose, task);
@@ -236,6 +251,10 @@ static void propose_run(struct task *task)
 
     if (control->stopping) {
         propose_post_back(request, ERROR_UNAVAILABLE);
+        return;
+    }
+    if (request->is_dry_run) {
+        try_command(control, request);
         return;
     }
     FAILPOINT("control.before_propose");
@@ -283,6 +302,7 @@ void control_propose_authorized(struct worker *worker, struct control_propose *r
     request->worker = worker;
     request->request = log_origin();
     request->cb = cb;
+    request->difference = NULL;
     worker->control_pending++;
     worker->has_woken = true;
     if (add_client(worker->control, &request->bytes, auth) != OK) {
@@ -301,6 +321,7 @@ void control_propose_authorized(struct worker *worker, struct control_propose *r
 
 void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
 {
+    request->is_dry_run = false;
     control_propose_authorized(worker, request, &(const struct buffer){0}, cb);
 }
 

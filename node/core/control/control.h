@@ -19,6 +19,7 @@ struct consensus;
 struct control;
 struct control_propose;
 struct control_read;
+struct json_t;
 struct own_member;
 struct worker;
 
@@ -52,6 +53,10 @@ typedef void (*control_propose_cb)(struct control_propose *request, enum error e
 
 struct control_propose {
     void *data; /* The owner's. */
+    /* Only try the command on this node's catalog (catalog_try()). If it succeeds, the callback
+     * may borrow its difference. */
+    bool is_dry_run;
+    struct json_t *difference;
     /* Private. */
     struct task task;
     struct worker *worker;

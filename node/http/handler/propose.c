@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "node/core/control/control.h"
 #include "node/http/caller.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
@@ -12,6 +13,7 @@ void exchange_propose(struct exchange *exchange, struct control_propose *request
 {
     struct buffer auth;
 
+    request->is_dry_run = exchange_is_dry_run(exchange);
     exchange_issue_auth_context(exchange, &auth);
     control_propose_authorized(exchange_worker(exchange), request, &auth, cb);
     buffer_release(&auth);

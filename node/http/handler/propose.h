@@ -10,7 +10,8 @@ struct exchange;
 
 /* control_propose() for a command that this request causes. It only takes effect if the caller's
  * login, and every right that was relied on so far, still count when it is applied; otherwise its
- * result is ERROR_UNAUTHORIZED or ERROR_DENIED. Hold the exchange if cb needs it. */
+ * result is ERROR_UNAUTHORIZED or ERROR_DENIED. In a dry run (node/http/dry_run.h) it is only
+ * tried. Hold the exchange if cb needs it. */
 void exchange_propose(struct exchange *exchange, struct control_propose *request,
                       control_propose_cb cb);
 

@@ -1,5 +1,6 @@
 /* A packed auth context is
- *   [user, ends_ms, revision, mark, key, session, issuer, issuer_revision, rights, names]
+ *   [user, ends_ms, revision, mark, key, session, issuer, issuer_revision, rights, names
+ *    (, settings_seen)]
  * where mark, key and session are empty if they are zero, and rights is a binary with one
  * [repository, actions] after the other. */
 
@@ -81,7 +82,7 @@ void auth_context_pack(struct buffer *out, const struct auth_context *auth)
 {
     const struct credential *credential = &auth->credential;
 
-    pack_array(out, AUTH_CONTEXT_FIELDS);
+    pack_array(out, AUTH_CONTEXT_FIELDS + (auth->settings_seen != 0));
     pack_string(out, auth->user);
     pack_uint(out, credential->ends_ms);
     pack_uint(out, credential->revision);
@@ -92,6 +93,9 @@ void auth_context_pack(struct buffer *out, const struct auth_context *auth)
     pack_uint(out, credential->issuer_revision);
     pack_bin(out, auth->rights);
     pack_bin(out, auth->names);
+    if (auth->settings_seen != 0) {
+        pack_uint(out, auth->settings_seen);
+    }
 }
 
 static void copy_field(void *field, struct bytes value)
@@ -107,10 +111,14 @@ enum error auth_context_unpack(struct bytes packed, struct auth_context *out)
     struct unpacker in, rights;
     struct bytes repository;
     unsigned actions;
+    size_t n;
 
     *out = (struct auth_context){.user = BYTES_NONE};
     unpack_start(&in, packed);
-    unpack_array_of(&in, AUTH_CONTEXT_FIELDS);
+    n = unpack_array(&in);
+    if (n != AUTH_CONTEXT_FIELDS && n != AUTH_CONTEXT_FIELDS + 1) {
+        return ERROR_INVALID;
+    }
     out->user = unpack_string(&in, ACTOR_MAX);
     credential->ends_ms = unpack_uint(&in);
     credential->revision = unpack_uint(&in);
@@ -121,6 +129,7 @@ enum error auth_context_unpack(struct bytes packed, struct auth_context *out)
     credential->issuer_revision = unpack_uint(&in);
     out->rights = unpack_bin(&in, AUTH_CONTEXT_RIGHTS_MAX);
     out->names = unpack_bin(&in, AUTH_CONTEXT_NAMES_MAX);
+    out->settings_seen = n > AUTH_CONTEXT_FIELDS ? unpack_uint(&in) : 0;
     unpack_start(&rights, out->rights);
     while (take_right(&rights, &repository, &actions)) {
     }

@@ -40,6 +40,9 @@ struct auth_context {
     /* Written by name_resolution_pack(), and checked by name_resolutions_check(): the repositories
      * that the request's names stood for (store/catalog/repositories/resolution.h). */
     struct bytes names;
+    /* The command was made from the settings at this index, and only counts if they have not
+     * changed since (store/catalog/config/bundle.h); 0: no such condition. */
+    uint64_t settings_seen;
 };
 
 /* A value that changes only with the account and its password. */

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/hex.h"
 #include "base/pack.h"
 #include "base/password.h"
 #include "store/catalog/access/authorities.h"
@@ -154,6 +155,11 @@ void join_token_record_unpack(struct bytes value, struct join_token_record *out)
     out->expires_ms = unpack_uint(&in);
     out->uses = unpack_uint(&in);
     record_check(&in, TABLE_JOIN_TOKENS);
+}
+
+void join_token_id(struct bytes sha256, char id[JOIN_TOKEN_ID_SIZE + 1])
+{
+    hex_format(bytes_slice(sha256, 0, JOIN_TOKEN_ID_SIZE / 2), id);
 }
 
 /* Compares all tokens, even after a match, so that the time does not depend on the result. */

@@ -36,6 +36,10 @@ struct join_token_record {
 };
 
 #define JOIN_TOKEN_SHA256_SIZE 32
+#define JOIN_TOKEN_ID_SIZE     12 /* Hex digits. */
+
+/* The name of a token in lists: the start of its hash, which lets nobody join. */
+void join_token_id(struct bytes sha256, char id[JOIN_TOKEN_ID_SIZE + 1]);
 
 /* Fails the outcome unless the member's record is complete. */
 bool member_check(const struct member_record *member, struct outcome *outcome);

@@ -88,6 +88,14 @@ uint64_t catalog_settings_index(struct catalog_txn *txn)
     return number_get(txn, TABLE_META, SETTINGS_KEY);
 }
 
+enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct reason *why)
+{
+    return seen == 0 || catalog_settings_index(txn) <= seen
+               ? OK
+               : fail(why, ERROR_CONFLICT,
+                      "somebody else has changed settings meanwhile: nothing was done, try again");
+}
+
 void settings_see_change(const struct command_context *context, enum command_kind kind)
 {
     if (changes_settings(kind, false) && catalog_level(context->txn) >= LEVEL_OPERATIONS) {

@@ -20,6 +20,8 @@ struct catalog_txn;
 
 /* The index of the last entry that changed settings; 0: none since LEVEL_OPERATIONS. */
 uint64_t catalog_settings_index(struct catalog_txn *txn);
+/* ERROR_CONFLICT if settings have changed after this index. 0 passes always. */
+enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct reason *why) MUST_USE;
 
 /* seen: catalog_settings_index() of the view that the commands were made from. commands: from their
  * encoders; the bundle's id, actor and address replace theirs. ERROR_CONFLICT: settings have

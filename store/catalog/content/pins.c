@@ -130,6 +130,12 @@ static void pin_key_read(struct bytes key, struct pin *out)
     out->holder = key;
 }
 
+void pin_record_unpack(struct bytes key, struct bytes value, struct pin *out)
+{
+    pin_key_read(key, out);
+    pin_value_read(value, out);
+}
+
 struct pin_walk pin_walk(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, uint64_t now_ms)
 {
@@ -153,8 +159,7 @@ struct pin_walk pin_walk_after(struct catalog_txn *txn, struct bytes repository,
 bool pin_walk_next(struct pin_walk *walk, struct pin *out)
 {
     while (table_cursor_next(&walk->cursor)) {
-        pin_key_read(walk->cursor.key, out);
-        pin_value_read(walk->cursor.value, out);
+        pin_record_unpack(walk->cursor.key, walk->cursor.value, out);
         if (out->until_ms == 0 || out->until_ms > walk->now_ms) {
             return true;
         }

@@ -32,6 +32,8 @@ struct pin_walk pin_walk_after(struct catalog_txn *txn, struct bytes repository,
                                const struct pin *after, uint64_t now_ms);
 bool pin_walk_next(struct pin_walk *walk, struct pin *out);
 void pin_walk_close(struct pin_walk *walk);
+/* Read a record of TABLE_PINS; out borrows from it. */
+void pin_record_unpack(struct bytes key, struct bytes value, struct pin *out);
 
 /* For promotion/, inside its own apply: add a pin, even on a manifest that does not exist. */
 void catalog_pin(struct catalog_txn *txn, const struct pin *pin);

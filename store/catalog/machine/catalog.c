@@ -36,6 +36,7 @@
 #include "store/catalog/config/overlaps.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/difference/difference.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/repositories/resolution.h"
@@ -367,12 +368,15 @@ static bool auth_context_allows(struct command_context *context, struct bytes pa
         context->rights = auth.rights;
         outcome->error = name_resolutions_check(context->txn, auth.names, &outcome->why);
     }
+    if (outcome->error == OK) {
+        outcome->error = settings_check_seen(context->txn, auth.settings_seen, &outcome->why);
+    }
     return outcome->error == OK;
 }
 
-/* Run the command's row; an error undoes its changes. */
-static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
-                    const struct catalog_entry *entry, struct outcome *outcome)
+/* Run the command's row and the checks that hold for all. Its undo records stay open. */
+static struct command_context try_row(struct catalog_txn *txn, const struct envelope *envelope,
+                                      const struct catalog_entry *entry, struct outcome *outcome)
 {
     const struct command_row *row = row_of(txn, envelope->kind);
     struct apply_state *state = &txn->catalog->state;
@@ -407,6 +411,15 @@ static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
     if (buffer_status(&outcome->body) != OK) {
         buffer_clear(&outcome->body);
     }
+    return context;
+}
+
+/* Run the command; an error undoes its changes. */
+static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
+                    const struct catalog_entry *entry, struct outcome *outcome)
+{
+    struct command_context context = try_row(txn, envelope, entry, outcome);
+
     if (outcome->error == OK) {
         audit_changes(&context, envelope->kind);
         settings_see_change(&context, envelope->kind);
@@ -415,8 +428,9 @@ static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
         undo_revert(&txn->catalog->undo, txn);
         evict_after_refusal(&context, outcome);
     }
-    LOG_DEBUG("entry %llu: %s by " BYTES_FMT ": %s", (unsigned long long)entry->index, row->name,
-              BYTES_ARG(envelope->actor), outcome->error == OK ? "done" : outcome->why.text);
+    LOG_DEBUG("entry %llu: %s by " BYTES_FMT ": %s", (unsigned long long)entry->index,
+              row_of(txn, envelope->kind)->name, BYTES_ARG(envelope->actor),
+              outcome->error == OK ? "done" : outcome->why.text);
 }
 
 static void apply_command(struct catalog_txn *txn, const struct catalog_entry *entry,
@@ -496,6 +510,49 @@ void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
     if (!entry->is_followed || catalog->changes.n_pending >= CHANGES_KEPT / 2) {
         commit_applied(catalog);
     }
+}
+
+/* The transaction is aborted; what a command leaves in memory is put back here. */
+static json_t *try_and_abort(struct catalog *catalog, const struct envelope *envelope,
+                             uint64_t time_ms, struct outcome *outcome)
+{
+    const struct catalog_entry entry = {.index = catalog->applied_index + 1, .time_ms = time_ms};
+    const struct apply_state state = catalog->state;
+    struct catalog_txn txn = {.catalog = catalog};
+    struct command_context context;
+    json_t *difference;
+
+    table_file_begin(catalog->current, true, &txn);
+    context = try_row(&txn, envelope, &entry, outcome);
+    difference = outcome->error == OK ? difference_of_command(&context, envelope->kind) : NULL;
+    table_file_abort(&txn);
+    undo_keep(&catalog->undo);
+    quota_forget(catalog);
+    changes_drop_pending(&catalog->changes);
+    catalog->state = state;
+    return difference;
+}
+
+json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time_ms,
+                    struct buffer *result)
+{
+    struct outcome outcome = {.error = OK};
+    struct envelope envelope;
+    json_t *difference = NULL;
+
+    buffer_init(&outcome.body, RESULT_MAX - RESULT_FRAME);
+    if (envelope_read(command, &envelope) != OK) {
+        (void)outcome_fail(&outcome, ERROR_INVALID, "not a command");
+    } else if (catalog->applying.mdb != NULL) {
+        (void)outcome_fail(&outcome, ERROR_UNAVAILABLE, "this node is catching up: try again");
+    } else if (!catalog_has_room(catalog)) { /* LMDB may write pages before the commit. */
+        (void)outcome_fail(&outcome, ERROR_FULL, "this node's disk is full: ask another node");
+    } else {
+        difference = try_and_abort(catalog, &envelope, time_ms, &outcome);
+    }
+    result_write(&outcome, catalog->applied_index, result);
+    buffer_release(&outcome.body);
+    return difference;
 }
 
 void catalog_keep_ahead(struct catalog *catalog, uint64_t bytes)

@@ -14,6 +14,7 @@
 struct buffer;
 struct bytes;
 struct catalog;
+struct json_t;
 
 /* rows: all command kinds of the program (borrowed). ERROR_IO, ERROR_FULL; ERROR_UNSUPPORTED: this
  * program does not know the cluster's level (store/catalog/level.h). */
@@ -47,6 +48,11 @@ void catalog_keep_ahead(struct catalog *catalog, uint64_t bytes);
 bool catalog_has_room(struct catalog *catalog);
 void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
                    struct buffer *results);
+/* A dry run: apply one command as if it were the next entry, at this time, and leave no trace.
+ * Appends its result, which has the applied index. Returns its difference_of_command(), which the
+ * caller owns; NULL if it failed. On the thread that applies. */
+struct json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time_ms,
+                           struct buffer *result);
 
 struct catalog_view; /* A frozen view for a snapshot. */
 

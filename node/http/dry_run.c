@@ -1,0 +1,74 @@
+#include "node/http/dry_run.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/private.h"
+#include "node/http/response.h"
+#include "store/catalog/access/rights.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/table.h"
+
+#include <string.h>
+
+#define API     "/api/v1"
+#define DRY_RUN "/dry-run"
+
+struct bytes dry_run_strip(struct exchange *exchange, struct bytes path)
+{
+    if (!bytes_starts_with(path, BYTES_LITERAL(API DRY_RUN "/"))) {
+        return path;
+    }
+    path = bytes_slice(path, sizeof DRY_RUN - 1, path.size);
+    exchange->dry_run_path = bytes_to_string(path);
+    memcpy(exchange->dry_run_path, API, sizeof API - 1);
+    return bytes_of(exchange->dry_run_path, path.size);
+}
+
+bool exchange_is_dry_run(const struct exchange *exchange)
+{
+    return exchange->dry_run_path != NULL;
+}
+
+void dry_run_refuse(struct exchange *exchange)
+{
+    exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
+                     "this request has no dry run; nothing was done");
+}
+
+static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
+                       const json_t *change)
+{
+    struct bytes repository = json_member_bytes(change, "repository");
+
+    return json_is_true(json_object_get(change, "is_own")) ||
+           exchange_may_in(exchange, txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE) ||
+           (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
+}
+
+void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
+                    json_t *waits_taken)
+{
+    json_t *changes = json_array(), *change;
+    struct catalog_txn txn;
+    size_t i;
+
+    more = more || json_is_true(json_object_get(difference, "more"));
+    catalog_read(exchange->worker->catalog, &txn);
+    json_array_foreach(json_object_get(difference, "changes"), i, change)
+    {
+        if (!is_visible(exchange, &txn, change)) {
+            more = true;
+            continue;
+        }
+        change = json_copy(change);
+        (void)json_object_del(change, "repository");
+        (void)json_object_del(change, "is_own");
+        json_array_append_new(changes, change);
+    }
+    catalog_read_end(&txn);
+    exchange_answer_json(exchange, 200,
+                         json_pack("{s:o, s:o*, s:o*}", "changes", changes, "more",
+                                   more ? json_true() : NULL, "waits", waits_taken));
+}
