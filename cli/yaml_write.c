@@ -165,7 +165,7 @@ static void write_member(struct buffer *out, const char *key, const json_t *valu
 /* is_beside: the first member continues the current line, after the dash of a list. */
 static void write_object(struct buffer *out, const json_t *object, unsigned indent, bool is_beside)
 {
-    static const char *const names[] = {"name", "pipeline", "repositories"};
+    static const char *const names[] = {"kind", "name", "id", "type", "pipeline", "repositories"};
     const size_t n_names = sizeof names / sizeof names[0];
     const char *key;
     json_t *value;

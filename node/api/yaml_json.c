@@ -64,7 +64,8 @@ static json_t *scalar(struct conversion *in, const struct yaml_node *node, enum 
 
 static enum scalars scalars_of(enum scalars outer, const char *name, enum yaml_kind kind)
 {
-    static const char *const maps[] = {"require", "deny", "annotations", "x509Subject", NULL};
+    static const char *const maps[] = {"require",     "deny",         "annotations",
+                                       "x509Subject", "x509_subject", NULL};
     static const char *const single[] = {"tag", "reason", NULL};
     static const char *const lists[] = {"require", "deny", "tags", "channels", "versions", NULL};
 

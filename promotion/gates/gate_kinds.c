@@ -22,7 +22,7 @@ static const struct gate_kind *const kinds[] = {
 
 #define KINDS_N (sizeof kinds / sizeof kinds[0])
 
-static const char *const common_members[] = {"id", "type", "mode", "mandatory", NULL};
+const char *const gate_common_members[] = {"id", "type", "mode", "mandatory", NULL};
 static const char *const modes[] = {"enforce", "warn", "dry-run", NULL};
 
 static const struct gate_kind *find_kind(const json_t *type)
@@ -70,7 +70,7 @@ enum error gate_parse(const json_t *object, const char *within, const json_t *pi
         return refuse_type(type, place, why);
     }
     *out = (struct gate){.id = id, .kind = kind};
-    error = document_check_members(object, place, common_members, kind->members, why);
+    error = document_check_members(object, place, gate_common_members, kind->members, why);
     if (error == OK) {
         error = document_choice(object, place, "mode", modes, &mode, why);
     }
@@ -88,6 +88,12 @@ enum error gate_parse(const json_t *object, const char *within, const json_t *pi
         gate_release(out);
     }
     return error;
+}
+
+const char *gate_type_at(size_t i, const char *const **members)
+{
+    *members = i < KINDS_N ? kinds[i]->members : NULL;
+    return i < KINDS_N ? kinds[i]->name : NULL;
 }
 
 const char *gate_type_name(const struct gate *gate)

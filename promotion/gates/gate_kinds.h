@@ -21,6 +21,10 @@ struct stage;
 enum error gate_parse(const json_t *object, const char *within, const json_t *pipeline,
                       unsigned level, struct gate *out, struct reason *why) MUST_USE;
 const char *gate_type_name(const struct gate *gate);
+/* The types from 0 on; NULL after the last. *members: those of its gates, beside the common ones.
+ * Both lists end with NULL. */
+const char *gate_type_at(size_t i, const char *const **members);
+extern const char *const gate_common_members[];
 
 /* Like gate_decide(), for a question. */
 void gate_answer(const struct gate_input *input, struct gate_outcome *out);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/name.h"
+#include "node/api/forms/form.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/promotion/zone_rules.h"
@@ -124,12 +125,14 @@ enum error pipeline_list_revisions(struct api_call *call)
 
 /* --- PUT /pipelines/{pipeline} --------------------------------------------------------------- */
 
-/* Write the document with the rules of its time zones. */
+/* Write the document in the words of the log, with the rules of its time zones. */
 static enum error write_document(const json_t *given, struct buffer *out, struct reason *why)
 {
-    json_t *document = json_deep_copy(given);
-    enum error error = zone_rules_add(document, why);
+    json_t *copy = json_deep_copy(given), *document;
+    enum error error = form_read(form_kind_find("pipeline"), copy, &document, why);
 
+    json_decref(copy);
+    error = error != OK ? error : zone_rules_add(document, why);
     if (error == OK) {
         json_write(out, document);
         if (out->size > PIPELINE_SIZE_MAX) {

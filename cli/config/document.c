@@ -1,0 +1,178 @@
+#include "cli/config/document.h"
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/report.h"
+#include "cli/yaml_write.h"
+#include "node/api/forms/form.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define STREAM_SIZE_MAX ((size_t)64 * 1024 * 1024)
+
+static bool says_nothing(const struct form_kind *kind, const json_t *members)
+{
+    bool has_name = json_object_get(members, "name") != NULL;
+
+    return kind->always != NULL && json_object_size(members) == (size_t)has_name &&
+           !(has_name && kind->may_lack_name);
+}
+
+/* by_name: the documents so far, which several lists may add to. */
+static void add_documents(json_t *by_name, const struct form_kind *kind, const json_t *list,
+                          const char *wanted)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *members = form_write(kind, json_array_get(list, i));
+        const char *name = cli_text(members, "name");
+
+        if (wanted != NULL ? strcmp(name, wanted) == 0 : !says_nothing(kind, members)) {
+            if (json_object_get(by_name, name) == NULL) {
+                json_object_set_new(by_name, name, json_pack("{s:s}", "kind", kind->noun));
+            }
+            json_object_update(json_object_get(by_name, name), members);
+        }
+        json_decref(members);
+    }
+}
+
+json_t *documents_of(const json_t *settings, const char *noun, const char *name)
+{
+    json_t *by_name = json_object(), *documents = json_array(), *document;
+    const char *key;
+
+    for (const struct form_kind *kind = form_kinds; kind->noun != NULL; kind++) {
+        if (strcmp(kind->noun, noun) == 0) {
+            add_documents(by_name, kind, json_object_get(settings, kind->list), name);
+        }
+    }
+    json_object_foreach(by_name, key, document)
+    {
+        json_array_append(documents, document);
+    }
+    json_decref(by_name);
+    return documents;
+}
+
+void documents_write(struct buffer *out, const json_t *documents)
+{
+    for (size_t i = 0; i < json_array_size(documents); i++) {
+        buffer_append_string(out, i > 0 ? "---\n" : "");
+        yaml_write(out, json_array_get(documents, i));
+    }
+}
+
+int documents_print(const json_t *documents)
+{
+    struct buffer text;
+    int code = CLI_OK;
+
+    buffer_init(&text, STREAM_SIZE_MAX);
+    documents_write(&text, documents);
+    if (buffer_status(&text) == OK) {
+        fputs(buffer_string(&text), stdout);
+    } else {
+        code =
+            cli_fail(CLI_FAILED, "the settings have more than 64 MiB: take one --kind at a time");
+    }
+    buffer_release(&text);
+    return code;
+}
+
+/* --- show ------------------------------------------------------------------------------------- */
+
+/* /api/v1/config is for administrators. These routes show a kind to others, too. */
+static const struct source {
+    const char *noun, *path;
+    const char *list; /* The member of the answer; NULL: PATH/NAME is the object. */
+} sources[] = {
+    {"pipeline", "/api/v1/pipelines"},
+    {"quota", "/api/v1/quotas", "quotas"},
+    {"replication", "/api/v1/settings", "repositories"},
+    {"signing-key", "/api/v1/signing-keys", "keys"},
+};
+
+/* Such routes add what is no setting, such as the usage of a quota. */
+static json_t *only_settings(const struct form_kind *kind, const json_t *object)
+{
+    json_t *out = json_object();
+
+    for (const struct form_field *field = kind->fields; field->name != NULL; field++) {
+        json_t *value = json_object_get(object, form_api_name(field));
+
+        if (value != NULL && (field != kind->fields || json_is_string(value))) {
+            json_object_set(out, form_api_name(field), value);
+        }
+    }
+    return out;
+}
+
+static int fetch_from(const struct cli_client *client, const struct source *source,
+                      const char *name, json_t **settings)
+{
+    const struct form_kind *kind = form_kind_find(source->noun);
+    bool is_list = source->list != NULL;
+    const struct cli_call call = {
+        .method = "GET", .path = is_list ? source->path : CLI_PATH("%s/%s", source->path, name)};
+    json_t *answer, *objects, *list;
+    int code = cli_fetch(client, &call, &answer);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    objects = json_array();
+    list = is_list ? json_object_get(answer, source->list) : NULL;
+    if (!is_list || kind->may_lack_name) {
+        json_array_append_new(objects, only_settings(kind, answer));
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_array_append_new(objects, only_settings(kind, json_array_get(list, i)));
+    }
+    *settings = json_pack("{s:o}", kind->list, objects);
+    json_decref(answer);
+    return CLI_OK;
+}
+
+static int fetch_settings(const struct cli_client *client, const char *noun, const char *name,
+                          json_t **settings)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/config"};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+    bool is_refused = code == CLI_OK && reply.status == 403;
+
+    for (size_t i = 0; is_refused && i < sizeof sources / sizeof sources[0]; i++) {
+        if (strcmp(sources[i].noun, noun) == 0) {
+            cli_reply_release(&reply);
+            return fetch_from(client, &sources[i], name, settings);
+        }
+    }
+    code = code != CLI_OK ? code : cli_reply_check(&reply);
+    if (code == CLI_OK) {
+        *settings = json_incref(json_object_get(reply.body, "settings"));
+    }
+    cli_reply_release(&reply);
+    return code;
+}
+
+int cli_document_show(const struct cli_client *client, const char *noun, const char *name)
+{
+    json_t *settings = NULL, *documents;
+    int code = fetch_settings(client, noun, name, &settings);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    documents = documents_of(settings, noun, name);
+    if (json_array_size(documents) > 0) {
+        code = documents_print(documents);
+    } else {
+        code = cli_fail(CLI_FAILED, "there is no %s %s with settings of its own", noun, name);
+    }
+    json_decref(documents);
+    json_decref(settings);
+    return code;
+}

@@ -1,0 +1,317 @@
+#include "node/api/forms/form.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/nearest.h"
+#include "base/text/byte_size.h"
+#include "promotion/gates/gate_kinds.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+const char *form_api_name(const struct form_field *field)
+{
+    return field->api != NULL ? field->api : field->name;
+}
+
+const struct form_field *form_field_find(const struct form_field *fields, const char *key)
+{
+    for (; fields->name != NULL; fields++) {
+        if (strcmp(fields->name, key) == 0 || strcmp(form_api_name(fields), key) == 0) {
+            return fields;
+        }
+    }
+    return NULL;
+}
+
+bool form_gate_has(const char *type, const struct form_field *field)
+{
+    const char *const *members;
+    const char *name;
+
+    for (size_t i = 0; type != NULL && (name = gate_type_at(i, &members)) != NULL; i++) {
+        if (strcmp(name, type) == 0) {
+            return name_is_listed(form_api_name(field), members) ||
+                   name_is_listed(field->name, gate_common_members);
+        }
+    }
+    return true;
+}
+
+/* --- what both directions share --------------------------------------------------------------- */
+
+struct translation {
+    json_t *(*object)(struct translation *translation, const struct form_field *fields,
+                      const json_t *object);
+    bool is_verbatim;
+    enum error error;
+    struct reason *why;
+};
+
+/* A new value, in which the objects of the field are translated. */
+static json_t *translate_objects(struct translation *translation, const struct form_field *field,
+                                 json_t *value)
+{
+    bool is_list = field->type == FORM_OBJECTS && json_is_array(value);
+    json_t *out, *item;
+    const char *key;
+    size_t i;
+
+    if (field->type == FORM_OBJECT) {
+        return translation->object(translation, field->fields, value);
+    }
+    if (!is_list && !(field->type == FORM_NAMED && json_is_object(value))) {
+        return json_incref(value);
+    }
+    out = is_list ? json_array() : json_object();
+    json_array_foreach(value, i, item)
+    {
+        json_array_append_new(out, translation->object(translation, field->fields, item));
+    }
+    json_object_foreach(value, key, item)
+    {
+        json_object_set_new(out, key, translation->object(translation, field->fields, item));
+    }
+    return out;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static json_t *read_grant(struct translation *translation, const char *key, json_t *grant)
+{
+    const char *text = json_string_value(grant), *colon = text != NULL ? strchr(text, ':') : NULL;
+    json_t *actions;
+
+    if (text == NULL) {
+        return json_incref(grant);
+    }
+    if (colon == NULL || colon == text || colon[1] == '\0') {
+        translation->error = fail(translation->why, ERROR_INVALID,
+                                  "%s: \"%.64s\" is not ACTIONS:PATTERN; between [ and ], write it "
+                                  "in quotes: \"pull,push:dev/**\"",
+                                  key, text);
+        return json_null();
+    }
+    actions = json_array();
+    while (text < colon) {
+        size_t size = strcspn(text, ",:");
+
+        json_array_append_new(actions, json_stringn(text, size));
+        text += size + 1;
+    }
+    return json_pack("{s:s%, s:o}", "repositories", colon + 1,
+                     json_string_length(grant) - (size_t)(text - json_string_value(grant)),
+                     "actions", actions);
+}
+
+static json_t *read_value(struct translation *translation, const struct form_field *field,
+                          json_t *value)
+{
+    bool is_list = field->type == FORM_TEXTS || field->type == FORM_GRANTS;
+    json_t *out;
+
+    if (!is_list || translation->is_verbatim) {
+        return translate_objects(translation, field, value);
+    }
+    out = json_is_string(value) ? json_pack("[O]", value) : json_copy(value);
+    for (size_t i = 0; field->type == FORM_GRANTS && i < json_array_size(out); i++) {
+        json_array_set_new(out, i, read_grant(translation, field->name, json_array_get(out, i)));
+    }
+    return out;
+}
+
+static json_t *read_object(struct translation *translation, const struct form_field *fields,
+                           const json_t *object)
+{
+    json_t *out, *value;
+    const char *key;
+
+    if (!json_is_object(object)) {
+        return json_deep_copy(object);
+    }
+    out = json_object();
+    json_object_foreach((json_t *)(uintptr_t)object, key, value)
+    {
+        const struct form_field *field = form_field_find(fields, key);
+
+        if (field == NULL) {
+            json_object_set(out, key, value);
+        } else if (json_object_get(out, form_api_name(field)) != NULL) {
+            translation->error = fail(translation->why, ERROR_INVALID,
+                                      "%s and %s are the same: give only %s", field->name,
+                                      form_api_name(field), field->name);
+        } else {
+            json_object_set_new(out, form_api_name(field), read_value(translation, field, value));
+        }
+    }
+    return out;
+}
+
+enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,
+                     struct reason *why)
+{
+    struct translation translation = {read_object, kind->is_verbatim, OK, why};
+
+    *out = read_object(&translation, kind->fields, document);
+    if (translation.error != OK) {
+        json_decref(*out);
+        *out = NULL;
+    } else if (bytes_equal_string(json_member_bytes(*out, "kind"), kind->noun)) {
+        json_object_del(*out, "kind");
+    }
+    return translation.error;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static json_t *write_grant(json_t *grant)
+{
+    const json_t *actions = json_object_get(grant, "actions");
+    const char *pattern = json_member_string(grant, "repositories");
+    struct buffer text;
+    json_t *out = NULL;
+
+    buffer_init(&text, 4096);
+    for (size_t i = 0; i < json_array_size(actions); i++) {
+        buffer_print(&text, "%s" BYTES_FMT, i > 0 ? "," : "",
+                     BYTES_ARG(json_bytes(json_array_get(actions, i))));
+    }
+    if (pattern != NULL && text.size > 0 && buffer_status(&text) == OK) {
+        out = json_sprintf("%s:%s", buffer_string(&text), pattern);
+    }
+    buffer_release(&text);
+    return out != NULL ? out : json_incref(grant);
+}
+
+/* In the largest unit that loses nothing. */
+static json_t *write_size(json_t *value)
+{
+    static const struct {
+        const char *name;
+        uint64_t bytes;
+    } units[] = {{"TiB", 1ull << 40}, {"TB", 1000000000000}, {"GiB", 1u << 30}, {"GB", 1000000000},
+                 {"MiB", 1u << 20},   {"MB", 1000000},       {"KiB", 1024},     {"kB", 1000}};
+    uint64_t size = json_integer_value(value) > 0 ? (uint64_t)json_integer_value(value) : 0;
+    struct reason unused;
+
+    if (json_is_string(value) &&
+        byte_size_parse(json_bytes(value), INT64_MAX, &size, &unused) != OK) {
+        size = 0;
+    }
+    for (size_t i = 0; size > 0 && i < sizeof units / sizeof units[0]; i++) {
+        if (size % units[i].bytes == 0) {
+            return json_sprintf("%llu%s", (unsigned long long)(size / units[i].bytes),
+                                units[i].name);
+        }
+    }
+    return json_incref(value);
+}
+
+static json_t *write_value(struct translation *translation, const struct form_field *field,
+                           json_t *value)
+{
+    json_t *out;
+
+    if (field->type == FORM_SIZE && !translation->is_verbatim) {
+        return write_size(value);
+    }
+    if (field->type != FORM_GRANTS) {
+        return translate_objects(translation, field, value);
+    }
+    out = json_copy(value);
+    for (size_t i = 0; i < json_array_size(out); i++) {
+        json_array_set_new(out, i, write_grant(json_array_get(out, i)));
+    }
+    return out;
+}
+
+static bool is_usual(const struct form_field *field, const json_t *object, const json_t *value)
+{
+    json_t *usual = field->usual != NULL ? json_loads(field->usual, JSON_DECODE_ANY, NULL) : NULL;
+    bool is = json_equal(usual, value) &&
+              (field->unless == NULL || json_object_get(object, field->unless) == NULL);
+
+    json_decref(usual);
+    return is;
+}
+
+static json_t *write_object(struct translation *translation, const struct form_field *fields,
+                            const json_t *object)
+{
+    json_t *out, *value;
+    const char *key;
+
+    if (!json_is_object(object)) {
+        return json_deep_copy(object);
+    }
+    out = json_object();
+    for (const struct form_field *field = fields; field->name != NULL; field++) {
+        value = json_object_get(object, form_api_name(field));
+        if (value == NULL || field->type == FORM_SHOWN ||
+            (json_is_null(value) && !translation->is_verbatim)) {
+            continue;
+        }
+        value = write_value(translation, field, value);
+        if (!is_usual(field, object, value)) {
+            json_object_set(out, field->name, value);
+        }
+        json_decref(value);
+    }
+    /* What only a newer server knows. */
+    json_object_foreach((json_t *)(uintptr_t)object, key, value)
+    {
+        if (form_field_find(fields, key) == NULL) {
+            json_object_set(out, key, value);
+        }
+    }
+    return out;
+}
+
+json_t *form_write(const struct form_kind *kind, const json_t *object)
+{
+    struct translation translation = {write_object, kind->is_verbatim};
+
+    return write_object(&translation, kind->fields, object);
+}
+
+/* --- sentences -------------------------------------------------------------------------------- */
+
+/* The name of the field at any depth that has this one in the API; NULL: none. */
+static const char *new_word(const struct form_field *fields, struct bytes word)
+{
+    const char *found = NULL;
+
+    for (const struct form_field *field = fields; field->name != NULL && found == NULL; field++) {
+        if (field->api != NULL && bytes_equal_string(word, field->api)) {
+            /* "pipeline" is also a word of the language. */
+            found = field != form_pipeline_fields ? field->name : NULL;
+        } else if (field->fields != NULL && field->fields != fields) {
+            found = new_word(field->fields, word);
+        }
+    }
+    return found;
+}
+
+void form_reword(struct reason *sentence)
+{
+    const char *rest = sentence->text;
+    struct buffer out;
+
+    buffer_init(&out, 4 * sizeof sentence->text);
+    while (*rest != '\0') {
+        const char *word;
+        size_t size = 0;
+
+        while (isalnum((unsigned char)rest[size]) ||
+               (rest[size] != '\0' && strchr("/_-", rest[size]) != NULL)) {
+            size++;
+        }
+        size += size == 0;
+        word = new_word(form_pipeline_fields, bytes_of(rest, size));
+        buffer_append(&out, word != NULL ? bytes_of_string(word) : bytes_of(rest, size));
+        rest += size;
+    }
+    (void)fail(sentence, ERROR_INVALID, "%s", buffer_string(&out));
+    buffer_release(&out);
+}

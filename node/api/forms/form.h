@@ -1,0 +1,87 @@
+#ifndef NODE_API_FORMS_FORM_H
+#define NODE_API_FORMS_FORM_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The form in which people write settings, and its translation to and from the objects of the API:
+ *
+ *   kind: group                        {"name": "web",
+ *   name: web                           "bindings": [{"repositories": "lib/web",
+ *   grants: ["pull,push:lib/web"]                     "actions": ["pull", "push"]}]}
+ *
+ * The API and the log keep their words, so a spelling never changes a pipeline's digest. Tables of
+ * fields drive the translation, the check of a file and the JSON Schema. Keys that are the user's
+ * data, such as claims and annotations, are in no table, and stay as they are. */
+
+enum form_type {
+    FORM_TEXT,
+    FORM_TEXTS, /* A list. Outside of pipelines, one text may stand for it. */
+    FORM_NUMBER,
+    FORM_BOOL,
+    FORM_DURATION,
+    FORM_SIZE,
+    FORM_GRANTS,  /* A list of "ACTIONS:PATTERN", or of the API's objects. */
+    FORM_OBJECT,  /* With `fields`. */
+    FORM_OBJECTS, /* A list of such objects. */
+    FORM_NAMED,   /* Such objects under names that the user chose. */
+    FORM_ANY,     /* Only the server's parser knows. */
+    FORM_SHOWN,   /* A GET adds it, and a PUT ignores it. */
+};
+
+/* Tables end with a row of zeros, and are in the order of an export. */
+struct form_field {
+    const char *name;
+    enum form_type type;
+    const char *about;               /* For editors. */
+    const struct form_field *fields; /* Of its objects. */
+    const char *api;                 /* Its name in the API, which files may use too; NULL: name. */
+    const char *usual;               /* The default as JSON, which an export omits; NULL: none. */
+    const char *unless;              /* Beside this member, the default is another. */
+    const char *words; /* A text is one of these, a duration or an object may be: "a b". */
+};
+
+struct form_kind {
+    const char *noun; /* The `kind`, and the noun of the command line. */
+    const char *list; /* In /api/v1/config (node/api/config/kinds.h). */
+    const char *about;
+    const struct form_field *fields; /* The first is the name. */
+    /* Rows with the same noun share their documents: these are the API's members of this row. */
+    const char *const *part;
+    /* The object that every cluster has, as JSON with its defaults; NULL: there is none. */
+    const char *always;
+    bool may_lack_name; /* Then it is about the whole cluster. */
+    bool is_verbatim;   /* Stored as written, so values are neither checked nor changed. */
+};
+
+/* In order of dependency; ends with a row of zeros. */
+extern const struct form_kind form_kinds[];
+extern const struct form_field form_pipeline_fields[];
+/* Of all types of gates; gate_type_at() tells which belong to which. */
+extern const struct form_field form_gate_fields[];
+
+/* The first row with this noun or list; NULL: none. */
+const struct form_kind *form_kind_find(const char *word);
+/* The field with this name, in files or in the API; NULL: none. */
+const struct form_field *form_field_find(const struct form_field *fields, const char *key);
+const char *form_api_name(const struct form_field *field);
+/* Does a gate of this type have the field? True for all if there is no such type. */
+bool form_gate_has(const char *type, const struct form_field *field);
+
+/* Check the keys of a document and the types of its values. ERROR_INVALID with a sentence that
+ * begins with the key: "stages[prod].gates[soak].mni: ...". */
+enum error form_check(const struct form_kind *kind, const json_t *document,
+                      struct reason *why) MUST_USE;
+/* The API's object for a document in either spelling, which the caller owns. What is unknown stays,
+ * for the server to judge. ERROR_INVALID: a key is there in both spellings, or a grant is none. */
+enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,
+                     struct reason *why) MUST_USE;
+/* The reverse, without `kind` and without defaults. The caller owns it. */
+json_t *form_write(const struct form_kind *kind, const json_t *object);
+/* Replace the API's words in a sentence of a parser: maxAge becomes max_age. */
+void form_reword(struct reason *sentence);
+
+#endif

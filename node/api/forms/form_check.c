@@ -1,0 +1,168 @@
+#include "node/api/forms/form.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/nearest.h"
+#include "base/text/byte_size.h"
+#include "base/text/duration.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FIELDS_MAX 128
+#define PLACE_MAX  200
+
+static enum error check_object(const struct form_kind *kind, const struct form_field *fields,
+                               const json_t *object, const char *place, struct reason *why);
+
+static bool belongs(const struct form_field *fields, const struct form_field *field,
+                    const json_t *object)
+{
+    return fields != form_gate_fields || form_gate_has(json_member_string(object, "type"), field);
+}
+
+static enum error refuse_key(const struct form_field *fields, const json_t *object,
+                             const char *place, const char *key, struct reason *why)
+{
+    const char *names[FIELDS_MAX + 1] = {NULL}, *meant;
+    struct buffer all;
+    size_t n = 0;
+
+    buffer_init(&all, 4096);
+    for (const struct form_field *field = fields; field->name != NULL && n < FIELDS_MAX; field++) {
+        if (field->type != FORM_SHOWN && belongs(fields, field, object)) {
+            buffer_print(&all, "%s%s", n > 0 ? ", " : "", field->name);
+            names[n++] = field->name;
+        }
+    }
+    meant = nearest_name(key, names, NULL);
+    if (meant != NULL) {
+        (void)fail(why, ERROR_INVALID, "%s: there is no such key; did you mean %s?", place, meant);
+    } else {
+        (void)fail(why, ERROR_INVALID, "%s: there is no such key; here are: %s", place,
+                   buffer_string(&all));
+    }
+    buffer_release(&all);
+    return ERROR_INVALID;
+}
+
+static bool is_word(const struct form_field *field, const json_t *value)
+{
+    return field->words != NULL && bytes_equal_string(json_bytes(value), field->words);
+}
+
+static bool are_texts(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!json_is_string(json_array_get(list, i))) {
+            return false;
+        }
+    }
+    return json_is_array(list);
+}
+
+/* What the value should be instead; NULL: it fits. */
+static const char *expected(const struct form_field *field, const json_t *value)
+{
+    const unsigned any_length = DURATION_OR_ZERO | DURATION_CENTURY;
+    struct reason unused;
+    uint64_t number;
+
+    switch (field->type) {
+    case FORM_TEXT:
+        return json_is_string(value) ? NULL : "a text: put it in quotes";
+    case FORM_TEXTS:
+        return json_is_string(value) || are_texts(value) ? NULL : "a list of texts";
+    case FORM_NUMBER:
+        return json_is_integer(value) ? NULL : "a whole number";
+    case FORM_BOOL:
+        return json_is_boolean(value) ? NULL : "true or false";
+    case FORM_DURATION:
+        return (json_is_integer(value) && json_integer_value(value) == 0) ||
+                       duration_parse_as(json_bytes(value), any_length, &number, &unused) == OK
+                   ? NULL
+                   : "a duration with its unit, such as 90s, 12h or 30d";
+    case FORM_SIZE:
+        return json_is_integer(value) ||
+                       byte_size_parse(json_bytes(value), INT64_MAX, &number, &unused) == OK
+                   ? NULL
+                   : "a size such as 500MB or 20GiB";
+    case FORM_GRANTS:
+        return json_is_string(value) || json_is_array(value) ? NULL
+                                                             : "a list such as [\"pull:lib/**\"]";
+    case FORM_OBJECT:
+        return json_is_object(value) ? NULL : "a mapping with keys of its own";
+    case FORM_OBJECTS:
+    case FORM_NAMED:
+    case FORM_ANY:
+    case FORM_SHOWN:
+        break;
+    }
+    return NULL;
+}
+
+static enum error check_objects(const struct form_kind *kind, const struct form_field *field,
+                                json_t *value, const char *place, struct reason *why)
+{
+    char inner[PLACE_MAX];
+    enum error error = OK;
+    const char *name;
+    json_t *item;
+
+    if (field->type == FORM_OBJECT) {
+        return check_object(kind, field->fields, value, place, why);
+    }
+    for (size_t i = 0; field->type == FORM_OBJECTS && i < json_array_size(value); i++) {
+        item = json_array_get(value, i);
+        name = json_member_string(item, json_object_get(item, "id") != NULL ? "id" : "name");
+        if (name != NULL) {
+            snprintf(inner, sizeof inner, "%.130s[%.64s]", place, name);
+        } else {
+            snprintf(inner, sizeof inner, "%.130s[%zu]", place, i + 1);
+        }
+        error = error != OK ? error : check_object(kind, field->fields, item, inner, why);
+    }
+    json_object_foreach(field->type == FORM_NAMED ? value : NULL, name, item)
+    {
+        snprintf(inner, sizeof inner, "%.130s.%.64s", place, name);
+        error = error != OK ? error : check_object(kind, field->fields, item, inner, why);
+    }
+    return error;
+}
+
+static enum error check_object(const struct form_kind *kind, const struct form_field *fields,
+                               const json_t *object, const char *place, struct reason *why)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach((json_t *)(uintptr_t)object, key, value)
+    {
+        const struct form_field *field = form_field_find(fields, key);
+        const char *wanted = NULL;
+        char inner[PLACE_MAX];
+
+        if (fields == kind->fields && strcmp(key, "kind") == 0) {
+            continue;
+        }
+        snprintf(inner, sizeof inner, "%.130s%s%.64s", place, place[0] != '\0' ? "." : "", key);
+        if (field == NULL || !belongs(fields, field, object)) {
+            return refuse_key(fields, object, inner, key, why);
+        }
+        if (!kind->is_verbatim && !json_is_null(value) && !is_word(field, value)) {
+            wanted = expected(field, value);
+        }
+        if (wanted != NULL) {
+            return fail(why, ERROR_INVALID, "%s: this must be %s", inner, wanted);
+        }
+        if (check_objects(kind, field, value, inner, why) != OK) {
+            return ERROR_INVALID;
+        }
+    }
+    return OK;
+}
+
+enum error form_check(const struct form_kind *kind, const json_t *document, struct reason *why)
+{
+    return check_object(kind, kind->fields, document, "", why);
+}

@@ -1,0 +1,243 @@
+#include "node/api/forms/form.h"
+
+/* The fields of a pipeline. Its parsers (promotion/pipeline_parse.h) know them by their names in
+ * the API. */
+
+/* clang-format off */
+#define PEOPLE {"group", FORM_TEXT, "One of the pipeline's groups"},                               \
+               {"users", FORM_TEXTS, "Users, and group:NAME"},                                     \
+               {"min", FORM_NUMBER, "How many of them must agree"}
+#define SIGNER {"not_after", FORM_TEXT, "When it expires", .api = "notAfter"},                     \
+               {"revoked", FORM_BOOL, "Nothing that it signed counts"},                            \
+               {"builders", FORM_TEXTS, "The builders whose provenance it may sign"},              \
+               {"verifiers", FORM_TEXTS, "The verifiers whose summaries it may sign"},             \
+               {"scanners", FORM_TEXTS, "The scanners whose reports it may sign"}
+/* clang-format on */
+
+/* --- gates ------------------------------------------------------------------------------------ */
+
+static const struct form_field people[] = {PEOPLE, {0}};
+
+static const struct form_field context[] = {
+    {"name", FORM_TEXT, "The check"},
+    {"reporter", FORM_TEXT, "The account that reports it"},
+    {"reporters", FORM_TEXTS, "The accounts that may report it"},
+    {"max_age", FORM_DURATION, "How long a report counts", .api = "maxAge"},
+    {0},
+};
+
+static const struct form_field question[] = {
+    {"id", FORM_TEXT, "Its name"},
+    {"text", FORM_TEXT, "The question"},
+    {"answer", FORM_TEXT, "A pattern; # stands for digits"},
+    {0},
+};
+
+static const struct form_field platforms[] = {
+    {"require", FORM_TEXTS, "Platforms: linux/amd64"},
+    {"exact", FORM_BOOL, "And no others"},
+    {0},
+};
+
+static const struct form_field condition[] = {
+    {"pointer", FORM_TEXT, "A JSON pointer into the predicate"},
+    {"op", FORM_TEXT, "The comparison", .words = "== != < <= > >= in matches exists"},
+    {"value", FORM_ANY, "What it is compared with"},
+    {0},
+};
+
+static const struct form_field package[] = {
+    {"purl", FORM_TEXT, "A package URL"},
+    {"versions", FORM_TEXTS, "Patterns of versions"},
+    {0},
+};
+
+static const struct form_field exception[] = {
+    {"cve", FORM_TEXT, "The vulnerability"},
+    {"until", FORM_TEXT, "When the exception ends"},
+    {"reason", FORM_TEXT, "Why it is ignored"},
+    {"by", FORM_TEXT, "Who decided that"},
+    {0},
+};
+
+const struct form_field form_gate_fields[] = {
+    {"id", FORM_TEXT, "Its name in the stage"},
+    {"type", FORM_TEXT, "What it checks"},
+    {"mode", FORM_TEXT, "Whether it stops promotions", .words = "enforce warn dry-run"},
+    {"mandatory", FORM_BOOL, "Nobody can override it"},
+    {"gates", FORM_OBJECTS, "One of these must pass", form_gate_fields},
+    {"rules", FORM_OBJECTS, "Who must approve", people},
+    {"distinct", FORM_BOOL, "Each person counts for one rule"},
+    {"requester_may_approve", FORM_BOOL, "The requester's approval counts",
+     .api = "requesterMayApprove"},
+    {"builder_may_approve", FORM_BOOL, "The approval of who pushed the image counts",
+     .api = "builderMayApprove"},
+    {"expire", FORM_DURATION, "How long an approval counts"},
+    {"min", FORM_ANY, "For soak, a duration; else the number of different signers"},
+    {"basis", FORM_TEXT, "How the time is counted", .words = "current-continuous"},
+    {"contexts", FORM_OBJECTS, "The checks that must succeed", context},
+    {"questions", FORM_OBJECTS, "What the requester must answer", question},
+    {"min_age", FORM_DURATION, "The least time in the previous stage", .api = "minAge"},
+    {"max_age", FORM_DURATION, "The greatest age", .api = "maxAge"},
+    {"max_image", FORM_SIZE, "The largest image", .api = "maxImage"},
+    {"max_layer", FORM_SIZE, "The largest layer", .api = "maxLayer"},
+    {"max_growth_vs_current", FORM_TEXT, "The most that an image may grow: 20%",
+     .api = "maxGrowthVsCurrent"},
+    {"scheme", FORM_TEXT, "How versions are written", .words = "semver numbers any"},
+    {"bases", FORM_TEXTS, "The approved base images"},
+    {"kinds", FORM_TEXTS, "The kinds of drills that count"},
+    {"max_write_gap", FORM_DURATION, "The longest pause of writes in the drill",
+     .api = "maxWriteGap"},
+    {"media_types", FORM_TEXTS, "The allowed types of manifests", .api = "mediaTypes"},
+    {"artifact_types", FORM_TEXTS, "The allowed types of artifacts", .api = "artifactTypes"},
+    {"platforms", FORM_OBJECT, "The platforms of an index", platforms},
+    {"top_level_only", FORM_BOOL, "No single image out of an index", .api = "topLevelOnly"},
+    {"no_foreign_layers", FORM_BOOL, "No layers that are stored elsewhere",
+     .api = "noForeignLayers"},
+    {"max_layers", FORM_NUMBER, "The most layers", .api = "maxLayers"},
+    {"nodes", FORM_NUMBER, "How many nodes must have the content"},
+    {"verify", FORM_TEXT, "The nodes read their copies again", .words = "rehash"},
+    {"verified_within", FORM_DURATION, "How long that reading counts", .api = "verifiedWithin"},
+    {"require", FORM_ANY, "Annotations that it must have, with patterns of their values"},
+    {"allow", FORM_ANY, "Spans of time: {days, from, to} or {since, until}"},
+    {"deny", FORM_ANY, "The annotations, spans of time or vulnerabilities that are refused"},
+    {"tz", FORM_TEXT, "The time zone of weekly times: Europe/Zurich"},
+    {"tz_rule", FORM_TEXT, "The rule of that zone, which the cluster adds", .api = "tzRule"},
+    {"offset", FORM_TEXT, "In place of a zone: +01:00"},
+    {"issuer", FORM_TEXT, "The issuer of the job's token"},
+    {"rule", FORM_TEXT, "The trust rule of the job"},
+    {"person", FORM_TEXT, "Who started the job"},
+    {"repository", FORM_TEXT, "The job's source repository"},
+    {"repository_id", FORM_TEXT, "The id of that repository"},
+    {"run", FORM_TEXT, "The job's run"},
+    {"commit", FORM_TEXT, "The job's commit"},
+    {"ref", FORM_TEXT, "The branch or tag of the source: refs/heads/main"},
+    {"url", FORM_TEXT, "The service that decides"},
+    {"secret", FORM_TEXT, "A file in the nodes' webhook_secrets"},
+    {"timeout", FORM_DURATION, "For each attempt"},
+    {"retries", FORM_NUMBER, "Further attempts"},
+    {"backoff", FORM_DURATION, "The first pause between attempts"},
+    {"answer", FORM_TEXT, "How the service answers", .words = "sync callback"},
+    {"deadline", FORM_DURATION, "For a callback"},
+    {"cache_for", FORM_DURATION, "How long a decision counts", .api = "cacheFor"},
+    {"keys", FORM_TEXTS, "The keys and identities that may sign"},
+    {"signers", FORM_TEXTS, "The keys and identities that may sign"},
+    {"annotations", FORM_ANY, "Annotations that the signature must have"},
+    {"level", FORM_TEXT, "What must be signed", .words = "root all-platforms"},
+    {"format", FORM_TEXT, "Of the signature", .words = "any cosign notation"},
+    {"predicate_type", FORM_TEXT, "The type of the statement", .api = "predicateType"},
+    {"conditions", FORM_OBJECTS, "What the statement must say", condition},
+    {"builder_ids", FORM_TEXTS, "The accepted builders", .api = "builderIds"},
+    {"build_types", FORM_TEXTS, "The accepted types of builds", .api = "buildTypes"},
+    {"source_uri", FORM_TEXT, "The accepted source", .api = "sourceUri"},
+    {"verifier_ids", FORM_TEXTS, "The accepted verifiers", .api = "verifierIds"},
+    {"resource_uri", FORM_TEXT, "What the summary must be about", .api = "resourceUri"},
+    {"levels", FORM_TEXTS, "The levels that it must state"},
+    {"formats", FORM_TEXTS, "spdx, cyclonedx"},
+    {"signed", FORM_BOOL, "False: unsigned SBOMs count"},
+    {"per_platform", FORM_BOOL, "Each image of an index needs its own", .api = "perPlatform"},
+    {"deny_licenses", FORM_TEXTS, "The refused licenses", .api = "denyLicenses"},
+    {"deny_packages", FORM_OBJECTS, "The refused packages", package, .api = "denyPackages"},
+    {"max", FORM_ANY, "The most vulnerabilities, by severity: {critical: 0}"},
+    {"max_fixable", FORM_ANY, "The same for those with a fix", .api = "maxFixable"},
+    {"max_unfixable", FORM_ANY, "The same for those without one", .api = "maxUnfixable"},
+    {"ignore", FORM_OBJECTS, "Vulnerabilities that do not count", exception},
+    {"vex", FORM_TEXTS, "The keys whose OpenVEX statements count"},
+    {"scanners", FORM_TEXTS, "The accepted scanners"},
+    {"scanned_within", FORM_DURATION, "How long a report counts", .api = "scannedWithin"},
+    {"db_max_age", FORM_DURATION, "The greatest age of the scanner's database", .api = "dbMaxAge"},
+    {"all_platforms", FORM_BOOL, "Each image of an index needs a report", .api = "allPlatforms"},
+    {"allow_warnings", FORM_BOOL, "Tests with warnings pass", .api = "allowWarnings"},
+    {"on_missing", FORM_TEXT, "The result without evidence", .words = "fail pass warn",
+     .api = "onMissing"},
+    {0},
+};
+
+/* --- stages ----------------------------------------------------------------------------------- */
+
+static const struct form_field some_gates[] = {
+    {"gates", FORM_TEXTS, "The ids of the gates that apply"},
+    {0},
+};
+
+static const struct form_field override[] = {
+    PEOPLE,
+    {"ttl", FORM_DURATION, "How long an override counts"},
+    {0},
+};
+
+static const struct form_field tags[] = {
+    {"version", FORM_TEXT, "The pattern of the tags that never move"},
+    {"channels", FORM_TEXTS, "The tags that move: stable"},
+    {"keep_revisions", FORM_NUMBER, "How many revisions can be rolled back to",
+     .api = "keepRevisions"},
+    {0},
+};
+
+static const struct form_field stage[] = {
+    {"name", FORM_TEXT, "Its name"},
+    {"repositories", FORM_TEXT, "A pattern: prod/shop/*", .api = "repos"},
+    {"write", FORM_TEXT, "How images get in", .words = "open promotion-only remote"},
+    {"from", FORM_TEXT, "The stage before it"},
+    {"auto", FORM_TEXT, "Request promotions automatically", .words = "newest"},
+    {"supersede", FORM_TEXT, "What a new promotion does to older open ones",
+     .words = "supersede-pending fail"},
+    {"late_referrers", FORM_TEXT, "For later attachments", .words = "reevaluate include",
+     .api = "lateReferrers"},
+    {"tags", FORM_OBJECT, "Its versions and channels", tags},
+    {"gates", FORM_OBJECTS, "What an image must meet", form_gate_fields},
+    {"rollback", FORM_OBJECT, "The gates of rollbacks", some_gates},
+    {"sync", FORM_OBJECT, "The gates of later attachments", some_gates},
+    {"override", FORM_OBJECT, "Who may override gates", override},
+    {0},
+};
+
+/* --- the pipeline ----------------------------------------------------------------------------- */
+
+static const struct form_field changes[] = {
+    PEOPLE,
+    {"expire", FORM_DURATION, "How long a change waits"},
+    {0},
+};
+
+static const struct form_field key[] = {
+    {"pem", FORM_TEXT, "The public key"},
+    {"hash", FORM_TEXT, "Of its signatures", .words = "sha256 sha384 sha512"},
+    SIGNER,
+    {0},
+};
+
+static const struct form_field identity[] = {
+    {"root", FORM_TEXT, "One of the roots"},
+    {"issuer", FORM_TEXT, "The issuer of the login in the certificate"},
+    {"subject", FORM_TEXT, "The URI or mail address in the certificate"},
+    {"x509_subject", FORM_ANY, "Parts of the certificate's subject: {O: Acme}",
+     .api = "x509Subject"},
+    SIGNER,
+    {0},
+};
+
+static const struct form_field root[] = {
+    {"pem", FORM_TEXT, "The root CA and its intermediate CAs"},
+    {"crls", FORM_TEXT, "Their revocation lists"},
+    {"trusted_root", FORM_ANY, "The content of Sigstore's trusted_root.json", .api = "trustedRoot"},
+    {0},
+};
+
+static const struct form_field witness[] = {
+    {"pem", FORM_TEXT, "Its certificates or its public key"},
+    {0},
+};
+
+const struct form_field form_pipeline_fields[] = {
+    {"name", FORM_TEXT, "Its name", .api = "pipeline"},
+    {"groups", FORM_ANY, "Lists of users, by name"},
+    {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
+    {"stages", FORM_OBJECTS, "Its stages", stage},
+    {"keys", FORM_NAMED, "The keys that may sign", key},
+    {"identities", FORM_NAMED, "The certificates that may sign", identity},
+    {"roots", FORM_NAMED, "The CAs of those certificates", root},
+    {"timestamps", FORM_NAMED, "Timestamp authorities", witness},
+    {"logs", FORM_NAMED, "Transparency logs", witness},
+    {0},
+};
