@@ -106,9 +106,9 @@ static void compare_members(struct visitor *visitor, const char *path, const jso
     {
         char inner[PATH_MAX_SIZE];
 
-        /* The heading or the path has the name already. */
-        if (value != name_of(before == NULL ? after : before) ||
-            (before != NULL && after != NULL)) {
+        /* Of an object that comes or goes, the heading or the path has the name already. */
+        if ((before != NULL && after != NULL) ||
+            (value != name_of(before == NULL ? after : before) && !is_empty(value))) {
             snprintf(inner, sizeof inner, "%.400s%s%.100s", path, path[0] != '\0' ? "." : "", key);
             compare(visitor, inner, json_object_get(before, key), json_object_get(after, key));
         }
@@ -119,11 +119,18 @@ static void compare_members(struct visitor *visitor, const char *path, const jso
 static void compare(struct visitor *visitor, const char *path, const json_t *before,
                     const json_t *after)
 {
-    before = is_empty(before) ? NULL : before;
-    after = is_empty(after) ? NULL : after;
     if (json_equal(before, after)) {
         return;
     }
+    if (is_empty(before) && is_empty(after)) { /* An empty list may mean more than none. */
+        if (json_is_array(before) || json_is_array(after)) {
+            visitor->visit(visitor, json_is_array(after) ? '+' : '-', path,
+                           json_is_array(after) ? after : before, false);
+        }
+        return;
+    }
+    before = is_empty(before) ? NULL : before;
+    after = is_empty(after) ? NULL : after;
     if ((before == NULL || json_is_object(before)) && (after == NULL || json_is_object(after))) {
         compare_members(visitor, path, before, after);
         return;

@@ -248,7 +248,7 @@ static void save(const struct command_context *context, const struct tally *tall
         buffer_status(&document) != OK || buffer_status(&tally->pipelines) != OK) {
         (void)outcome_fail(tally->outcome, ERROR_TOO_LARGE,
                            "too much waits for approval: approve or reject some changes first "
-                           "(caisson pipeline change %s)",
+                           "(caisson pipeline show %s --pending)",
                            tally->result.pipeline);
     } else {
         change.document = buffer_view(&document);

@@ -15,7 +15,8 @@
     X(cli_trust_commands) X(cli_directory_commands) X(cli_access_commands)                         \
     X(cli_explain_commands) X(cli_promotion_commands) X(cli_environment_commands)                  \
     X(cli_history_commands) X(cli_controls_commands) X(cli_candidate_commands)                     \
-    X(cli_pipeline_commands) X(cli_digest_commands)                                                \
+    X(cli_pipeline_commands) \
+    X(cli_pipelines_commands) X(cli_pipeline_change_commands) X(cli_digest_commands)                                                \
     X(cli_quota_commands) X(cli_list_commands) X(cli_repository_commands)                          \
     X(cli_cache_commands) X(cli_lease_commands)                                                    \
     X(cli_read_only_commands) X(cli_proof_commands) X(cli_gc_commands) X(cli_uploads_commands)     \

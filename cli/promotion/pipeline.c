@@ -12,12 +12,11 @@
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
-#include "cli/table.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson pipeline ...`: set, show and list pipelines. */
+/* `caisson pipeline apply`. */
 
 static struct {
     const char *file;
@@ -116,63 +115,5 @@ static int run_apply(const struct cli_args *args)
     return code;
 }
 
-static int run_show(const struct cli_args *args)
-{
-    return cli_get(args->client, CLI_PATH("/api/v1/pipelines/%s", args->items[0]), cli_print_data);
-}
-
-static void stages_cell(struct cli_table *table, const json_t *stages)
-{
-    char names[256] = "";
-
-    for (size_t i = 0; i < json_array_size(stages); i++) {
-        size_t used = strlen(names);
-
-        snprintf(names + used, sizeof names - used, "%s%s", i > 0 ? ", " : "",
-                 cli_text(json_array_get(stages, i), "name"));
-    }
-    cli_table_cell(table, "%s", names);
-}
-
-static void print_pipelines(const struct cli_client *client, const json_t *list)
-{
-    static const struct cli_column columns[] = {
-        {"PIPELINE", "name"},
-        {"STAGES", "stages", stages_cell, .in = "document"},
-        {"NUMBER", "number", cli_cell_number},
-        {"CHANGED", "changed"},
-        {"BY", "by"},
-        {0},
-    };
-
-    cli_table_list(columns, list);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *pipeline = json_array_get(list, i);
-
-        if (json_object_get(json_object_get(pipeline, "document"), "changes") != NULL) {
-            cli_pipeline_change_note(client, cli_text(pipeline, "name"));
-        }
-    }
-}
-
-static int run_list(const struct cli_args *args)
-{
-    json_t *body;
-    int code = cli_fetch(args->client,
-                         &(struct cli_call){.method = "GET", .path = "/api/v1/pipelines"}, &body);
-
-    if (code == CLI_OK && cli_wants_data()) {
-        cli_print_data(body);
-    } else if (code == CLI_OK) {
-        print_pipelines(args->client, json_object_get(body, "pipelines"));
-    }
-    json_decref(body);
-    return code;
-}
-
 const struct cli_action cli_pipeline_apply_action = {
     run_apply, {0, 1, "say which file, and no more: caisson pipeline apply FILE"}, apply_options};
-const struct cli_action cli_pipeline_show_action = {
-    run_show, {1, 1, "name one pipeline", cli_is_pipeline_name}};
-const struct cli_action cli_pipeline_list_action = {run_list,
-                                                    {0, 0, "this command takes no names"}};

@@ -1,168 +1,44 @@
+#include "cli/promotion/pipeline_change.h"
 
 #include "base/error.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/difference.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/table.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-/* `caisson pipeline change`, `approve`, `reject`: a new document of a pipeline that waits for
- * approvals. */
+/* Changes of a pipeline that wait for approvals: `caisson pipeline show --pending`, `approve` and
+ * `reject`. */
 
-/* --- differences ------------------------------------------------------------------------------ */
-
-#define PLACE_MAX 512
-
-static void compare(struct cli_table *table, const char *place, const json_t *now,
-                    const json_t *then);
-
-/* The name of a stage or the id of a gate; NULL: neither. */
-static const char *label_of(const json_t *value)
+static void print_change(const char *name, const json_t *document, const json_t *change)
 {
-    const char *name = json_member_string(value, "name");
-
-    return name != NULL ? name : json_member_string(value, "id");
-}
-
-static const json_t *find_label(const json_t *list, const char *label)
-{
-    size_t i;
-
-    for (i = 0; i < json_array_size(list); i++) {
-        const char *other = label_of(json_array_get(list, i));
-
-        if (other != NULL && strcmp(other, label) == 0) {
-            return json_array_get(list, i);
-        }
-    }
-    return NULL;
-}
-
-/* Has every item of the list a label? */
-static bool is_labelled(const json_t *list)
-{
-    size_t i;
-
-    for (i = 0; i < json_array_size(list) && label_of(json_array_get(list, i)) != NULL; i++) {
-    }
-    return json_is_array(list) && i == json_array_size(list);
-}
-
-static void value_cell(struct cli_table *table, const json_t *value)
-{
-    char *text = value != NULL ? json_dumps(value, JSON_ENCODE_ANY | JSON_SORT_KEYS) : NULL;
-
-    cli_table_cell(table, "%s", text != NULL ? text : "-");
-    free(text);
-}
-
-static void compare_member(struct cli_table *table, const char *place, const char *key,
-                           const json_t *now, const json_t *then)
-{
-    char inner[PLACE_MAX];
-
-    snprintf(inner, sizeof inner, "%s%s%.128s", place, place[0] != '\0' ? "." : "", key);
-    compare(table, inner, now, then);
-}
-
-static void compare_objects(struct cli_table *table, const char *place, const json_t *now,
-                            const json_t *then)
-{
-    json_t *value;
-    const char *key;
-
-    json_object_foreach((json_t *)(uintptr_t)now, key, value)
-    {
-        compare_member(table, place, key, value, json_object_get(then, key));
-    }
-    json_object_foreach((json_t *)(uintptr_t)then, key, value)
-    {
-        if (json_object_get(now, key) == NULL) {
-            compare_member(table, place, key, NULL, value);
-        }
-    }
-}
-
-static void compare_lists(struct cli_table *table, const char *place, const json_t *now,
-                          const json_t *then)
-{
-    size_t i;
-
-    for (i = 0; i < json_array_size(now); i++) {
-        const json_t *value = json_array_get(now, i);
-
-        compare_member(table, place, label_of(value), value, find_label(then, label_of(value)));
-    }
-    for (i = 0; i < json_array_size(then); i++) {
-        const json_t *value = json_array_get(then, i);
-
-        if (find_label(now, label_of(value)) == NULL) {
-            compare_member(table, place, label_of(value), NULL, value);
-        }
-    }
-}
-
-/* Has it only texts? These get a row each, such as the thousand tags of an import. */
-static bool is_flat(const json_t *object)
-{
-    const char *key;
-    json_t *value;
-
-    json_object_foreach((json_t *)(uintptr_t)object, key, value)
-    {
-        if (!json_is_string(value)) {
-            return false;
-        }
-    }
-    return json_object_size(object) > 0;
-}
-
-/* Add a row for each setting that differs. */
-static void compare(struct cli_table *table, const char *place, const json_t *now,
-                    const json_t *then)
-{
-    if (json_is_object(then) && (json_is_object(now) || (now == NULL && is_flat(then)))) {
-        compare_objects(table, place, now, then);
-    } else if (is_labelled(now) && is_labelled(then)) {
-        compare_lists(table, place, now, then);
-    } else if (!json_equal(now, then)) {
-        cli_table_cell(table, "%s", place);
-        value_cell(table, now);
-        value_cell(table, then);
-    }
-}
-
-static void print_change(const json_t *document, const json_t *change)
-{
-    static const char *const headings[] = {"SETTING", "NOW", "THEN"};
     const char *subject = json_member_string(change, "subject");
-    const json_t *after = json_object_get(change, "after");
-    struct cli_table table;
+    const json_t *after = json_object_get(change, subject != NULL ? "after" : "document");
+    json_t *changes = json_pack(
+        "[{s:s, s:s, s:s, s:O?, s:O?}]", "kind", "pipeline", "name", name, "action", "change",
+        "before", subject != NULL ? json_object_get(change, "before") : document, "after", after);
 
     cli_line("%s, revision %s", subject != NULL ? subject : "a new document",
              cli_text(change, "revision"));
     cli_line("by %s, %s; %lld of %lld people agreed", cli_text(change, "author"),
-             cli_text(change, "time"), (long long)json_member_int(change, "agreed", 0),
+             CLI_AGE(cli_time_of(json_object_get(change, "time"))),
+             (long long)json_member_int(change, "agreed", 0),
              (long long)json_member_int(change, "wanted", 0));
-    printf("\n");
-    cli_table_init(&table, 3, headings);
-    compare(&table, "", subject != NULL ? json_object_get(change, "before") : document,
-            subject != NULL ? after : json_object_get(change, "document"));
-    cli_table_print(&table);
+    cli_difference_print(stdout, changes);
     if (json_is_null(json_object_get(after, "tags"))) {
         cli_line("images or attachments have changed since: import them again");
     }
     printf("\n");
+    json_decref(changes);
 }
-
-/* --- the commands ----------------------------------------------------------------------------- */
 
 static struct {
     const char *revision;
@@ -170,7 +46,7 @@ static struct {
 } given;
 
 struct deciding {
-    const struct cli_client *client;
+    const struct cli_args *args;
     const char *name;
     const char *decision; /* NULL: only show. */
     json_t *document;     /* In force. */
@@ -184,7 +60,7 @@ static int get_change(const struct deciding *deciding, const char *revision, str
 
     snprintf(path, sizeof path, "/api/v1/pipelines/%s/change%s%.160s", deciding->name,
              revision != NULL ? "?revision=" : "", revision != NULL ? revision : "");
-    return cli_send(deciding->client, &call, out);
+    return cli_send(deciding->args->client, &call, out);
 }
 
 static void print_decided(const json_t *body)
@@ -205,21 +81,26 @@ static int judge_decided(const json_t *body)
 /* Show the change. A decision applies to exactly the revision shown. */
 static int show_and_decide(struct deciding *deciding, const struct cli_reply *change)
 {
-    char path[160];
-    struct cli_call call = {.method = "POST", .path = path};
+    const char *revision = cli_text(change->body, "revision");
+    struct cli_call call = {.method = "POST",
+                            .path = CLI_PATH("/api/v1/pipelines/%s/change", deciding->name)};
 
-    if (!cli_wants_data()) {
-        print_change(deciding->document, change->body);
+    if (cli_is_quiet()) {
+        cli_line("%s", revision);
+    } else if (!cli_wants_data()) {
+        print_change(deciding->name, deciding->document, change->body);
     } else if (deciding->decision == NULL) {
         cli_reply_print(change);
     }
     if (deciding->decision == NULL) {
         return CLI_OK;
     }
-    snprintf(path, sizeof path, "/api/v1/pipelines/%s/change", deciding->name);
-    call.body = json_pack("{s:s, s:s}", "decision", deciding->decision, "revision",
-                          cli_text(change->body, "revision"));
-    return cli_show(deciding->client, &call, print_decided, judge_decided);
+    call.body = json_pack("{s:s, s:s}", "decision", deciding->decision, "revision", revision);
+    if (deciding->args->is_dry_run) {
+        return cli_change(deciding->args, &(struct cli_change){.call = call});
+    }
+    return cli_show(deciding->args->client, &call, cli_is_quiet() ? NULL : print_decided,
+                    judge_decided);
 }
 
 /* One that fails does not stop the others; its exit code wins over CLI_WAITING. */
@@ -258,46 +139,50 @@ static int take(struct deciding *deciding, const char *revision, bool is_all)
         code = take_all(deciding, waiting);
     } else {
         code = cli_fail(CLI_USAGE,
-                        "%zu changes wait: see caisson pipeline change %s, then give --revision "
-                        "or --all",
+                        "%zu changes wait: see caisson pipeline show %s --pending, then give "
+                        "--revision or --all",
                         json_array_size(waiting), deciding->name);
     }
     cli_reply_release(&first);
     return code;
 }
 
-static int run(const struct cli_args *args, const char *decision)
+static int run(const struct cli_args *args, const char *decision, const char *revision)
 {
-    struct deciding deciding = {
-        .client = args->client, .name = args->items[0], .decision = decision};
+    struct deciding deciding = {.args = args, .name = args->items[0], .decision = decision};
     const struct cli_call call = {.method = "GET",
                                   .path = CLI_PATH("/api/v1/pipelines/%s", args->items[0])};
     int code;
 
-    if (given.revision != NULL && (given.is_all || !cli_is_digest(given.revision))) {
+    if (revision != NULL && (given.is_all || !cli_is_digest(revision))) {
         return cli_fail(CLI_USAGE, "give either --all, or --revision with a whole sha256:...");
     }
     code = cli_fetch(args->client, &call, &deciding.document);
     if (code == CLI_OK) {
-        code = take(&deciding, given.revision, given.is_all);
+        code = take(&deciding, revision, given.is_all);
         json_decref(deciding.document);
     }
     return code;
 }
 
+int cli_pipeline_show_pending(const struct cli_args *args, const char *revision)
+{
+    return run(args, NULL, revision);
+}
+
 static int run_change(const struct cli_args *args)
 {
-    return run(args, NULL);
+    return run(args, NULL, given.revision);
 }
 
 static int run_approve(const struct cli_args *args)
 {
-    return run(args, "approve");
+    return run(args, "approve", given.revision);
 }
 
 static int run_reject(const struct cli_args *args)
 {
-    return run(args, "reject");
+    return run(args, "reject", given.revision);
 }
 
 static const struct cli_option show_options[] = {CLI_OPTION("--revision", given.revision), {0}};
@@ -308,24 +193,30 @@ static const struct cli_option decide_options[] = {
     {0},
 };
 
-#define ONE_PIPELINE {1, 1, "name one pipeline", cli_is_pipeline_name}
-
-const struct cli_action cli_pipeline_change_action = {run_change, ONE_PIPELINE, show_options};
-const struct cli_action cli_pipeline_approve_action = {run_approve, ONE_PIPELINE, decide_options};
-const struct cli_action cli_pipeline_reject_action = {run_reject, ONE_PIPELINE, decide_options};
-
-void cli_pipeline_change_note(const struct cli_client *client, const char *pipeline)
-{
-    char path[160];
-    struct cli_call call = {.method = "GET", .path = path, .is_repeated = true};
-    struct cli_reply reply;
-
-    snprintf(path, sizeof path, "/api/v1/pipelines/%.64s/change", pipeline);
-    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
-        printf("a change of pipeline %s waits, %lld of %lld people agreed: see caisson pipeline "
-               "change %s\n",
-               pipeline, (long long)json_member_int(reply.body, "agreed", 0),
-               (long long)json_member_int(reply.body, "wanted", 0), pipeline);
-    }
-    cli_reply_release(&reply);
-}
+const struct cli_command cli_pipeline_change_commands[] = {
+    {"pipeline approve", CLI_KEPT, "approve a pipeline's change",
+     "Usage: caisson pipeline approve NAME [--revision DIGEST | --all]\n"
+     "\n"
+     "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
+     "  --all              all changes, if several wait\n"
+     "\n"
+     "Shows the change, then approves exactly this one. If a pipeline has \"changes\",\n"
+     "a new document takes effect only after enough of the people named there have\n"
+     "approved it. So do its deletion, imports into its promotion-only stages, and\n"
+     "retention settings for them.\n"
+     "\n"
+     "Exit codes: 0 in force, 2 not allowed, 3 waiting for more approvals, 4 changed\n"
+     "meanwhile.\n"
+     "\nExample:\n  caisson pipeline approve shop\n",
+     CLI_ACTION(run_approve, ONE_PIPELINE, decide_options, .changes = true)},
+    {"pipeline reject", CLI_KEPT, "reject a pipeline's change",
+     "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
+     "\n"
+     "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
+     "  --all              all changes, if several wait\n"
+     "\nExample:\n  caisson pipeline reject shop\n",
+     CLI_ACTION(run_reject, ONE_PIPELINE, decide_options, .changes = true)},
+    CLI_OLD_SPELLING("pipeline change", "pipeline show", "",
+                     CLI_ACTION(run_change, ONE_PIPELINE, show_options)),
+    {0},
+};

@@ -29,12 +29,6 @@ const struct cli_command cli_pipeline_commands[] = {
      "Example:\n"
      "  caisson pipeline apply -f shop.yaml --dry-run\n",
      &cli_pipeline_apply_action},
-    {"pipeline show", CLI_KEPT, "print a pipeline's document",
-     "Usage: caisson pipeline show NAME\n\nExample:\n  caisson pipeline show shop\n",
-     &cli_pipeline_show_action},
-    {"pipeline list", CLI_KEPT, "list pipelines",
-     "Usage: caisson pipeline list\n\nExample:\n  caisson pipeline list -o json\n",
-     &cli_pipeline_list_action},
     {"policy lint", CLI_KEPT, "check a pipeline's file, without a server",
      "Usage: caisson policy lint FILE\n"
      "       caisson policy lint -f FILE\n"
@@ -58,25 +52,5 @@ const struct cli_command cli_pipeline_commands[] = {
      "\nSee caisson pipeline apply --help.\n"
      "\nExample:\n  caisson policy apply -f shop.yaml\n",
      &cli_pipeline_apply_action},
-    {"pipeline change", CLI_KEPT, "show a pipeline's changes that wait for approval",
-     "Usage: caisson pipeline change NAME [--revision DIGEST]\n"
-     "\nExample:\n  caisson pipeline change shop\n",
-     &cli_pipeline_change_action},
-    {"pipeline approve", CLI_KEPT, "approve a pipeline's change",
-     "Usage: caisson pipeline approve NAME [--revision DIGEST | --all]\n"
-     "\n"
-     "Shows the change, then approves exactly this one. If a pipeline's document has \"changes\",\n"
-     "a new document takes effect only after enough of the people named there have approved it.\n"
-     "So do imports into its promotion-only stages, and retention settings for them.\n"
-     "\n"
-     "  --revision DIGEST   only the change that caisson pipeline change showed under it\n"
-     "  --all               all changes, if several wait\n"
-     "\nExit codes: 0 in force, 2 not allowed, 3 waiting for more approvals, 4 changed meanwhile.\n"
-     "\nExample:\n  caisson pipeline approve shop\n",
-     &cli_pipeline_approve_action},
-    {"pipeline reject", CLI_KEPT, "reject a pipeline's change",
-     "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
-     "\nExample:\n  caisson pipeline reject shop\n",
-     &cli_pipeline_reject_action},
     {0},
 };

@@ -94,12 +94,12 @@ def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):
         path.write_text(json.dumps(document))
         done = cli("pipeline", "apply", "-f", path)
     assert done.returncode == 3, done
-    assert f"caisson pipeline change {name}" in cli("pipeline", "list").stdout
+    assert f"caisson pipeline show {name} --pending" in cli("pipeline", "list").stderr
     shown = cli("pipeline", "change", name)
     assert shown.returncode == 0, shown
     rows = [line.split() for line in shown.stdout.splitlines()]
-    assert ["stages.prod.gates.soak.min", '"1h"', '"1s"'] in rows, rows
-    assert len([row for row in rows if row and row[0].startswith("stages")]) == 1, rows
+    place = "stages[prod].gates[soak].min:"
+    assert [row for row in rows if row[:1] in (["-"], ["+"])] == [["-", place, "1h"], ["+", place, "1s"]], rows
     (tmp_path / "pw").write_text(ann[1])
     agreed = cli("pipeline", "approve", name, "--user", ann[0], "--password-file", tmp_path / "pw")
     assert agreed.returncode == 0 and "in force" in agreed.stdout, agreed

@@ -1,0 +1,213 @@
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/document.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/promotion/pipeline_change.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* `caisson pipeline list`, `show`, `history` and `delete`. */
+
+#define PATH "/api/v1/pipelines"
+
+static struct {
+    const char *revision, *number;
+    bool is_pending;
+} given;
+
+/* --- list, history ---------------------------------------------------------------------------- */
+
+static void stages_cell(struct cli_table *table, const json_t *stages)
+{
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < json_array_size(stages); i++) {
+        json_array_append(names, json_object_get(json_array_get(stages, i), "name"));
+    }
+    cli_cell_list(table, names);
+    json_decref(names);
+}
+
+static void print_pipelines(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"PIPELINE", "name"},
+        {"STAGES", "stages", stages_cell, .in = "document"},
+        {"NUMBER", "number", cli_cell_number},
+        {"CHANGED", "changed", cli_cell_age},
+        {"BY", "by"},
+        {0},
+    };
+    const json_t *list = json_object_get(body, "pipelines");
+
+    cli_table_list(columns, list);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *pipeline = json_array_get(list, i);
+
+        if (json_is_true(json_object_get(pipeline, "change_waits"))) {
+            cli_note("a change waits for approval: see caisson pipeline show %s --pending",
+                     cli_text(pipeline, "name"));
+        }
+    }
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, PATH, print_pipelines);
+}
+
+static void print_history(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"NUMBER", "number", cli_cell_number},
+        {"REVISION", "revision", cli_cell_short},
+        {"CHANGED", "changed", cli_cell_time},
+        {"BY", "by"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "revisions"));
+}
+
+static int run_history(const struct cli_args *args)
+{
+    return cli_get(args->client, CLI_PATH(PATH "/%s/revisions", args->items[0]), print_history);
+}
+
+/* --- show ------------------------------------------------------------------------------------- */
+
+static const char show_usage[] =
+    "Usage: caisson pipeline show NAME [--number N | --pending [--revision DIGEST]]\n"
+    "\n"
+    "  --number N         an earlier document, from caisson pipeline history\n"
+    "  --pending          the changes that wait for approval\n"
+    "  --revision DIGEST  only this one of them\n"
+    "\n"
+    "At a terminal, or with -o yaml, prints the document that caisson apply reads;\n"
+    "otherwise JSON.\n"
+    "\n"
+    "Example:\n"
+    "  caisson pipeline show shop -o yaml\n";
+
+static const struct cli_option show_options[] = {
+    CLI_OPTION("--number", given.number),
+    CLI_OPTION("--pending", given.is_pending),
+    CLI_OPTION("--revision", given.revision),
+    {0},
+};
+
+static int print_document(const char *name, json_t *pipeline)
+{
+    json_t *settings, *documents;
+    int code;
+
+    json_object_set_new(pipeline, "pipeline", json_string(name));
+    settings = json_pack("{s:[O]}", "pipelines", pipeline);
+    documents = documents_of(settings, "pipeline", name);
+    code = documents_print(documents);
+    json_decref(documents);
+    json_decref(settings);
+    return code;
+}
+
+static int run_show(const struct cli_args *args)
+{
+    const char *name = args->items[0], *number = given.number != NULL ? given.number : "0";
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH(PATH "/%s?number=%s", name, number)};
+    json_t *pipeline;
+    int code;
+
+    if (given.is_pending || given.revision != NULL) {
+        return given.number == NULL ? cli_pipeline_show_pending(args, given.revision)
+                                    : cli_fail(CLI_USAGE, "give either --number or --pending");
+    }
+    if (number[0] == '\0' || number[strspn(number, "0123456789")] != '\0') {
+        return cli_fail(CLI_USAGE, "--number is a number from `caisson pipeline history %s`", name);
+    }
+    code = cli_fetch(args->client, &call, &pipeline);
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (cli_is_quiet()) {
+        cli_line("%s", name);
+    } else if (cli_wants_yaml() || (!cli_wants_data() && isatty(STDOUT_FILENO) == 1)) {
+        code = print_document(name, pipeline);
+    } else {
+        cli_print_data(pipeline);
+    }
+    json_decref(pipeline);
+    return code;
+}
+
+/* --- delete ----------------------------------------------------------------------------------- */
+
+static const char delete_usage[] =
+    "Usage: caisson pipeline delete NAME\n"
+    "\n"
+    "The repositories of its stages keep their images, and then take pushes like any\n"
+    "other. Open promotions are cancelled; ended ones stay. If the pipeline has\n"
+    "\"changes\", its people have to approve. It is refused while it has a hold.\n"
+    "\n"
+    "Example:\n"
+    "  caisson pipeline delete shop --dry-run\n";
+
+static json_t *warnings_of(const json_t *pipeline)
+{
+    const json_t *stages = json_object_get(pipeline, "stages");
+    json_t *warnings = json_array();
+
+    for (size_t i = 0; i < json_array_size(stages); i++) {
+        const json_t *stage = json_array_get(stages, i);
+
+        if (strcmp(cli_text(stage, "write"), "promotion-only") == 0) {
+            json_array_append_new(
+                warnings, json_sprintf("no gate guards %s then, and no image is kept for rollbacks",
+                                       cli_text(stage, "repos")));
+        }
+    }
+    return warnings;
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    const char *name = args->items[0], *path = CLI_PATH(PATH "/%s", name);
+    json_t *pipeline;
+    int code =
+        cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = path}, &pipeline);
+
+    if (code == CLI_OK) {
+        const struct cli_change change = {
+            .call = {.method = "DELETE", .path = path},
+            .name = name,
+            .question = CLI_TEXT_OF("Delete the pipeline %s?", name),
+            .done = CLI_TEXT_OF("Deleted the pipeline %s.", name),
+            .warnings = warnings_of(pipeline),
+        };
+
+        code = cli_change(args, &change);
+    }
+    json_decref(pipeline);
+    return code;
+}
+
+const struct cli_command cli_pipelines_commands[] = {
+    {"pipeline list", CLI_KEPT, "list pipelines",
+     "Usage: caisson pipeline list\n\nExample:\n  caisson pipeline list\n", CLI_ACTION(run_list)},
+    {"pipeline show", CLI_KEPT, "show a pipeline, or its changes that wait", show_usage,
+     CLI_ACTION(run_show, ONE_PIPELINE, show_options)},
+    {"pipeline history", CLI_NEW, "list the documents that a pipeline has had",
+     "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
+     CLI_ACTION(run_history, ONE_PIPELINE)},
+    {"pipeline delete", CLI_NEW, "delete a pipeline; its images stay", delete_usage,
+     CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
+    {0},
+};
