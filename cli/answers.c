@@ -38,11 +38,22 @@ static const json_t *last_of_tag_history(const json_t *page)
                            "org.opencontainers.distribution.tag.timestamp");
 }
 
+/* The documents of a pipeline are numbered from 1, and listed newest first. */
+static const json_t *last_of_documents(const json_t *page)
+{
+    const json_t *list = json_object_get(page, "revisions");
+    const json_t *number =
+        json_object_get(json_array_get(list, json_array_size(list) - 1), "number");
+
+    return json_integer_value(number) > 1 ? number : NULL;
+}
+
 static const struct paging by_last = {"last", "last", PAGE, last_of};
 static const struct paging by_last_long = {"last", "last", 10 * PAGE, last_of};
 static const struct paging by_name = {"after", "next", PAGE, next_of};
 static const struct paging by_number = {"after", "last", PAGE, last_of_trail};
 static const struct paging by_revision = {"before", "last", 500, last_of};
+static const struct paging by_document = {"before", NULL, 500, last_of_documents};
 static const struct paging by_time = {"before", NULL, PAGE, last_of_tag_history};
 
 /* --- routes ----------------------------------------------------------------------------------- */
@@ -94,7 +105,7 @@ static const struct answer_form forms[] = {
     LIST("pipelines", "pipelines"),
     ONE("pipelines/*", "stages"),
     ONE("pipelines/*/change", "revision"),
-    LIST("pipelines/*/revisions", "revisions"),
+    PAGES("pipelines/*/revisions", "revisions", by_document),
     PAGES("promotions", "promotions", by_last),
     {"POST", "/api/v1/promotions", "state", false, NULL, NULL},
     ONE("promotions/*", "state"),

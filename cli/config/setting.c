@@ -2,6 +2,7 @@
 
 #include "cli/answers.h"
 #include "cli/client.h"
+#include "cli/config/document.h"
 #include "cli/output.h"
 #include "cli/report.h"
 
@@ -77,7 +78,9 @@ int cli_setting_show(const struct cli_args *args)
     if (object == NULL) {
         return not_found(args->setting->noun, name);
     }
-    if (cli_wants_data()) {
+    if (cli_wants_yaml()) {
+        code = cli_document_show(args->client, args->setting->noun, name);
+    } else if (cli_wants_data()) {
         cli_print_data(object);
     } else if (cli_is_quiet()) {
         cli_line("%s", name);

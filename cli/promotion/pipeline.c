@@ -27,11 +27,11 @@ static struct {
 static long long number_in_force(const struct cli_client *client, const char *name)
 {
     char path[160];
-    struct cli_call call = {.method = "GET", .path = path, .is_repeated = true};
+    struct cli_call call = {.method = "GET", .path = path, .is_repeated = true, .most = 1};
     struct cli_reply reply;
     long long number = 0;
 
-    snprintf(path, sizeof path, "/api/v1/pipelines/%s/revisions?n=1", name);
+    snprintf(path, sizeof path, "/api/v1/pipelines/%s/revisions", name);
     if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
         const json_t *newest = json_array_get(json_object_get(reply.body, "revisions"), 0);
 

@@ -1,0 +1,57 @@
+"""`caisson pipeline ...`"""
+import json
+
+import command
+from terminal import Terminal
+from test_policy_changes import Guarded
+from test_promotion import new_pipeline, put_json
+
+
+def push(cluster, repository, tag):
+    """Returns the status."""
+    config, layer, manifest = cluster.image(f"{repository} {tag}")
+    for blob in (config, layer):
+        if (status := cluster.push_blob(1, repository, blob).status) != 201:
+            return status
+    return cluster.put_manifest(1, repository, tag, manifest).status
+
+
+def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster):
+    name = new_pipeline(cluster)
+    path = f"/api/v1/pipelines/{name}"
+    document = cluster.call(1, path).json()
+    document["stages"][1]["gates"] = [{"id": "soak", "type": "soak", "min": "24h"}]
+    assert put_json(cluster, 1, path, document).status == 200
+    assert push(cluster, f"dev/{name}/web", "1.0") == 201
+    promotion = json.loads(command.run(cluster, "promote", f"dev/{name}/web:1.0", "--to", "test", "-o", "json", code=3))
+
+    hold = cluster.call(1, "/api/v1/holds", "POST", json.dumps({"pipeline": name, "reason": "audit"}).encode()).json()
+    assert hold["id"] in command.run(cluster, "pipeline", "delete", name, code=4)
+    assert cluster.call(1, f"/api/v1/holds/{hold['id']}?reason=over", "DELETE").status < 300
+
+    assert f"no gate guards prod/{name}/" in command.run(cluster, "pipeline", "delete", name, "--dry-run")
+    for answer, code in (("n", 1), ("y", 0)):
+        assert cluster.call(3, path).status == 200
+        with Terminal("pipeline", "delete", name, env=command.environment(cluster)) as terminal:
+            terminal.expect("[y/N]")
+            terminal.answer(answer)
+            terminal.wait(code)
+    assert cluster.call(3, path).status == 404
+    assert cluster.call(3, f"/api/v1/promotions/{promotion['id']}").json()["state"] == "cancelled"
+    assert push(cluster, f"prod/{name}/web", "direct") == 201
+
+    assert put_json(cluster, 1, path, document).json()["number"] == 3
+    assert command.run(cluster, "pipeline", "history", name, "-q").split() == ["3", "2", "1"]
+    first = command.run(cluster, "pipeline", "show", name, "--number", "1", "-o", "yaml")
+    assert first.startswith(f"kind: pipeline\nname: {name}\n") and "24h" not in first
+
+
+def test_a_deletion_waits_for_the_people_of_the_pipeline(cluster):
+    guarded = Guarded(cluster)
+    assert "caisson pipeline approve" in command.run(cluster, "pipeline", "delete", guarded.name, code=3)
+    assert "deletion of pipeline" in command.run(cluster, "pipeline", "show", guarded.name, "--pending")
+    for person in guarded.people:
+        command.run(cluster, "pipeline", "approve", guarded.name, "--dry-run", auth=person)
+    assert cluster.call(3, guarded.path).status == 200
+    guarded.both_approve()
+    assert cluster.call(3, guarded.path).status == 404
