@@ -649,6 +649,31 @@ paths:
                 required: [repository, tag, digest]
                 properties: {repository: {type: string}, tag: {type: string, nullable: true}, digest: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/undelete/batch:
+    post:
+      summary: Bring back up to 100 tags or images of a repository, all or none
+      operationId: undeleteBatch
+      x-caisson-right: push
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [repository, images]
+              properties:
+                repository: {type: string}
+                images:
+                  type: array
+                  minItems: 1
+                  maxItems: 100
+                  items:
+                    type: object
+                    required: [digest]
+                    properties: {tag: {type: string, nullable: true}, digest: {type: string}}
+      responses:
+        '204': {description: All are restored}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/untagged:
     get:
       summary: List the manifests of a repository that have no tag
@@ -2814,6 +2839,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: q, in: query, description: Only those with this text in their name, schema: {type: string}}
+        - {name: repositories, in: query, description: 'Only those that match this pattern, or the one with this name', schema: {type: string}}
         - {name: stage, in: query, description: Only those of this stage; takes pipeline, schema: {type: string}}
         - {name: pipeline, in: query, description: 'That of the stage', schema: {type: string}}
         - {name: order, in: query, description: 'newest: by the time of the newest tag', schema: {type: string, enum: [name, newest], default: name}}
@@ -2852,6 +2878,7 @@ paths:
       operationId: listTags
       x-caisson-right: pull
       parameters:
+        - {name: tag, in: query, description: 'Only this tag, even that of an attachment', schema: {type: string}}
         - {name: q, in: query, description: Only tags with this text, schema: {type: string}}
         - {name: type, in: query, description: 'Only image, or a part of an artifact''s type, such as helm. There may be fewer than n tags before the end: continue with last', schema: {type: string}}
         - {name: order, in: query, description: 'version: the highest first, then tags without a version', schema: {type: string, enum: [newest, name, version], default: newest}}
@@ -2881,10 +2908,98 @@ paths:
                         pushed: {type: string, format: date-time, nullable: true, description: 'Like since, but for an imported tag the time of its push at the source; null if that is not known'}
                         by: {type: string}
                         promotion: {type: string, nullable: true, description: The promotion that set the tag}
+                        ends: {type: string, format: date-time, description: Only if the tag expires}
                         bytes: {type: integer, nullable: true, description: 'Of the image with all platforms; null if a part is missing'}
                         platforms: {type: array, items: {type: string}, description: 'Such as linux/arm64; empty for an image without an index'}
                         vulnerabilities: {$ref: '#/components/schemas/Vulnerabilities'}
                         also_in: {type: array, items: {type: string}, maxItems: 20, description: 'Other tags that name the same image, as REPOSITORY:TAG, in this repository and in others that the caller may pull from'}
+                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Give an image of the repository a further tag, or move a tag to it
+      description: Judged like a push of the manifest. Takes the actions pull and add, or with replaces pull and retag
+      operationId: putTag
+      x-caisson-right: push
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [tag, digest]
+              properties:
+                tag: {type: string}
+                digest: {type: string}
+                replaces: {type: string, description: 'The digest that the tag names now. Without it, the tag must not exist. Otherwise 409'}
+      responses:
+        '200':
+          description: The tag
+          content: {application/json: {schema: {type: object, required: [repository, tag, digest]}}}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Delete one tag; its image stays
+      operationId: deleteTag
+      x-caisson-right: delete
+      parameters:
+        - {name: tag, in: query, required: true, schema: {type: string}}
+        - {name: digest, in: query, description: 'Only if it names this image; otherwise 409', schema: {type: string}}
+      responses:
+        '204': {description: It is deleted}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/images:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+    delete:
+      summary: Delete an image with all its tags
+      operationId: deleteImage
+      x-caisson-right: delete
+      parameters:
+        - {name: digest, in: query, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: What this request has deleted
+          content: {application/json: {schema: {$ref: '#/components/schemas/Deletion'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/content:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+    delete:
+      summary: Delete a repository with all its tags, images and blobs
+      description: A request works for some seconds. Repeat it until is_done. Refused if an image has a lease
+      operationId: deleteRepository
+      x-caisson-right: delete
+      responses:
+        '200':
+          description: What this request has deleted
+          content: {application/json: {schema: {$ref: '#/components/schemas/Deletion'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/images:
+    get:
+      summary: List the images of a repository, also those without a tag
+      description: Platforms of an index and attachments are left out, unless they have a tag of their own
+      operationId: listImages
+      x-caisson-right: pull
+      parameters:
+        - {name: repository, in: query, required: true, schema: {type: string}}
+        - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
+        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+      responses:
+        '200':
+          description: 'The images, by digest. There may be fewer than n before the end: continue with last'
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [repository, images, last]
+                properties:
+                  repository: {type: string}
+                  images:
+                    type: array
+                    items:
+                      type: object
+                      required: [digest, tags, since, by, type, bytes, platforms]
+                      properties:
+                        tags: {type: array, items: {type: string}, maxItems: 50}
                   last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/images/{digest}:
@@ -4421,6 +4536,7 @@ components:
           description: 'The image''s own settings for running it; null if it has no such document'
           required: [created, user, entrypoint, command, directory, environment, ports, volumes, labels]
           properties:
+            platform: {type: string, nullable: true, description: 'Such as linux/arm64'}
             created: {type: string, nullable: true}
             user: {type: string, nullable: true}
             entrypoint: {type: array, nullable: true, items: {type: string}}
@@ -4462,6 +4578,15 @@ components:
                   name: {type: string, description: 'Such as user, environment.PATH or labels.version'}
                   before: {description: null if it was not there}
                   after: {description: null if it is not there}
+    Deletion:
+      type: object
+      required: [repository, tags, manifests, since, is_done]
+      properties:
+        repository: {type: string}
+        tags: {type: integer}
+        manifests: {type: integer}
+        since: {type: string, format: date-time, description: 'With this time, /api/v1/deleted lists it'}
+        is_done: {type: boolean}
     Finding:
       type: object
       required: [vulnerability, package, version, severity, is_fixable, repository, digest, tags, pipeline, stage, runs_in]

@@ -71,6 +71,7 @@
     routes_mirrors, \
     routes_caches, \
     routes_renames, \
+    routes_repository_content, \
     routes_overlaps, \
     routes_join_tokens, \
     routes_leader, \

@@ -41,6 +41,7 @@ APPLY(blob_copies);
 APPLY(manifest_put);
 APPLY(manifest_delete);
 APPLY(tag_delete);
+APPLY(repository_delete);
 APPLY(tag_order);
 APPLY(image_commit);
 APPLY(settings_put);

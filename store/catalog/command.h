@@ -78,6 +78,7 @@ struct unpacker;
     X(COMMAND_CACHE_PUT, 35, "cache.put")                                                          \
     X(COMMAND_CACHE_DELETE, 36, "cache.delete")                                                    \
     X(COMMAND_REPOSITORY_RENAME, 37, "repository.rename")                                          \
+    X(COMMAND_REPOSITORY_DELETE, 190, "repository.delete")                                         \
     X(COMMAND_HISTORY_MOVE, 171, "history.move")                                                   \
     X(COMMAND_ALIAS_DELETE, 38, "alias.delete")                                                    \
     X(COMMAND_REMOTE_PUT, 43, "remote.put")                                                        \

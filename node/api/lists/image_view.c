@@ -228,6 +228,20 @@ static json_t *labels_of(const json_t *settings)
     return json_object();
 }
 
+/* "linux/arm64/v8"; null if the config names none. Only it tells that of an image without an
+ * index. */
+static json_t *platform_in(const json_t *root)
+{
+    const char *os = json_member_string(root, "os"), *variant = json_member_string(root, "variant");
+    const char *architecture = json_member_string(root, "architecture");
+
+    if (os == NULL || architecture == NULL) {
+        return json_null();
+    }
+    return json_sprintf("%s/%s%s%s", os, architecture, variant != NULL ? "/" : "",
+                        variant != NULL ? variant : "");
+}
+
 /* Add commands to the layers, from the history entries that created one. */
 static void add_commands(const json_t *layers, const json_t *history)
 {
@@ -270,7 +284,8 @@ void image_view_add_config(struct image_view *view, struct bytes config)
     }
     add_commands(json_object_get(view->document, "layers"), json_object_get(root, "history"));
     json_object_set_new(view->document, "config",
-                        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "created",
+                        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "platform",
+                                  platform_in(root), "created",
                                   member_of(root, "created", JSON_STRING), "user",
                                   member_of(settings, "User", JSON_STRING), "entrypoint",
                                   member_of(settings, "Entrypoint", JSON_ARRAY), "command",

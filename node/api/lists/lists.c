@@ -11,6 +11,7 @@ const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/digests", ACCESS_LOGIN, .view = digests_get),
     ROUTE(HTTP_GET_, "/api/v1/events", ACCESS_LOGIN, events_get),
     API_ROUTE(HTTP_GET_, "/api/v1/findings", ACCESS_LOGIN, .view = findings_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/images", ACCESS_LOGIN, .view = images_get),
     API_ROUTE(HTTP_GET_, "/api/v1/repositories", ACCESS_LOGIN, .view = repositories_get),
     API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/tags", ACCESS_PULL, .view = tags_get),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL, image_get),

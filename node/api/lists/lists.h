@@ -23,6 +23,8 @@ enum error board_get(struct api_call *call) MUST_USE;
 enum error charts_get(struct api_call *call) MUST_USE;
 /* The images whose digest begins with some digits. */
 enum error digests_get(struct api_call *call) MUST_USE;
+/* The images of a repository, also those without a tag. */
+enum error images_get(struct api_call *call) MUST_USE;
 /* Repositories, by name or by their newest tag. */
 enum error repositories_get(struct api_call *call) MUST_USE;
 /* Find images by tag, digest, commit, repository or vulnerability. */

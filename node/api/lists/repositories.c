@@ -6,9 +6,11 @@
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
+#include "node/api/pattern.h"
 #include "node/api/read.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
+#include "node/http/remote_name.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/view.h"
@@ -17,6 +19,7 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 /* GET /repositories: the repositories that the caller may pull from, by name or by their newest
@@ -26,6 +29,7 @@ struct listing {
     struct catalog_txn *txn;
     const struct stage *stage; /* Only its repositories; NULL: all. */
     struct pipeline *latest;   /* For repository_stage(). */
+    struct bytes glob;
     struct access_view access;
     struct page page;
     struct newest_place last; /* The last one in the list. */
@@ -68,7 +72,8 @@ static bool is_in_stage(const struct listing *listing, struct bytes name)
 /* List the repository if it is wanted. False: the page is full without it. */
 static bool examine(struct listing *listing, const struct newest_place *place)
 {
-    if (!text_contains(place->name, listing->page.q) || !is_in_stage(listing, place->name) ||
+    if (!text_contains(place->name, listing->page.q) ||
+        !repository_glob_match(listing->glob, place->name) || !is_in_stage(listing, place->name) ||
         !access_view_may(&listing->access, ACTION_PULL, place->name)) {
         return true;
     }
@@ -128,14 +133,17 @@ enum error repositories_get(struct api_call *call)
 {
     struct listing listing = {.txn = call->txn};
     struct newest_place after = {0, BYTES_NONE};
-    struct bytes order = api_query(call, "order");
+    struct bytes order = api_query(call, "order"), glob = api_query(call, "repositories");
     bool is_newest = bytes_equal_string(order, "newest");
     struct pipeline *pipeline = NULL;
     enum error error = page_read(call, PAGE_DEFAULT, PAGE_MAX, &listing.page);
 
+    error = error != OK ? error : repositories_check(glob, call->why);
     if (error != OK) {
         return error;
     }
+    /* It may be the name of a repository. */
+    listing.glob = glob.size > 0 ? exchange_repository(call->exchange, glob) : BYTES_LITERAL("**");
     if (order.size > 0 && !is_newest && !bytes_equal_string(order, "name")) {
         return fail(call->why, ERROR_INVALID, "order must be newest or name");
     }

@@ -8,8 +8,10 @@
 #include "node/http/handler/naming.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
+#include "promotion/record/image_walk.h"
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
@@ -64,8 +66,8 @@ json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage)
 /* --- the tags of an image --------------------------------------------------------------------- */
 
 /* Append the manifest's own tags. False: it has none. */
-static bool add_tags(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                     json_t *list)
+bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
+                  json_t *list)
 {
     struct bytes tag;
 
@@ -90,17 +92,47 @@ json_t *image_tags_json(struct catalog_txn *txn, struct bytes repository,
     struct digest index;
 
     *root = *digest;
-    if (add_tags(txn, repository, digest, list)) {
+    if (own_tags_add(txn, repository, digest, list)) {
         return list;
     }
     NAMING_FOR_EACH (index, manifest, txn, repository, &naming) {
-        if (add_tags(txn, repository, &index, list)) {
+        if (own_tags_add(txn, repository, &index, list)) {
             *root = index;
             break;
         }
     }
     *left -= most - naming.left;
     return list;
+}
+
+/* --- what an image is ------------------------------------------------------------------------- */
+
+struct measured {
+    uint64_t bytes;
+    json_t *platforms;
+};
+
+static void measure(void *data, const struct image_manifest *manifest)
+{
+    struct measured *measured = data;
+
+    measured->bytes += manifest->bytes;
+    if (manifest->platform[0] != '\0' && !manifest->is_index && !image_is_attestation(manifest)) {
+        json_array_append_new(measured->platforms, view_text(bytes_of_string(manifest->platform)));
+    }
+}
+
+void image_measures_add(struct catalog_txn *txn, struct bytes repository,
+                        const struct digest *digest, json_t *object)
+{
+    struct measured measured = {.platforms = json_array()};
+    bool is_whole = image_walk(txn, repository, digest, measure, &measured);
+    struct bytes type = artifact_kind(txn, repository, digest);
+
+    json_object_set_new(object, "type", type.size > 0 ? view_text(type) : json_null());
+    json_object_set_new(object, "bytes",
+                        is_whole ? json_integer((json_int_t)measured.bytes) : json_null());
+    json_object_set_new(object, "platforms", measured.platforms);
 }
 
 /* --- the same image elsewhere ----------------------------------------------------------------- */

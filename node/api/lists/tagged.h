@@ -17,6 +17,12 @@ struct tags_view;
 /* The schema NewestTag of docs/openapi.yaml: the repository's newest tag, with the version of its
  * image and the channels; null if it has none. stage: the repository's; may be NULL. */
 json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage);
+/* Set "type", "bytes" and "platforms" of the image in an object. */
+void image_measures_add(struct catalog_txn *txn, struct bytes repository,
+                        const struct digest *digest, json_t *object);
+/* Append the first 50 tags of exactly this manifest to an empty list. False: it has none. */
+bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
+                  json_t *list);
 /* Manifests and references that one answer may read to find indexes. */
 #define INDEXES_EXAMINED_MAX 100000u
 /* The tags of a manifest. If an image of one platform has no tag of its own, a limited search looks

@@ -12,11 +12,11 @@
 #include "promotion/image_scan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
-#include "promotion/record/image_walk.h"
 #include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/newest.h"
+#include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
@@ -45,29 +45,6 @@ struct listing {
     json_t *list;
 };
 
-struct measured {
-    uint64_t bytes;
-    json_t *platforms;
-};
-
-static void measure(void *data, const struct image_manifest *manifest)
-{
-    struct measured *measured = data;
-
-    measured->bytes += manifest->bytes;
-    if (manifest->platform[0] != '\0' && !manifest->is_index && !image_is_attestation(manifest)) {
-        json_array_append_new(measured->platforms, view_text(bytes_of_string(manifest->platform)));
-    }
-}
-
-static json_t *type_json(struct catalog_txn *txn, struct bytes repository,
-                         const struct digest *digest)
-{
-    struct bytes type = artifact_kind(txn, repository, digest);
-
-    return type.size > 0 ? view_text(type) : json_null();
-}
-
 static bool has_type(struct listing *listing, struct bytes name)
 {
     struct tag_record tag;
@@ -90,27 +67,25 @@ static json_t *pushed_json(struct listing *listing, struct bytes name)
 
 static json_t *tag_json(struct listing *listing, struct bytes tag)
 {
-    struct measured measured = {.platforms = json_array()};
     struct tag_interval now;
-    bool is_whole;
+    uint64_t ends_ms;
+    json_t *entry;
 
     if (catalog_tag_interval(listing->txn, listing->repository, tag, &now) != OK) {
-        json_decref(measured.platforms);
         return json_null();
     }
-    is_whole = image_walk(listing->txn, listing->repository, &now.digest, measure, &measured);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "tag",
-                     view_text(tag), "digest", view_digest(&now.digest), "type",
-                     type_json(listing->txn, listing->repository, &now.digest), "since",
-                     view_time(now.from_ms), "pushed", pushed_json(listing, tag), "by",
-                     view_text(now.from_actor), "promotion",
-                     now.from_promotion.size > 0 ? view_text(now.from_promotion) : json_null(),
-                     "bytes", is_whole ? json_integer((json_int_t)measured.bytes) : json_null(),
-                     "platforms", measured.platforms, "also_in",
-                     also_in_json(listing->exchange, listing->txn, listing->repository, tag,
-                                  &now.digest, ALSO_MAX),
-                     "vulnerabilities",
-                     listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
+    ends_ms = catalog_tag_expiry(listing->txn, listing->repository, tag);
+    entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", view_text(tag),
+                      "digest", view_digest(&now.digest), "since", view_time(now.from_ms), "pushed",
+                      pushed_json(listing, tag), "by", view_text(now.from_actor), "promotion",
+                      now.from_promotion.size > 0 ? view_text(now.from_promotion) : json_null(),
+                      "also_in",
+                      also_in_json(listing->exchange, listing->txn, listing->repository, tag,
+                                   &now.digest, ALSO_MAX),
+                      "ends", ends_ms > 0 ? view_time(ends_ms) : NULL, "vulnerabilities",
+                      listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
+    image_measures_add(listing->txn, listing->repository, &now.digest, entry);
+    return entry;
 }
 
 /* List the tag if it is wanted. False: the page ends here. */
@@ -141,7 +116,17 @@ static json_t *last_json(const struct listing *listing, enum order order)
     return order == BY_TIME ? place_json(&listing->last) : view_text(listing->last.name);
 }
 
-/* --- the three orders; each returns "last" ---------------------------------------------------- */
+/* --- one tag, and the three orders; each returns "last" --------------------------------------- */
+
+static json_t *list_one(struct listing *listing, struct bytes tag)
+{
+    struct tag_record record;
+
+    if (catalog_tag(listing->txn, listing->repository, tag, &record) == OK) {
+        json_array_append_new(listing->list, tag_json(listing, tag));
+    }
+    return json_null();
+}
 
 static json_t *list_by_time(struct listing *listing, const struct newest_place *after)
 {
@@ -198,6 +183,7 @@ enum error tags_get(struct api_call *call)
         .txn = call->txn, .repository = call->name, .now_ms = agreed_time_ms(call->worker)};
     struct newest_place after = {0, BYTES_NONE};
     struct pipeline *pipeline = NULL;
+    struct bytes only = api_query(call, "tag");
     size_t order = BY_TIME;
     json_t *last;
     enum error error = page_read(call, PAGE_DEFAULT, PAGE_MAX, &listing.page);
@@ -219,7 +205,8 @@ enum error tags_get(struct api_call *call)
         listing.scan = &scan;
     }
     listing.list = json_array();
-    last = order == BY_TIME   ? list_by_time(&listing, &after)
+    last = only.size > 0      ? list_one(&listing, only)
+           : order == BY_TIME ? list_by_time(&listing, &after)
            : order == BY_NAME ? list_by_name(&listing)
                               : list_by_version(&listing);
     pipeline_release(pipeline);

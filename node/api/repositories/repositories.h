@@ -3,7 +3,10 @@
 
 #include "node/core/route.h"
 
-/* The routes about the names of repositories. */
+/* The routes that change repositories and their names. */
+
+/* /api/v1/repositories/{name}: set and delete tags; delete images, or all content. */
+extern const struct route routes_repository_content[];
 
 /* /api/v1/renames and /api/v1/aliases: new names for repositories, and old names that still work
  * (store/catalog/content/renames.h). */

@@ -246,6 +246,46 @@ static enum error undelete(struct api_call *call)
     return OK;
 }
 
+/* --- restoring several ------------------------------------------------------------------------ */
+
+static bool read_undeletion(const json_t *image, struct undeletion *out)
+{
+    const json_t *tag = json_object_get(image, "tag");
+
+    out->tag = json_member_bytes(image, "tag");
+    return (tag == NULL || json_is_null(tag) || tag_is_valid(out->tag)) &&
+           digest_parse(json_member_bytes(image, "digest"), &out->digest) == OK;
+}
+
+static enum error undelete_all(struct api_call *call)
+{
+    static const char *const allowed[] = {"repository", "images", NULL};
+    const json_t *images = json_object_get(call->body, "images");
+    struct bytes repository = json_member_bytes(call->body, "repository");
+    struct undeletion items[UNDELETE_MAX];
+    size_t n = json_array_size(images);
+    bool is_valid = repository_name_is_valid(repository) && n >= 1 && n <= UNDELETE_MAX;
+    enum error error = api_check_members(call, "the images to restore", allowed);
+
+    for (size_t i = 0; i < n && is_valid; i++) {
+        is_valid = read_undeletion(json_array_get(images, i), &items[i]);
+    }
+    if (error == OK && !is_valid) {
+        error = fail(call->why, ERROR_INVALID,
+                     "name a repository, and 1 to %u images by digest and perhaps a tag",
+                     UNDELETE_MAX);
+    }
+    if (error != OK) {
+        return error;
+    }
+    repository = exchange_repository(call->exchange, repository);
+    error = exchange_check_action(call->exchange, ACTION_PUSH, repository, call->why);
+    if (error == OK) {
+        command_undelete_all(call->command, call->id, call->actor, repository, items, n);
+    }
+    return error;
+}
+
 /* --- manifests without a tag ------------------------------------------------------------------ */
 
 static json_t *untagged_json(struct catalog_txn *txn, const struct untagged *untagged,
@@ -302,6 +342,8 @@ const struct route routes_undelete[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/deleted", ACCESS_LOGIN, .view = deleted_list),
     API_ROUTE(HTTP_POST_, "/api/v1/undelete", ACCESS_LOGIN, .body = API_BODY_JSON,
               .reads_first = true, .change = undelete, .conflict_status = 412),
+    API_ROUTE(HTTP_POST_, "/api/v1/undelete/batch", ACCESS_LOGIN, .body = API_BODY_JSON,
+              .reads_first = true, .change = undelete_all, .conflict_status = 412),
     API_ROUTE(HTTP_GET_, "/api/v1/untagged", ACCESS_LOGIN, .view = untagged_list),
     {0},
 };

@@ -255,16 +255,25 @@ bool deleted_rename(struct catalog_txn *txn, struct bytes from, struct bytes to,
     return max > 0;
 }
 
-/* --- manifest.undelete: [repository, tag or "", digest] -> number of tags --------------------- */
+/* --- manifest.undelete: [repository, tag or "", digest, ...] -> number of tags ---------------- */
 
 void command_undelete(struct buffer *out, const struct command_id *id, struct bytes actor,
                       struct bytes repository, struct bytes tag, const struct digest *digest)
 {
+    command_undelete_all(out, id, actor, repository, &(struct undeletion){tag, *digest}, 1);
+}
+
+void command_undelete_all(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes repository, const struct undeletion *items, size_t n)
+{
+    PRE(n >= 1 && n <= UNDELETE_MAX);
     command_begin(out, COMMAND_UNDELETE, id, actor);
-    pack_array(out, 3);
+    pack_array(out, 1 + 2 * n);
     pack_string(out, repository);
-    pack_string(out, tag);
-    pack_digest(out, digest);
+    for (size_t i = 0; i < n; i++) {
+        pack_string(out, items[i].tag);
+        pack_digest(out, &items[i].digest);
+    }
 }
 
 struct restoring {
@@ -447,51 +456,74 @@ static void audit_restored(const struct restoring *restoring, const struct diges
     buffer_release(&object);
 }
 
+/* Returns the number of tags that were set. The outcome may have failed. */
+static uint64_t undelete_one(const struct restoring *restoring, struct bytes tag,
+                             const struct digest *digest)
+{
+    const struct command_context *context = restoring->context;
+    struct deleted_manifest deleted = {.time_ms = 0};
+    struct manifest_record manifest;
+    struct buffer tags;
+    uint64_t n = 1;
+
+    if (digest->algorithm == 0 || (tag.size > 0 && !tag_is_valid(tag))) {
+        (void)outcome_fail(restoring->outcome, ERROR_INVALID,
+                           "manifest.undelete: not a sound command");
+        return 0;
+    }
+    if (tag.size > 0 &&
+        !tag_is_free(context, restoring->repository, tag, digest, restoring->outcome)) {
+        return 0;
+    }
+    if (catalog_deleted_manifest(context->txn, restoring->repository, digest, &deleted) != OK) {
+        deleted.tags = BYTES_NONE; /* It exists with all its tags, or cannot return. */
+    }
+    tags = copy_of(deleted.tags);
+    if (catalog_manifest(context->txn, restoring->repository, digest, &manifest) == OK ||
+        restore(restoring, digest)) {
+        if (tag.size > 0) {
+            tag_restore(restoring, tag, digest);
+        } else {
+            struct table_key key = deleted_key(restoring->repository, digest);
+
+            n = set_tags(restoring, buffer_view(&tags), digest);
+            (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
+            retired_end(context->txn, restoring->repository, digest); /* Also without a tag. */
+        }
+        audit_restored(restoring, digest, tag, n);
+    }
+    buffer_release(&tags);
+    return n;
+}
+
 void undelete_apply(const struct command_context *context, struct unpacker *body,
                     bool (*has_rules)(struct catalog_txn *txn, struct bytes repository),
                     struct outcome *outcome)
 {
     struct restoring restoring = {.context = context, .outcome = outcome};
-    struct deleted_manifest deleted = {.time_ms = 0};
-    struct buffer tags;
-    struct manifest_record manifest;
-    struct digest digest;
-    struct bytes tag;
-    uint64_t n = 1;
+    size_t most = catalog_level(context->txn) >= LEVEL_GUARANTEES ? UNDELETE_MAX : 1;
+    size_t n_fields = unpack_array(body), n = n_fields / 2;
+    struct undeletion items[UNDELETE_MAX];
+    uint64_t n_tags = 0;
 
-    unpack_array_of(body, 3);
+    if (n_fields % 2 == 0 || n == 0 || n > most) {
+        body->error = ERROR_INVALID;
+        n = 0;
+    }
     restoring.repository = unpack_string(body, NAME_MAX_SIZE);
-    tag = unpack_string(body, TAG_MAX_SIZE);
-    unpack_digest(body, &digest);
+    for (size_t i = 0; i < n; i++) {
+        items[i].tag = unpack_string(body, TAG_MAX_SIZE);
+        unpack_digest(body, &items[i].digest);
+    }
     if (!body_check(body, outcome) ||
         !repository_check_push(context->txn, restoring.repository, outcome)) {
         return;
     }
-    if (digest.algorithm == 0 || (tag.size > 0 && !tag_is_valid(tag))) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "manifest.undelete: not a sound command");
-        return;
-    }
-    if (tag.size > 0 && !tag_is_free(context, restoring.repository, tag, &digest, outcome)) {
-        return;
-    }
-    if (catalog_deleted_manifest(context->txn, restoring.repository, &digest, &deleted) != OK) {
-        deleted.tags = BYTES_NONE; /* It exists with all its tags, or cannot return. */
-    }
-    tags = copy_of(deleted.tags);
     restoring.has_rules = has_rules(context->txn, restoring.repository);
-    if (catalog_manifest(context->txn, restoring.repository, &digest, &manifest) == OK ||
-        restore(&restoring, &digest)) {
-        if (tag.size > 0) {
-            tag_restore(&restoring, tag, &digest);
-        } else {
-            struct table_key key = deleted_key(restoring.repository, &digest);
-
-            n = set_tags(&restoring, buffer_view(&tags), &digest);
-            (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
-            retired_end(context->txn, restoring.repository, &digest); /* Also without a tag. */
-        }
-        audit_restored(&restoring, &digest, tag, n);
-        pack_uint(&outcome->body, n);
+    for (size_t i = 0; i < n && outcome->error == OK; i++) {
+        n_tags += undelete_one(&restoring, items[i].tag, &items[i].digest);
     }
-    buffer_release(&tags);
+    if (outcome->error == OK) {
+        pack_uint(&outcome->body, n_tags);
+    }
 }

@@ -438,6 +438,15 @@ bool catalog_force_put(const struct command_context *context, struct bytes repos
 
 /* --- loops ----------------------------------------------------------------------------------- */
 
+struct table_cursor manifest_cursor(struct catalog_txn *txn, struct bytes repository,
+                                    const struct digest *from)
+{
+    struct table_key key = from->algorithm != 0 ? key_of_name_digest(repository, from)
+                                                : key_of_names(repository, BYTES_NONE);
+
+    return table_cursor(txn, TABLE_REPOSITORY_MANIFESTS, table_key_view(&key), repository.size + 1);
+}
+
 struct table_cursor referrer_cursor(struct catalog_txn *txn, struct bytes repository,
                                     const struct digest *subject)
 {

@@ -74,6 +74,11 @@ enum error catalog_manifest(struct catalog_txn *txn, struct bytes repository,
 #define MANIFEST_FOR_EACH(digest, manifest, txn, repository)                                       \
     PAIR_FOR_EACH (digest, manifest, repository_rows(txn, TABLE_REPOSITORY_MANIFESTS, repository), \
                    manifest_record_next)
+/* Those from a digest on (algorithm 0: all). The repository's name must be valid. */
+#define MANIFEST_FOR_EACH_FROM(digest, manifest, txn, repository, from)                            \
+    PAIR_FOR_EACH (digest, manifest, manifest_cursor(txn, repository, from), manifest_record_next)
+struct table_cursor manifest_cursor(struct catalog_txn *txn, struct bytes repository,
+                                    const struct digest *from);
 /* Those whose subject is this digest; subject NULL: all that have a subject, by subject. */
 #define REFERRER_FOR_EACH(digest, manifest, txn, repository, subject)                              \
     PAIR_FOR_EACH (digest, manifest, referrer_cursor(txn, repository, subject),                    \

@@ -230,10 +230,13 @@ bool pins_check(const struct command_context *context, struct bytes repository,
 
     PIN_FOR_EACH (pin, context->txn, repository, digest, context->time_ms) {
         if (!is_reserved(pin.holder)) {
+            char text[DIGEST_TEXT_MAX];
+
+            digest_format(&pin.digest, text);
             (void)outcome_fail(outcome, ERROR_DENIED,
-                               BYTES_FMT
-                               " has a lease on the manifest: end that first (caisson lease end)",
-                               BYTES_ARG(pin.holder));
+                               BYTES_FMT " has a lease on the manifest %.19s: end that first "
+                                         "(caisson lease delete)",
+                               BYTES_ARG(pin.holder), text);
             return false;
         }
     }

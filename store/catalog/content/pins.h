@@ -49,8 +49,8 @@ void command_pin_put(struct buffer *out, const struct command_id *id, struct byt
 void command_pin_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct pin *pin);
 
-/* Fails the outcome if a live pin protects the manifest from deletion; pins of promotions and
- * revisions do not. */
+/* Fails the outcome if a live pin protects the manifest (digest NULL: any of the repository) from
+ * deletion; pins of promotions and revisions do not. */
 bool pins_check(const struct command_context *context, struct bytes repository,
                 const struct digest *digest, struct outcome *outcome);
 /* The manifest is gone: remove its pins. */

@@ -75,10 +75,11 @@ enum error read_only_refuse(struct bytes repository, const struct read_only *rea
 static bool is_of_clients(enum command_kind kind)
 {
     static const enum command_kind kinds[] = {
-        COMMAND_BLOB_COMMIT,      COMMAND_BLOB_MOUNT,        COMMAND_BLOB_UNLINK,
-        COMMAND_MANIFEST_PUT,     COMMAND_MANIFEST_DELETE,   COMMAND_TAG_DELETE,
-        COMMAND_PROMOTION_COMMIT, COMMAND_ATTACHMENT_MERGE,  COMMAND_STAGE_IMPORT,
-        COMMAND_UNDELETE,         COMMAND_REPOSITORY_RENAME, COMMAND_TAG_EXPIRE,
+        COMMAND_BLOB_COMMIT,       COMMAND_BLOB_MOUNT,        COMMAND_BLOB_UNLINK,
+        COMMAND_MANIFEST_PUT,      COMMAND_MANIFEST_DELETE,   COMMAND_TAG_DELETE,
+        COMMAND_PROMOTION_COMMIT,  COMMAND_ATTACHMENT_MERGE,  COMMAND_STAGE_IMPORT,
+        COMMAND_UNDELETE,          COMMAND_REPOSITORY_RENAME, COMMAND_TAG_EXPIRE,
+        COMMAND_REPOSITORY_DELETE,
     };
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {

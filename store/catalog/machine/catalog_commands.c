@@ -39,6 +39,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_CACHE_PUT, "cache.put", apply_cache_put, LEVEL_OPERATIONS},
     {COMMAND_CACHE_DELETE, "cache.delete", apply_cache_delete, LEVEL_OPERATIONS},
     {COMMAND_REPOSITORY_RENAME, "repository.rename", apply_repository_rename, LEVEL_OPERATIONS},
+    {COMMAND_REPOSITORY_DELETE, "repository.delete", apply_repository_delete, LEVEL_GUARANTEES},
     {COMMAND_HISTORY_MOVE, "history.move", apply_history_move, LEVEL_GUARANTEES},
     {COMMAND_ALIAS_DELETE, "alias.delete", apply_alias_delete, LEVEL_OPERATIONS},
     {COMMAND_SETTINGS_PUT, "settings.put", apply_settings_put},

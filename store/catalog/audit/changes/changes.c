@@ -48,7 +48,7 @@ static bool is_content(enum table table)
 static bool is_deletion(enum command_kind kind)
 {
     return kind == COMMAND_MANIFEST_DELETE || kind == COMMAND_TAG_DELETE ||
-           kind == COMMAND_BLOB_UNLINK;
+           kind == COMMAND_BLOB_UNLINK || kind == COMMAND_REPOSITORY_DELETE;
 }
 
 /* Is this an automatic removal from a remote or a cache? An eviction has one record for everything
