@@ -7,22 +7,13 @@ from test_policy_changes import Guarded
 from test_promotion import new_pipeline, put_json
 
 
-def push(cluster, repository, tag):
-    """Returns the status."""
-    config, layer, manifest = cluster.image(f"{repository} {tag}")
-    for blob in (config, layer):
-        if (status := cluster.push_blob(1, repository, blob).status) != 201:
-            return status
-    return cluster.put_manifest(1, repository, tag, manifest).status
-
-
 def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster):
     name = new_pipeline(cluster)
     path = f"/api/v1/pipelines/{name}"
     document = cluster.call(1, path).json()
     document["stages"][1]["gates"] = [{"id": "soak", "type": "soak", "min": "24h"}]
     assert put_json(cluster, 1, path, document).status == 200
-    assert push(cluster, f"dev/{name}/web", "1.0") == 201
+    cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     promotion = json.loads(command.run(cluster, "promote", f"dev/{name}/web:1.0", "--to", "test", "-o", "json", code=3))
 
     hold = cluster.call(1, "/api/v1/holds", "POST", json.dumps({"pipeline": name, "reason": "audit"}).encode()).json()
@@ -38,7 +29,7 @@ def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster
             terminal.wait(code)
     assert cluster.call(3, path).status == 404
     assert cluster.call(3, f"/api/v1/promotions/{promotion['id']}").json()["state"] == "cancelled"
-    assert push(cluster, f"prod/{name}/web", "direct") == 201
+    cluster.push_image(1, f"prod/{name}/web", "direct", name)
 
     assert put_json(cluster, 1, path, document).json()["number"] == 3
     assert command.run(cluster, "pipeline", "history", name, "-q").split() == ["3", "2", "1"]
