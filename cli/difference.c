@@ -83,9 +83,10 @@ static bool compare_items(struct visitor *visitor, char sign, const char *path, 
 
         snprintf(inner, sizeof inner, "%.400s[%.100s]", path, identity);
         differs = differs || !json_equal(item, same);
-        if (same == NULL && (sign == '-' || name_of(item) == NULL)) {
+        if (same == NULL) {
             visitor->visit(visitor, sign, path, name_of(item) == NULL ? item : name_of(item), true);
-        } else if (sign == '+') {
+        }
+        if (sign == '+' && name_of(item) != NULL) {
             compare(visitor, inner, same, item);
         }
         free(identity);
@@ -129,8 +130,8 @@ static void compare(struct visitor *visitor, const char *path, const json_t *bef
         }
         return;
     }
-    before = is_empty(before) ? NULL : before;
-    after = is_empty(after) ? NULL : after;
+    before = is_empty(before) && !json_is_object(before) ? NULL : before;
+    after = is_empty(after) && !json_is_object(after) ? NULL : after;
     if ((before == NULL || json_is_object(before)) && (after == NULL || json_is_object(after))) {
         compare_members(visitor, path, before, after);
         return;

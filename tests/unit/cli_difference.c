@@ -6,7 +6,9 @@
 /* before and after: JSON. expected: the lines below the heading. */
 static void check(const char *before, const char *after, const char *expected, bool removes)
 {
-    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o, s:o}]", "kind", "group", "name", "web", "action", "change", "before", json_loads(before, 0, NULL), "after", json_loads(after, 0, NULL));
+    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o, s:o}]", "kind", "group", "name", "web",
+                                "action", "change", "before", json_loads(before, 0, NULL), "after",
+                                json_loads(after, 0, NULL));
     char *text = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&text, &size);
@@ -25,7 +27,8 @@ static void check(const char *before, const char *after, const char *expected, b
 static void test_difference__lists_show_only_the_items_that_differ(void **state)
 {
     (void)state;
-    check("{\"members\":[\"a\",\"b\"]}", "{\"members\":[\"b\",\"c\"]}", "    - members: a\n    + members: c\n", true);
+    check("{\"members\":[\"a\",\"b\"]}", "{\"members\":[\"b\",\"c\"]}",
+          "    - members: a\n    + members: c\n", true);
     check("{\"members\":[]}", "{\"members\":[\"c\"]}", "    + members: c\n", false);
     check("{\"members\":[\"a\"]}", "{}", "    - members: a\n", true);
 }
@@ -33,15 +36,19 @@ static void test_difference__lists_show_only_the_items_that_differ(void **state)
 static void test_difference__named_items_are_compared_inside(void **state)
 {
     (void)state;
-    check("{\"gates\":[{\"id\":\"a\",\"min\":2},{\"id\":\"b\"}]}", "{\"gates\":[{\"id\":\"a\",\"min\":1}]}", "    - gates: b\n    - gates[a].min: 2\n    + gates[a].min: 1\n", true);
-    check("{}", "{\"gates\":[{\"id\":\"a\",\"min\":1,\"text\":\"\"}]}", "    + gates[a].min: 1\n", false);
+    check("{\"gates\":[{\"id\":\"a\",\"min\":2},{\"id\":\"b\"}]}",
+          "{\"gates\":[{\"id\":\"a\",\"min\":1}]}",
+          "    - gates: b\n    - gates[a].min: 2\n    + gates[a].min: 1\n", true);
+    check("{}", "{\"gates\":[{\"id\":\"a\",\"min\":1,\"text\":\"\"}]}",
+          "    + gates: a\n    + gates[a].min: 1\n", false);
 }
 
 /* People approve changes by this text. */
 static void test_difference__nothing_that_may_matter_is_left_out(void **state)
 {
     (void)state;
-    check("{\"x\":[\"a\",\"b\"]}", "{\"x\":[\"b\",\"a\"]}", "    - x: [\"a\", \"b\"]\n    + x: [\"b\", \"a\"]\n", false);
+    check("{\"x\":[\"a\",\"b\"]}", "{\"x\":[\"b\",\"a\"]}",
+          "    - x: [\"a\", \"b\"]\n    + x: [\"b\", \"a\"]\n", false);
     check("{}", "{\"allow\":[]}", "    + allow: []\n", false);
     check("{}", "{\"gates\":[{\"id\":\"a\"}]}", "    + gates: a\n", false);
     check("{}", "{\"text\":\"a\\n    + b\"}", "    + text: a?    + b\n", false);
