@@ -11,13 +11,16 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_keys.h"
+#include "cli/prompt.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
+#include "cli/server.h"
 #include "node/core/peers/blocking.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define CONNECT_MS 5000
 #define TIMEOUT_MS 60000
@@ -37,26 +40,35 @@ static const char *environment(const char *option, const char *variable)
     return option != NULL ? option : cli_variable(variable);
 }
 
+/* Ask at the terminal, once for all clients of this process. */
+static int ask_password(struct cli_client *client)
+{
+    static char *password;
+
+    if (password == NULL && isatty(STDERR_FILENO) == 1) {
+        password = cli_ask(CLI_PATH("Password of %s: ", client->user), true);
+    }
+    client->password = password;
+    return password != NULL ? CLI_OK
+                            : cli_fail(CLI_USAGE,
+                                       "%s has a password: give it by --password-file FILE ('-': "
+                                       "standard input) or CAISSON_PASSWORD",
+                                       client->user);
+}
+
 int cli_client_ready(struct cli_client *client)
 {
-    client->server = environment(client->server, "CAISSON_URL");
+    int code;
+
+    client->server = cli_server_named(client->server);
     client->user = environment(client->user, "CAISSON_USER");
     client->ca_file = environment(client->ca_file, "CAISSON_CA_FILE");
-    if (client->server == NULL) {
-        client->server = "http://127.0.0.1:5000";
+    code = cli_server_find(client);
+    if (code == CLI_OK && client->user != NULL && client->password == NULL &&
+        client->password_file == NULL && getenv("CAISSON_PASSWORD") == NULL) {
+        code = ask_password(client);
     }
-    if (strncmp(client->server, "http://", 7) != 0 && strncmp(client->server, "https://", 8) != 0) {
-        return cli_fail(CLI_USAGE, "the server is a URL such as http://127.0.0.1:5000, not '%s'",
-                        client->server);
-    }
-    if (client->user != NULL && client->password_file == NULL &&
-        getenv("CAISSON_PASSWORD") == NULL) {
-        return cli_fail(CLI_USAGE,
-                        "%s has a password: give it by --password-file FILE ('-': standard "
-                        "input) or CAISSON_PASSWORD",
-                        client->user);
-    }
-    return client->ca_file == NULL ? CLI_OK : cli_check_pem(client->ca_file);
+    return code == CLI_OK && client->ca_file != NULL ? cli_check_pem(client->ca_file) : code;
 }
 
 /* Standard input and pipes can be read only once, but a command may send several requests. */
@@ -349,6 +361,10 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
     }
     code = form->paging != NULL ? ask_pages(http, &known, call, form, reply)
                                 : ask(http, &known, call, NULL, reply);
+    if (reply->status == 401 && client->user == NULL && client->bearer == NULL &&
+        !client->ignores_login) {
+        reply->wants_login_at = client->server;
+    }
     blocking_free(http);
     json_decref(call->body);
     if (has_key) {
@@ -401,6 +417,9 @@ int cli_reply_check(const struct cli_reply *reply)
         const char *message = json_member_string(error, "message");
         cli_fail(CLI_FAILED, "%s (%s, %ld)", message == NULL ? "no reason given" : message,
                  code == NULL ? "UNKNOWN" : code, reply->status);
+    }
+    if (reply->wants_login_at != NULL) {
+        cli_note("you have no valid login at this server: caisson login %s", reply->wants_login_at);
     }
     return exit_of_status(reply);
 }

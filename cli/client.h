@@ -30,8 +30,8 @@ struct cli_client {
     CLI_OPTION("--server", (client).server), CLI_OPTION("--user", (client).user),                  \
         CLI_OPTION("--password-file", (client).password_file),                                     \
         CLI_OPTION("--ca-file", (client).ca_file)
-/* After the options are set: fills in the environment and checks the result. CLI_OK, or CLI_USAGE
- * after a message. */
+/* After the options are set: fills in the rest (cli/server.h), and asks for a missing password.
+ * CLI_OK, or CLI_USAGE after a message. */
 int cli_client_ready(struct cli_client *client) MUST_USE;
 
 /* The password: from the file, else from CAISSON_PASSWORD, else empty. The caller wipes and free()s
@@ -72,6 +72,7 @@ struct cli_reply {
     struct reason why; /* Why there is no answer; empty if there is one. */
     json_t *body;      /* NULL for a 204, a text, or a refusal that is not JSON. */
     char *text;        /* The answer as received, NUL-terminated. */
+    const char *wants_login_at;     /* The client's server, if `caisson login` there would help. */
     char proxy[CLI_PROXY_HINT_MAX]; /* cli_proxy_hint(), for an answer that is not JSON. */
 };
 

@@ -3811,6 +3811,8 @@ components:
               has_password: {type: boolean, description: 'One of this registry, which can be changed here'}
               administrator: {type: boolean}
               expires: {type: string, format: date-time, description: 'The end of the session, unless it is used'}
+              key: {type: object, description: The key that the caller logged in with, properties: {name: {type: string}, expires: {type: string, format: date-time}}}
+              job: {type: object, description: The origin of the job that logged in with its token}
     PersonKey:
       description: The key as name and password, shown once
       content:

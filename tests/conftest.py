@@ -6,6 +6,8 @@ import collections
 import os
 import shutil
 import sys
+import tempfile
+import uuid
 
 import pytest
 
@@ -18,6 +20,7 @@ ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-
                  "haproxy", "helm", "jq", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
                  "rclone", "samba", "umoci", "zsh"}
 ORDER = ("passed", "skipped", "failed")
+STATES = tempfile.mkdtemp(prefix="caisson-states.")
 outcomes = {}
 seconds = collections.Counter()
 is_in_short_test = False
@@ -30,16 +33,25 @@ def refuse_programs_of_long_run(event, arguments):
             pytest.fail(f"this test starts {program}, so it needs @pytest.mark.long")
 
 
+def keep_logins_apart():
+    """`caisson login` sets the default server: no test may follow the developer's login, or that of another test."""
+    os.environ["XDG_STATE_HOME"] = os.path.join(STATES, uuid.uuid4().hex)
+
+
 def pytest_configure(config):
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
     sys.addaudithook(refuse_programs_of_long_run)
+    os.environ.pop("XDG_RUNTIME_DIR", None)
+    keep_logins_apart()
+    config.add_cleanup(lambda: shutil.rmtree(STATES, ignore_errors=True))
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
     global is_in_short_test
     is_in_short_test = not any(map(item.get_closest_marker, MARKS))
+    keep_logins_apart()
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -7,8 +7,8 @@
 #include "cli/input.h"
 #include "cli/login/job_key.h"
 #include "cli/login/kubelet.h"
-#include "cli/login/login.h"
 #include "cli/report.h"
+#include "cli/server.h"
 
 #include <stdlib.h>
 
@@ -35,16 +35,14 @@ static struct {
 
 static int exchange(const struct kubelet_request *request, const char *ca_file)
 {
-    struct cli_client client = {.server = given.server, .ca_file = ca_file, .ignores_login = true};
-    char server[LOGIN_SERVER_MAX];
+    struct cli_client client = {.ca_file = ca_file, .ignores_login = true};
     const char *user, *password;
     json_t *key = NULL;
     int code;
 
-    if (client.server == NULL) {
-        login_find_server(request->registry, &client, server);
-    }
-    code = cli_token_key(&client, request->token, &key);
+    client.server = given.server != NULL ? given.server : request->registry;
+    code = cli_server_find(&client);
+    code = code == CLI_OK ? cli_token_key(&client, request->token, &key) : code;
     user = json_member_string(key, "username");
     password = json_member_string(key, "password");
     if (code == CLI_OK) {

@@ -12,6 +12,7 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #define AUTH_MAX ((size_t)16 * 1024)
@@ -70,14 +71,42 @@ static void set_host(json_t *config, const char *host, const char *helper, const
     }
 }
 
-static bool has_host(const json_t *config, const char *host)
+/* Remove the file's entries for the host that have these values. */
+static void unset_host(json_t *config, const char *host, const char *helper, const char *auth)
 {
-    return json_object_get(json_object_get(config, "credHelpers"), host) != NULL ||
-           json_object_get(json_object_get(config, "auths"), host) != NULL;
+    json_t *helpers = json_object_get(config, "credHelpers"),
+           *auths = json_object_get(config, "auths");
+    const char *its_helper = json_member_string(helpers, host);
+    const char *its_auth = json_member_string(json_object_get(auths, host), "auth");
+
+    if (its_helper != NULL && strcmp(its_helper, helper) == 0) {
+        (void)json_object_del(helpers, host);
+    }
+    if (its_auth != NULL && auth != NULL && strcmp(its_auth, auth) == 0) {
+        (void)json_object_del(auths, host);
+    }
 }
 
-static int change_locked(const char *path, const char *host, const char *helper, const char *auth)
+static bool has_host(const char *path, const char *host)
 {
+    json_t *config = NULL;
+    bool has = json_file_exists(path) && json_file_read(path, &config) == CLI_OK &&
+               (json_object_get(json_object_get(config, "credHelpers"), host) != NULL ||
+                json_object_get(json_object_get(config, "auths"), host) != NULL);
+
+    json_decref(config);
+    return has;
+}
+
+/* The arguments of set_host(), or of unset_host(). */
+struct entry {
+    const char *host, *helper, *auth;
+    bool is_removed;
+};
+
+static int change_locked(const char *path, const struct entry *entry)
+{
+    bool stores_key = entry->auth != NULL && !entry->is_removed;
     json_t *config, *before;
     int code = json_file_read(path, &config);
 
@@ -85,16 +114,19 @@ static int change_locked(const char *path, const char *host, const char *helper,
         return code;
     }
     before = json_deep_copy(config);
-    if (auth != NULL && json_member_string(config, "credsStore") != NULL) {
+    if (stores_key && json_member_string(config, "credsStore") != NULL) {
         /* Docker would ignore the entry. */
-        code = cli_fail(CLI_FAILED,
-                        "%s keeps logins in '%s': leave out --store, and clients ask caisson", path,
-                        json_member_string(config, "credsStore"));
+        code =
+            cli_fail(CLI_FAILED,
+                     "%s keeps logins in '%s': link this program as docker-credential-" HELPER_NAME
+                     " into a directory of PATH, and log in without --store",
+                     path, json_member_string(config, "credsStore"));
     } else {
-        set_host(config, host, helper, auth);
+        (entry->is_removed ? unset_host : set_host)(config, entry->host, entry->helper,
+                                                    entry->auth);
     }
     if (code == CLI_OK && !json_equal(config, before)) {
-        if (auth != NULL) { /* Otherwise an existing file would keep its mode. */
+        if (stores_key) { /* Otherwise an existing file would keep its mode. */
             (void)chmod(path, 0600);
         }
         code = json_file_write(path, config);
@@ -104,16 +136,16 @@ static int change_locked(const char *path, const char *host, const char *helper,
     return code;
 }
 
-static int change_file(const char *path, const char *host, const char *helper, const char *auth)
+static int change_file(const char *path, const struct entry *entry)
 {
     int lock, code;
 
-    if (helper == NULL && auth == NULL && !json_file_exists(path)) { /* Nothing to remove. */
+    if (entry->is_removed && !json_file_exists(path)) {
         return CLI_OK;
     }
     code = json_file_lock(path, &lock);
     if (code == CLI_OK) {
-        code = change_locked(path, host, helper, auth);
+        code = change_locked(path, entry);
         json_file_unlock(lock);
     }
     return code;
@@ -121,42 +153,24 @@ static int change_file(const char *path, const char *host, const char *helper, c
 
 /* --- both files ------------------------------------------------------------------------------- */
 
-static bool podman_hides_docker(const char *path, const char *host)
-{
-    json_t *config;
-    bool hides;
-
-    if (cli_variable("REGISTRY_AUTH_FILE") != NULL) { /* Then podman reads no other file. */
-        return true;
-    }
-    hides = json_file_exists(path) && json_file_read(path, &config) == CLI_OK;
-    if (hides) {
-        hides = has_host(config, host);
-        json_decref(config);
-    }
-    return hides;
-}
-
-static int change_files(const char *host, const char *helper, const char *auth)
+static int change_files(const struct entry *entry)
 {
     char path[PATH_MAX];
     int code;
 
     docker_path(path);
-    code = change_file(path, host, helper, auth);
+    code = change_file(path, entry);
     podman_path(path);
-    if (code == CLI_OK && podman_hides_docker(path, host)) {
-        code = change_file(path, host, helper, auth);
+    /* With REGISTRY_AUTH_FILE, podman reads no other file. */
+    if (code == CLI_OK &&
+        (cli_variable("REGISTRY_AUTH_FILE") != NULL || has_host(path, entry->host))) {
+        code = change_file(path, entry);
     }
     return code;
 }
 
-int docker_config_use_helper(const char *host)
-{
-    return change_files(host, HELPER_NAME, NULL);
-}
-
-int docker_config_store(const char *host, const char *user, const char *password)
+/* The same, with this login as the entry's auth. */
+static int change_login(struct entry entry, const char *user, const char *password)
 {
     struct buffer plain, auth;
     int code;
@@ -165,8 +179,10 @@ int docker_config_store(const char *host, const char *user, const char *password
     buffer_init(&auth, 2 * AUTH_MAX);
     buffer_print(&plain, "%s:%s", user, password);
     base64_encode(buffer_view(&plain), &auth);
-    code = buffer_status(&plain) == OK ? change_files(host, NULL, buffer_string(&auth))
-                                       : cli_fail(CLI_FAILED, "the key of %s is too long", host);
+    entry.auth = buffer_string(&auth);
+    code = buffer_status(&plain) == OK
+               ? change_files(&entry)
+               : cli_fail(CLI_FAILED, "the key of %s is too long", entry.host);
     memory_wipe(plain.data, plain.size);
     memory_wipe(auth.data, auth.size);
     buffer_release(&plain);
@@ -174,9 +190,30 @@ int docker_config_store(const char *host, const char *user, const char *password
     return code;
 }
 
-int docker_config_forget(const char *host)
+int docker_config_use_helper(const char *host)
 {
-    return change_files(host, NULL, NULL);
+    return change_files(&(struct entry){.host = host, .helper = HELPER_NAME});
+}
+
+int docker_config_store(const char *host, const char *user, const char *password)
+{
+    return change_login((struct entry){.host = host}, user, password);
+}
+
+int docker_config_forget(const char *host, const char *user, const char *password)
+{
+    const struct entry entry = {.host = host, .helper = HELPER_NAME, .is_removed = true};
+
+    return password != NULL ? change_login(entry, user, password) : change_files(&entry);
+}
+
+bool docker_config_has(const char *host)
+{
+    char docker[PATH_MAX], podman[PATH_MAX];
+
+    docker_path(docker);
+    podman_path(podman);
+    return has_host(docker, host) || has_host(podman, host);
 }
 
 bool docker_config_find(const char *host, char **user, char **password)

@@ -19,8 +19,10 @@
 int docker_config_use_helper(const char *host);
 /* Store the name and the password in the file, for clients to read. */
 int docker_config_store(const char *host, const char *user, const char *password);
-/* Remove both. */
-int docker_config_forget(const char *host);
+/* Remove the host's entry for our helper, and its stored login if that is this one (NULL: none). */
+int docker_config_forget(const char *host, const char *user, const char *password);
+/* Has one of the files an entry for the host? */
+bool docker_config_has(const char *host);
 /* The login that docker_config_store() stored. False: none. The caller wipes and free()s both. */
 bool docker_config_find(const char *host, char **user, char **password);
 

@@ -11,9 +11,12 @@
 #include "cli/login/job_key.h"
 #include "cli/login/login_sign_on.h"
 #include "cli/options.h"
+#include "cli/output.h"
+#include "cli/own_keys.h"
 #include "cli/prompt.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
-#include "node/core/host.h"
+#include "cli/server.h"
 #include "store/catalog/access/keys.h"
 
 #include <limits.h>
@@ -21,11 +24,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define KEYS   "/api/v1/access/keys"
-#define END_MS 5000
-
-/* --- storing the login for clients ------------------------------------------------------------ */
 
 static bool helper_is_installed(void)
 {
@@ -44,125 +42,46 @@ static bool helper_is_installed(void)
     return false;
 }
 
-int login_keep(const char *host, const struct own_key *key, bool is_stored)
-{
-    int code;
-
-    if (is_stored) {
-        code = docker_config_store(host, key->user, key->password);
-        if (code == CLI_OK) {
-            (void)own_key_put(host, key); /* Clients work without it. */
-        }
-        return code;
-    }
-    code = own_key_put(host, key);
-    return code == CLI_OK ? docker_config_use_helper(host) : code;
-}
-
-/* --- the registry ----------------------------------------------------------------------------- */
-
-void login_find_server(const char *host, struct cli_client *client, char server[LOGIN_SERVER_MAX])
-{
-    const struct cli_call call = {.method = "GET", .path = "/v2/", .is_repeated = true};
-    struct cli_reply reply = {.status = 0};
-    struct host read;
-
-    client->server = server;
-    if (strstr(host, "://") != NULL) {
-        snprintf(server, LOGIN_SERVER_MAX, "%s", host);
-        return;
-    }
-    snprintf(server, LOGIN_SERVER_MAX, "https://%s", host);
-    if (host_read(bytes_of_string(host), &read) && host_is_loopback(&read)) {
-        if (cli_request(client, &call, &reply) != CLI_OK) {
-            snprintf(server, LOGIN_SERVER_MAX, "http://%s", host);
-        }
-        cli_reply_release(&reply);
-    }
-}
-
-/* End the key that the client logs in with. */
-static int end_key(const struct cli_client *client)
-{
-    const struct cli_call call = {
-        .method = "DELETE", .path = KEYS "/this", .timeout_ms = END_MS, .is_repeated = true};
-    struct cli_reply reply;
-    int code = cli_request(client, &call, &reply);
-    long status = reply.status;
-
-    cli_reply_release(&reply);
-    /* 401: the key has ended already. 404: it is a password, or the registry has no keys. */
-    return code == CLI_OK && (status < 300 || status == 401 || status == 404) ? CLI_OK : CLI_FAILED;
-}
-
-int login_end(const char *host)
-{
-    struct own_key key;
-
-    if (!own_key_find(host, &key)) {
-        return CLI_OK;
-    }
-    if (key.server[0] != '\0' && !own_key_has_ended(&key)) {
-        const struct cli_client client = {.server = key.server,
-                                          .user = key.user,
-                                          .password = key.password,
-                                          .ca_file = key.ca_file[0] != '\0' ? key.ca_file : NULL};
-
-        if (end_key(&client) != CLI_OK) {
-            fprintf(stderr, "caisson: %s does not answer: the key expires on %s\n", host,
-                    key.expires);
-        }
-    }
-    own_key_release(&key);
-    return own_key_remove(host);
-}
-
-/* --- login ------------------------------------------------------------------------------------ */
-
 static const char *const login_usage =
-    "Usage: caisson login HOST [--user NAME] [--password-stdin | --password-file FILE]\n"
-    "                     [--source PROVIDER] [--device] [--expires 12h] [--name PLACE]\n"
-    "                     [--store] [--ca-file FILE]\n"
-    "       caisson login HOST --ci [--audience A] [--store] [--ca-file FILE]\n"
+    "Usage: caisson login [HOST] [OPTIONS]\n"
     "\n"
-    "Gets a key for this machine and gives it to docker, podman, skopeo, helm, oras and\n"
-    "crane. They ask docker-credential-caisson for it, which is this program under another\n"
-    "name. The commands of caisson use it, too. HOST is a host as in image names, or a URL.\n"
-    "It replaces --server URL.\n"
+    "Gets a key for this machine, and makes its registry the default for all commands\n"
+    "of caisson. HOST is a host as in image names, or a URL. docker, podman, skopeo,\n"
+    "helm, oras and crane use the key, too: they ask docker-credential-caisson, which\n"
+    "is this program under another name. If that is not in PATH, the key is written\n"
+    "into docker's config.json.\n"
     "\n"
-    "  --source PROVIDER     log in at this provider of single sign-on, in a browser; the\n"
-    "                        default, if the registry has one and no user is given\n"
+    "  --server URL          the same as HOST; default: CAISSON_URL, else the server\n"
+    "                        of your last login, else 127.0.0.1:5000\n"
+    "  --source PROVIDER     log in at this provider of single sign-on, in a browser;\n"
+    "                        the default, if there is one and no user is given\n"
     "  --device              the browser is on another device\n"
-    "  --user NAME           log in with a password; default: CAISSON_USER, else caisson asks\n"
-    "                        for the name\n"
+    "  --user NAME           log in with a password; default: CAISSON_USER, else\n"
+    "                        caisson asks for the name\n"
     "  --password-stdin      the password is on standard input\n"
-    "  --password-file FILE  or in the first line of a file, or in CAISSON_PASSWORD\n"
-    "  --expires TIME        time until the key expires: 12h by default, 30d at most\n"
-    "  --name PLACE          the key's name in lists; default: this machine's name. It replaces\n"
-    "                        the key of the same name\n"
-    "  --store               write the key into docker's config.json, for machines without\n"
-    "                        docker-credential-caisson\n"
-    "  --ca-file FILE        the CA of the server's certificate; default: CAISSON_CA_FILE\n"
-    "  --ci                  log a job in with the token of its platform, without a password:\n"
-    "                        GitHub Actions, GitLab CI, Buildkite, CircleCI, Kubernetes, or the\n"
-    "                        token in CAISSON_ID_TOKEN or CAISSON_ID_TOKEN_FILE\n"
+    "  --password-file FILE  the password; default: CAISSON_PASSWORD, else it asks\n"
+    "  --for DURATION        until the key expires: 12h by default, 30d at most\n"
+    "  --name PLACE          the key's name in lists; default: this machine's name.\n"
+    "                        It replaces the key of the same name\n"
+    "  --store               write the key into docker's config.json in any case\n"
+    "  --ci                  log a job in with the token of its platform: GitHub\n"
+    "                        Actions, GitLab CI, Buildkite, CircleCI, Kubernetes, or\n"
+    "                        that in CAISSON_ID_TOKEN or CAISSON_ID_TOKEN_FILE\n"
     "  --audience A          the audience of that token; default: HOST\n"
     "\n"
     "Examples:\n"
-    "  caisson login --ci registry.example.com\n"
     "  caisson login registry.example.com\n"
+    "  caisson login --ci registry.example.com\n"
     "  caisson login registry.example.com --user alice --password-stdin <password\n";
 
 static struct {
-    const char *user, *password_file, *ca_file, *expires, *place, *provider, *audience;
+    const char *server, *user, *password_file, *ca_file, *expires, *place, *provider, *audience;
     bool is_stored, reads_input, is_elsewhere, is_job;
 } given;
 
 struct login {
-    const char *host; /* As given on the command line. */
-    bool is_stored;
+    char *host; /* As in image names. */
     struct cli_client client;
-    char server[LOGIN_SERVER_MAX];
     char *user, *password; /* Owned; the client borrows them. */
 };
 
@@ -173,14 +92,17 @@ static void login_release(struct login *login)
     }
     free(login->password);
     free(login->user);
+    free(login->host);
 }
 
 static const struct cli_option login_options[] = {
+    CLI_OPTION("--server", given.server),
     CLI_OPTION("--user", given.user),
     CLI_OPTION("--password-stdin", given.reads_input),
     CLI_OPTION("--password-file", given.password_file),
     CLI_OPTION("--ca-file", given.ca_file),
-    CLI_OPTION("--expires", given.expires),
+    CLI_OPTION("--for", given.expires),
+    CLI_OLD_OPTION("--expires", given.expires),
     CLI_OPTION("--name", given.place),
     CLI_OPTION("--store", given.is_stored),
     CLI_OPTION("--ci", given.is_job),
@@ -190,22 +112,25 @@ static const struct cli_option login_options[] = {
     {0},
 };
 
-static int check_login(struct login *login)
+static int find_server(const struct cli_args *args, struct login *login)
 {
-    if (given.reads_input && login->client.password_file != NULL) {
+    struct cli_client *client = &login->client;
+    int code;
+
+    if (args->n > 0 && given.server != NULL) {
+        return cli_usage(args);
+    }
+    if (given.reads_input && client->password_file != NULL) {
         return cli_fail(CLI_USAGE, "--password-stdin and --password-file exclude each other");
     }
-    login->is_stored = given.is_stored || (given.is_job && !helper_is_installed());
-    if (!login->is_stored && !helper_is_installed()) {
-        return cli_fail(CLI_FAILED,
-                        "clients would not find docker-credential-" HELPER_NAME
-                        ": link this program under that name into a directory of PATH, or use "
-                        "--store");
+    client->server = cli_server_named(args->n > 0 ? args->items[0] : given.server);
+    client->ca_file = given.ca_file != NULL ? given.ca_file : cli_variable("CAISSON_CA_FILE");
+    login->host = own_key_host(client->server);
+    code = cli_server_find(client);
+    if (code == CLI_OK && args->n == 0 && given.server == NULL) {
+        cli_note("logging in at %s", client->server); /* Before a password goes there. */
     }
-    if (login->client.ca_file == NULL) {
-        login->client.ca_file = getenv("CAISSON_CA_FILE");
-    }
-    return login->client.ca_file == NULL ? CLI_OK : cli_check_pem(login->client.ca_file);
+    return code == CLI_OK && client->ca_file != NULL ? cli_check_pem(client->ca_file) : code;
 }
 
 /* Get the name and the password from options, the environment or the terminal. */
@@ -254,7 +179,7 @@ static void place_of_machine(char place[KEY_LABEL_MAX + 1])
     }
 }
 
-/* The body of POST KEYS. */
+/* The body of POST LOGIN_KEYS. */
 static json_t *new_key_request(void)
 {
     char place[KEY_LABEL_MAX + 1];
@@ -268,7 +193,7 @@ static json_t *new_key_request(void)
 
 static int get_key(struct login *login, json_t **out)
 {
-    const struct cli_call call = {.method = "POST", .path = KEYS, .body = new_key_request()};
+    const struct cli_call call = {.method = "POST", .path = LOGIN_KEYS, .body = new_key_request()};
 
     return cli_fetch(&login->client, &call, out);
 }
@@ -276,13 +201,12 @@ static int get_key(struct login *login, json_t **out)
 /* Log in with the job's own token, whose audience is the registry's host by default. */
 static int get_job_key(const struct login *login, json_t **out)
 {
-    char *host = own_key_host(login->host);
-    int code = cli_job_key(&login->client, given.audience != NULL ? given.audience : host, out);
+    int code =
+        cli_job_key(&login->client, given.audience != NULL ? given.audience : login->host, out);
 
     if (code == CLI_OK) {
         json_object_set_new(*out, "name", json_string("of this job"));
     }
-    free(host);
     return code;
 }
 
@@ -312,43 +236,86 @@ static int sign_on(struct login *login, json_t **out)
     return code;
 }
 
-static int keep(const struct login *login, const json_t *made)
+static void print_login(const char *host, const struct own_key *key, const json_t *made)
 {
     const char *name = json_member_string(made, "name");
+
+    if (cli_wants_data()) {
+        json_t *result = json_object();
+
+        cli_add_text(result, "server", key->server);
+        cli_add_text(result, "user", key->user);
+        cli_add_text(result, "key", name);
+        cli_add_text(result, "expires", key->expires);
+        cli_print_data(result);
+        json_decref(result);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", key->user);
+    } else {
+        cli_line("logged in at %s as %s until %s (key %s)", host, key->user,
+                 CLI_TIME(cli_time_of(json_object_get(made, "expires"))),
+                 name != NULL ? name : "?");
+    }
+}
+
+/* Give the key to our own commands first: they keep it even if docker cannot be told. */
+static int hand_out(const char *host, const struct own_key *key)
+{
+    const char *named = cli_variable("CAISSON_URL");
+    char *preferred = own_key_host(named != NULL ? named : host);
+    bool is_stored = given.is_stored || !helper_is_installed();
+    int own = own_key_put(host, key), code;
+
+    /* Jobs may have no home to write to, and name their server anyway. */
+    (void)cli_server_remember(host, key, is_stored);
+    if (is_stored) {
+        code = docker_config_store(host, key->user, key->password);
+    } else {
+        code = own == CLI_OK ? docker_config_use_helper(host) : own;
+    }
+    if (code != CLI_OK && own == CLI_OK) {
+        cli_note("caisson is logged in at %s, but docker, podman and skopeo are not", host);
+    } else if (code == CLI_OK && is_stored && !given.is_stored && !given.is_job) {
+        cli_note("docker-credential-" HELPER_NAME " is not in PATH, so the key is in docker's "
+                 "config.json");
+    }
+    if (strcmp(preferred, host) != 0) {
+        cli_note("CAISSON_URL is set, so commands still go to %s", preferred);
+    }
+    free(preferred);
+    return code;
+}
+
+static int keep(const struct login *login, const json_t *made)
+{
     const char *expires = json_member_string(made, "expires");
     const char *named = login->client.ca_file;
-    char *ca_file = named != NULL ? realpath(named, NULL) : NULL; /* Logout may run elsewhere. */
-    char *host = own_key_host(login->host);
+    char *ca_file = named != NULL ? realpath(named, NULL) : NULL; /* Commands may run elsewhere. */
     struct own_key key = {.server = memory_string(login->client.server),
                           .user = memory_string(json_member_string(made, "username")),
                           .password = memory_string(json_member_string(made, "password")),
                           .expires = memory_string(expires != NULL ? expires : ""),
                           .ca_file = ca_file != NULL ? ca_file : memory_string("")};
-    int code = login_keep(host, &key, login->is_stored);
+    int code = hand_out(login->host, &key);
 
     if (code == CLI_OK) {
-        cli_line("logged in at %s as %s until %s (key %s)", host, key.user, key.expires,
-                 name != NULL ? name : "?");
+        print_login(login->host, &key, made);
     }
     own_key_release(&key);
-    free(host);
     return code;
 }
 
 static int run_login(const struct cli_args *args)
 {
     struct login login = {
-        .host = args->items[0],
         .client = {.user = given.user,
                    .password_file = given.password_file,
-                   .ca_file = given.ca_file,
                    .ignores_login = true}, /* The stored login may have ended. */
     };
     json_t *made = NULL;
-    int code = check_login(&login);
+    int code = find_server(args, &login);
 
     if (code == CLI_OK) {
-        login_find_server(login.host, &login.client, login.server);
         code = given.is_job ? get_job_key(&login, &made) : sign_on(&login, &made);
     }
     if (code == CLI_OK && made == NULL && !given.is_job) {
@@ -357,7 +324,8 @@ static int run_login(const struct cli_args *args)
     }
     if (code == CLI_OK && (json_member_string(made, "username") == NULL ||
                            json_member_string(made, "password") == NULL)) {
-        code = cli_fail(CLI_FAILED, "%s returned no key: is it a Caisson registry?", login.server);
+        code = cli_fail(CLI_FAILED, "%s returned no key: is it a Caisson registry?",
+                        login.client.server);
     }
     if (code == CLI_OK) {
         code = keep(&login, made);
@@ -367,65 +335,9 @@ static int run_login(const struct cli_args *args)
     return code;
 }
 
-/* --- logout ----------------------------------------------------------------------------------- */
-
-static const char *const logout_usage =
-    "Usage: caisson logout HOST [--ca-file FILE]\n"
-    "\n"
-    "Ends the key that `caisson login HOST` got, at the registry and for all of your clients.\n"
-    "HOST replaces --server URL.\n"
-    "\n"
-    "Example:\n"
-    "  caisson logout registry.example.com\n";
-
-/* End the key in docker's file, if `caisson login --store` put it there. */
-static void end_stored(const char *typed, const char *host, const char *ca_file)
-{
-    char server[LOGIN_SERVER_MAX], *user, *password;
-    struct cli_client client = {.ca_file = ca_file};
-
-    if (!docker_config_find(host, &user, &password)) {
-        return;
-    }
-    if (strncmp(password, "cai_", 4) == 0) {
-        login_find_server(typed, &client, server);
-        client.user = user;
-        client.password = password;
-        if (end_key(&client) != CLI_OK) {
-            fprintf(stderr, "caisson: %s does not answer: the key ends by itself\n", host);
-        }
-    }
-    memory_wipe(password, strlen(password));
-    free(password);
-    free(user);
-}
-
-static const struct cli_option logout_options[] = {CLI_OPTION("--ca-file", given.ca_file), {0}};
-
-static int run_logout(const struct cli_args *args)
-{
-    const char *ca_file = given.ca_file != NULL ? given.ca_file : getenv("CAISSON_CA_FILE");
-    char *host = own_key_host(args->items[0]);
-    int code;
-
-    end_stored(args->items[0], host, ca_file);
-    code = login_end(host);
-    if (code == CLI_OK) {
-        code = docker_config_forget(host);
-    }
-    if (code == CLI_OK) {
-        cli_line("logged out of %s", host);
-    }
-    free(host);
-    return code;
-}
-
 const struct cli_command cli_login_commands[] = {
-    {"login", CLI_KEPT, "log in with docker and other clients", login_usage,
-     CLI_ACTION(run_login, {1, 1, "name one registry: caisson login registry.example.com"},
+    {"login", CLI_KEPT, "log in, also for docker and podman", login_usage,
+     CLI_ACTION(run_login, {0, 1, "name one registry: caisson login registry.example.com"},
                 login_options, .is_standalone = true)},
-    {"logout", CLI_KEPT, "revoke that login", logout_usage,
-     CLI_ACTION(run_logout, {1, 1, "name one registry: caisson logout registry.example.com"},
-                logout_options, .is_standalone = true)},
     {0},
 };

@@ -5,7 +5,7 @@
 /* The tables of commands. The help sorts their rows by noun (cli/program/grammar.c). */
 /* clang-format off */
 #define TABLES(X)                                                                                  \
-    X(cli_program_commands)                                                                        \
+    X(cli_program_commands) X(cli_logout_commands) X(cli_whoami_commands)                          \
     X(cli_serve_commands) X(cli_health_commands) X(cli_cluster_init_commands)                      \
     X(cli_cluster_join_commands) X(cli_cluster_commands) X(cli_recover_commands)                   \
     X(cli_doctor_commands) X(cli_config_commands) X(cli_leader_commands) X(cli_member_commands)    \

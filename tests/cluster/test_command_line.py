@@ -58,7 +58,7 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
     (["serve", "--config"], "needs a value"),
     (["serve", "extra"], "no argument 'extra'"),
     (["cluster", "status", "-o", "xml"], "json or table"),
-    (["cluster", "status", "--server", "localhost"], "is a URL"),
+    (["cluster", "status", "--server", "ftp://localhost"], "is a URL"),
     (["cluster", "join", "--data-dir", "x", "--name", "y", "--token", "t"], "--peer is needed"),
     (["user", "add", "a b"], "name one user"),
     (["group", "remove", ""], "name one group"),

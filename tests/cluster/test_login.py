@@ -133,8 +133,6 @@ def test_what_is_refused(cluster, person):
     server = host(cluster, 1)
     wrong = person.call(caisson.BINARY, "login", server, "--user", person.login[0], "--password-stdin", text="wrong")
     assert wrong.returncode == 1 and "401" in wrong.stderr and not person.config.exists()
-    alone = person.call(caisson.BINARY, "login", server, PATH="/usr/bin:/bin")
-    assert alone.returncode == 1 and "--store" in alone.stderr
     person.config.parent.mkdir()
     for content, word in (("{broken", "was not changed"), ('{"credsStore": "desktop"}', "--store")):
         person.config.write_text(content)

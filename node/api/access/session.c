@@ -14,6 +14,7 @@
 #include "node/http/response.h"
 #include "node/http/session.h"
 #include "promotion/view.h"
+#include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
@@ -40,11 +41,19 @@ static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
 
 static enum error session_view(struct api_call *call)
 {
+    struct bytes hash = exchange_login_key(call->exchange);
     struct session_login session;
+    struct login_key key;
 
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
     call->answer = person_json(call->exchange, call->txn,
                                session_of(call->exchange, &session) == OK ? &session : NULL);
+    if (hash.size > 0 && catalog_login_key(call->txn, hash, &key) == OK) {
+        json_object_set_new(call->answer, "key",
+                            json_pack("{s:o, s:o}", "name", view_text(key.name), "expires",
+                                      view_time(key.ends_ms)));
+    }
+    json_object_set_new(call->answer, "job", json_deep_copy(exchange_job(call->exchange)));
     return OK;
 }
 

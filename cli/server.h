@@ -1,0 +1,30 @@
+#ifndef CLI_SERVER_H
+#define CLI_SERVER_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+/* Which registry a command talks to, and what `caisson login` remembers about it beyond the
+ * session, in login.json of own_state_path(). That file holds no secret. */
+
+struct cli_client;
+struct own_key;
+
+/* The server that a command line means: `named` unless that is NULL, else CAISSON_URL, else that of
+ * the last login, else the default. A URL or a host, which lasts until the next call. */
+const char *cli_server_named(const char *named);
+/* Turn client->server into a URL, if it is a host as in image names. On this machine it
+ * tries with and without TLS. Other hosts need TLS, unless the user's login there was without it
+ * and the client does not ignore logins. A client without a CA file gets that of the login. The
+ * texts last until the next call. CLI_OK, or CLI_USAGE after a message. */
+int cli_server_find(struct cli_client *client) MUST_USE;
+
+/* Make the key's server the default. is_stored: the key is in docker's file, which other programs
+ * write, too. CLI_OK, or an exit code after a message, as for the next. */
+int cli_server_remember(const char *host, const struct own_key *key, bool is_stored);
+int cli_server_forget(const char *host);
+/* Did `caisson login` store this password in docker's file? */
+bool cli_server_has_stored(const char *host, const char *password);
+
+#endif
