@@ -29,11 +29,13 @@ static const char *const usage =
     "  --workers N           threads that serve clients (default: cores - 1)\n"
     "  --log-level LEVEL     debug, info, warn or error\n"
     "  --init                create a one-node registry in an empty data directory\n"
-    "  --check               check the configuration, the data directory and the ports, and exit\n"
+    "  --check               check the configuration, the data directory and the\n"
+    "                        ports, and exit\n"
     "\n"
-    "Without --config and --data-dir, it creates a one-node registry in ./caisson-data and\n"
-    "prints the admin's password once. No login is needed, because only this machine can reach\n"
-    "it. With a --listen that other machines can reach, clients have to log in.\n"
+    "Without --config and --data-dir, it creates a one-node registry in\n"
+    "./caisson-data and prints the admin's password once. No login is needed, because\n"
+    "only this machine can reach it. With a --listen that other machines can reach,\n"
+    "clients have to log in.\n"
     "\n"
     "Examples:\n"
     "  caisson serve\n"
@@ -174,7 +176,7 @@ static int run_serve(const struct cli_args *args)
 }
 
 const struct cli_command cli_serve_commands[] = {
-    {"serve", CLI_KEPT, "run a node", usage,
+    {"serve", CLI_KEPT, "run a node; without options, one on 127.0.0.1:5000", usage,
      CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true,
                 .has_no_results = true)},
     {0},

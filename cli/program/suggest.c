@@ -126,7 +126,7 @@ int cli_unknown_command(const struct cli_command *commands, const char *first, c
             n++;
         }
     }
-    if (n == 0 && cli_command_named(commands, "repository", translate(first)) != NULL) {
+    if (n == 0 && cli_command_named(commands, "user", translate(first)) != NULL) {
         fprintf(stderr, "A noun comes first: caisson NOUN %s\n", translate(first));
     }
     fprintf(stderr, "`caisson --help` lists the commands and nouns.\n");

@@ -136,6 +136,18 @@ def test_a_certificate_is_a_login(node, authority):
     assert node.call("/v2/", client=web, login=("admin", "wrong")).status == 401
 
 
+def test_caisson_login_remembers_the_ca(node, tmp_path):
+    def run(*arguments, **environment):
+        return subprocess.run([caisson.BINARY, *arguments], capture_output=True, text=True, timeout=120, check=False,
+                              env={"HOME": str(tmp_path), **environment})
+    login = ("login", node.url.removeprefix("https://"), "--user", node.admin[0])
+    assert "--ca-file" in run(*login, CAISSON_PASSWORD=node.admin[1]).stderr
+    assert run(*login, "--ca-file", node.directory / "certificate.pem", CAISSON_PASSWORD=node.admin[1]).returncode == 0
+    assert node.url in run("whoami").stdout
+    done = run("logout")
+    assert done.returncode == 0 and done.stderr == ""
+
+
 def test_what_does_not_count(node, authority, tmp_path):
     stranger = Authority(tmp_path / "stranger").client("web", WEB)
     for client, words in ((authority.client("other", OTHER), f"'{OTHER}'"), (stranger, "vouches for it")):

@@ -9,11 +9,13 @@ import subprocess
 
 import caisson
 
+COMMAND = r"[a-z][a-z-]*(?: [a-z][a-z-]*)?"
 
-def facts(keys):
+
+def facts(keys, commands=()):
     """All that holds for build/caisson. keys: the configuration keys to look for, as the program
-    does not list them."""
-    yield from _commands()
+    does not list them. commands: the same for old spellings."""
+    yield from _commands(commands)
     with contextlib.closing(caisson.Cluster(nodes=1)) as node:
         yield from (f"key {key}" for key in keys if _is_key(node.dir / "key.yaml", key))
         yield from _metrics(node.call(1, "/metrics").body.decode())
@@ -44,14 +46,14 @@ def _takes(command, options):
     return done.returncode == 64 and "--no-such-option" in done.stderr
 
 
-def _commands():
-    overview = _say("--help")
+def _commands(known):
+    overview = _say("--help") + _say("help", "--all")
     if _say("--version"):
         yield "program --version"
     yield from (f"program help --completion {shell}" for shell in ("bash", "zsh", "fish")
                 if "caisson" in _say("help", "--completion", shell))
     yield from (f"environment {name}" for name in re.findall(r"\bCAISSON_[A-Z_]+", overview))
-    for name in re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  ", overview, re.M):
+    for name in {*re.findall(rf"^  ({COMMAND})  ", overview, re.M), *known}:
         text = _say(*name.split(), "--help")
         if not text:
             continue

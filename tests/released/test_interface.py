@@ -1,5 +1,6 @@
 """What a release offered to scripts is there for good: each line of its interface.txt holds."""
 import pathlib
+import re
 
 import pytest
 
@@ -12,7 +13,9 @@ LISTS = sorted(pathlib.Path(__file__).parent.glob("*/interface.txt"))
 @pytest.fixture(scope="module")
 def facts():
     lines = {line for path in LISTS for line in path.read_text().splitlines()}
-    return set(interface.facts([line.removeprefix("key ") for line in lines if line.startswith("key ")]))
+    keys = [line.removeprefix("key ") for line in lines if line.startswith("key ")]
+    commands = [line.removeprefix("command ") for line in lines if re.fullmatch(f"command {interface.COMMAND}", line)]
+    return set(interface.facts(keys, commands))
 
 
 @pytest.mark.parametrize("path", LISTS, ids=lambda path: path.parent.name)

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/table.h"
 #include "tests/lib/test.h"
 
@@ -45,7 +46,7 @@ static int start(const struct cli_action *action, const char *line)
         argv[argc++] = strsep(&rest, " ");
     }
     given = (struct options){0};
-    return cli_start(action, argc, argv);
+    return cli_start(&(struct cli_command){.name = "command", .action = action}, argc, argv);
 }
 
 static void test_cli_start__sets_options_and_passes_the_rest(void **state)
@@ -59,7 +60,7 @@ static void test_cli_start__sets_options_and_passes_the_rest(void **state)
     assert_int_equal(given.list.n, 2);
     assert_int_equal(seen.n, 2);
     assert_string_equal(seen.items[1], "--b");
-    assert_true(cli_client_wants_json(seen.client));
+    assert_true(cli_wants_data());
     assert_non_null(seen.client->server);
 }
 
