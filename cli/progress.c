@@ -16,13 +16,15 @@ bool progress_is_shown(void)
     return terminal_has_status();
 }
 
-void progress_format(const char *what, uint64_t done, uint64_t all, uint64_t rate,
-                     char text[PROGRESS_TEXT_MAX])
+void progress_format(const struct progress *progress, uint64_t rate, char text[PROGRESS_TEXT_MAX])
 {
+    uint64_t done = progress->done, all = progress->all;
     bool has_total = all > 0 && done <= all;
-    int at = snprintf(text, PROGRESS_TEXT_MAX, "%.40s  %s", what, CLI_SIZE(done));
+    int at = snprintf(text, PROGRESS_TEXT_MAX, "%.40s  %s", progress->what, CLI_SIZE(done));
 
-    if (has_total) {
+    if (has_total && progress->is_growing) {
+        at += snprintf(text + at, PROGRESS_TEXT_MAX - (size_t)at, " of %s so far", CLI_SIZE(all));
+    } else if (has_total) {
         at += snprintf(text + at, PROGRESS_TEXT_MAX - (size_t)at, " of %s  %d%%", CLI_SIZE(all),
                        (int)(100.0 * (double)done / (double)all));
     }
@@ -39,7 +41,7 @@ static void draw(struct progress *progress, uint64_t rate)
 {
     char text[PROGRESS_TEXT_MAX];
 
-    progress_format(progress->what, progress->done, progress->all, rate, text);
+    progress_format(progress, rate, text);
     terminal_status(text);
 }
 
@@ -94,11 +96,6 @@ uint64_t progress_add(struct progress *progress, uint64_t bytes)
     return progress->moved += bytes;
 }
 
-void progress_skip(struct progress *progress, uint64_t bytes)
-{
-    progress->done += bytes;
-}
-
 void progress_take_back(struct progress *progress, uint64_t bytes)
 {
     progress->done -= bytes;
@@ -107,6 +104,23 @@ void progress_take_back(struct progress *progress, uint64_t bytes)
 void progress_expect(struct progress *progress, uint64_t bytes)
 {
     progress->all += bytes;
+    progress->is_growing = true;
+}
+
+void progress_item_add(struct progress_item *item, uint64_t bytes)
+{
+    item->at += bytes;
+    (void)progress_add(item->progress, bytes);
+}
+
+void progress_item_seek(struct progress_item *item, uint64_t at)
+{
+    if (at < item->at) {
+        progress_take_back(item->progress, item->at - at);
+    } else {
+        item->progress->done += at - item->at;
+    }
+    item->at = at;
 }
 
 void progress_wait(uint64_t began_ms, const char *format, ...)

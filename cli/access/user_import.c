@@ -5,12 +5,14 @@
 #include "base/plain_text.h"
 #include "base/text/odd_character.h"
 #include "cli/access/grants.h"
+#include "cli/access/harbor_import.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
+#include "cli/transfer/import.h"
 #include "store/catalog/access/account_name.h"
 
 #include <stdio.h>
@@ -24,20 +26,33 @@
 static struct {
     const char *file;
     struct cli_list grants;
+    struct import_order harbor;
 } given;
 
 static const char *const import_usage =
-    "Usage: caisson user import --htpasswd FILE [OPTIONS]\n"
+    "Usage: caisson user import --htpasswd FILE [--grant ACTIONS:PATTERN]...\n"
+    "       caisson user import --from URL [OPTIONS]\n"
     "\n"
-    "  --htpasswd FILE          the file ('-': standard input)\n"
-    "  --grant ACTIONS:PATTERN  what each user may do, as for `caisson user create`\n"
+    "  --htpasswd FILE              the file ('-': standard input)\n"
+    "  --grant ACTIONS:PATTERN      what each of its users may do\n"
+    "  --from URL                   a Harbor\n"
+    "  --source-user NAME           an administrator there\n"
+    "  --source-password-file FILE  the password ('-': standard input)\n"
+    "  --source-ca-file FILE        the CA of its certificate\n"
+    "  --repositories PATTERN       as for `caisson image import`\n"
+    "  --into PREFIX                the same\n"
+    "  --map 'FROM=TO'              the same\n"
     "\n"
-    "Imports users with their passwords, which must be bcrypt hashes, as\n"
-    "`htpasswd -B` writes them. Lines with other hashes are reported and skipped.\n"
+    "From a file, it imports users with their passwords, which must be bcrypt hashes,\n"
+    "as `htpasswd -B` writes them. Lines with other hashes are reported and skipped.\n"
     "Existing users stay unchanged.\n"
     "\n"
-    "Example:\n"
-    "  caisson user import --htpasswd htpasswd --grant 'pull:**'\n";
+    "From Harbor, it imports users, rights, robots and quotas, and prints the new\n"
+    "passwords and keys once. At a terminal it shows them first, and asks.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson user import --htpasswd htpasswd --grant 'pull:**'\n"
+    "  caisson user import --from https://harbor.example.com --dry-run\n";
 
 struct import {
     struct cli_client client;
@@ -199,8 +214,23 @@ static int import_all(struct import *import, struct bytes text)
 static const struct cli_option options[] = {
     CLI_OPTION("--htpasswd", given.file),
     CLI_OPTION("--grant", given.grants),
+    CLI_OPTION("--from", given.harbor.from.location),
+    CLI_OPTION("--repositories", given.harbor.only),
+    IMPORT_SOURCE_OPTIONS(given.harbor),
     {0},
 };
+
+static int run_harbor(const struct cli_args *args)
+{
+    struct cli_args new_form = *args;
+
+    if (given.file != NULL || given.grants.n > 0) {
+        return cli_fail(CLI_USAGE, "--from takes users and rights from Harbor, so it takes neither "
+                                   "--htpasswd nor --grant");
+    }
+    new_form.spelling = CLI_NEW; /* No released script has --from, so it may ask. */
+    return harbor_import(&new_form, &given.harbor, !args->is_dry_run);
+}
 
 static int run_import(const struct cli_args *args)
 {
@@ -210,6 +240,9 @@ static int run_import(const struct cli_args *args)
     struct bytes text;
     int code;
 
+    if (given.harbor.from.location != NULL) {
+        return run_harbor(args);
+    }
     if (given.file == NULL) {
         return cli_usage(args);
     }
@@ -232,6 +265,7 @@ static int run_import(const struct cli_args *args)
 
 const struct cli_command cli_user_import_commands[] = {
     {"user import", CLI_KEPT, "import users of another registry", import_usage,
-     CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE"}, options, .changes = true)},
+     CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE, or a Harbor: --from URL"},
+                options, .changes = true)},
     {0},
 };

@@ -1,9 +1,9 @@
 #ifndef CLI_BACKUP_BACKUP_H
 #define CLI_BACKUP_BACKUP_H
 
-/* The --help text about PLACE, and the heading that all of these commands share. */
+/* The --help text about PLACE, which all of these commands share. */
 #define BACKUP_PLACE_USAGE                                                                         \
-    "PLACE is a directory, or rclone:REMOTE:PATH for a bucket or other storage that rclone\n"      \
-    "supports: 'rclone config' creates a REMOTE.\n"
+    "PLACE is a directory, or rclone:REMOTE:PATH for a bucket or other storage that\n"             \
+    "rclone supports: 'rclone config' creates a REMOTE.\n"
 
 #endif

@@ -97,6 +97,45 @@ bool content_path_digest(const char *path, struct digest *out)
     return strcmp(path, again) == 0;
 }
 
+/* --- what a backup store lacks ---------------------------------------------------------------- */
+
+struct search {
+    const struct contents *contents;
+    bool *is_there;
+};
+
+/* Files get their names when they are complete, so comparing the size is enough. */
+static void visit_file(void *data, const char *path, uint64_t size)
+{
+    const struct search *search = data;
+    struct digest digest;
+    const struct content_item *item =
+        content_path_digest(path, &digest) ? contents_find(search->contents, &digest) : NULL;
+
+    if (item != NULL && item->size == size) {
+        search->is_there[item - search->contents->items] = true;
+    }
+}
+
+enum error contents_lacking(const struct contents *contents, struct backup_store *store,
+                            size_t *numbers, size_t *n, uint64_t *bytes, struct reason *why)
+{
+    struct search search = {contents, memory_zero((contents->n + 1) * sizeof(bool))};
+    enum error error = store != NULL ? backup_store_list(store, "blobs", visit_file, &search, why)
+                                     : OK;
+
+    *n = 0;
+    *bytes = 0;
+    for (size_t i = 0; i < contents->n && error == OK; i++) {
+        if (!search.is_there[i]) {
+            numbers[(*n)++] = i;
+            *bytes += contents->items[i].size;
+        }
+    }
+    free(search.is_there);
+    return error;
+}
+
 /* --- reading ---------------------------------------------------------------------------------- */
 
 struct reading {
@@ -110,6 +149,7 @@ struct reading {
 static enum error read_one(struct reading *reading, const struct backup_store_loan *loan,
                            const char *path, const struct content_item *item, struct reason *why)
 {
+    struct progress_item progress = {.progress = &reading->progress};
     char whole[PATH_MAX];
     enum error error;
     int fd;
@@ -121,8 +161,8 @@ static enum error read_one(struct reading *reading, const struct backup_store_lo
     if (fd < 0 && errno != ENOENT) {
         return fail_errno(why, errno, "%s", whole);
     }
-    error = reading->take(reading->data, item, fd, why);
-    progress_add(&reading->progress, item->size);
+    error = reading->take(reading->data, item, fd, &progress, why);
+    progress_item_seek(&progress, item->size);
     if (fd >= 0) {
         close(fd);
     }
@@ -170,12 +210,12 @@ static enum error read_range(void *data, size_t from, size_t to, struct reason *
 }
 
 enum error contents_read(const struct contents *contents, struct backup_store *store,
-                         content_take take, void *data, struct reason *why)
+                         const char *what, content_take take, void *data, struct reason *why)
 {
     struct reading reading = {.contents = contents, .store = store, .take = take, .data = data};
     enum error error;
 
-    progress_begin(&reading.progress, "Reading", contents->bytes);
+    progress_begin(&reading.progress, what, contents->bytes);
     error = parallel_run(contents->n, LENT_FILES, read_range, &reading, why);
     progress_end(&reading.progress);
     return error;

@@ -12,6 +12,7 @@
 /* The blobs and manifests that a state refers to, by digest. */
 
 struct catalog;
+struct progress_item;
 
 struct content_item {
     struct digest digest;
@@ -36,11 +37,19 @@ void content_path(const struct digest *digest, char path[BACKUP_STORE_PATH_MAX])
 /* The digest of such a path; false for any other path. */
 bool content_path_digest(const char *path, struct digest *out);
 
+/* Find the items that a backup store lacks (NULL: all): their numbers, for which there must be
+ * room, how many they are, and their bytes. */
+enum error contents_lacking(const struct contents *contents, struct backup_store *store,
+                            size_t *numbers, size_t *n, uint64_t *bytes,
+                            struct reason *why) MUST_USE;
+
 /* Read all items from a backup store, with several threads. take gets the open file of each, or fd
- * -1 if the backup store does not have it. The first error of take ends the reading. */
+ * -1 if the backup store does not have it. The first error of take ends the reading.
+ * what: for the progress line, which take moves. */
 typedef enum error (*content_take)(void *data, const struct content_item *item, int fd,
-                                   struct reason *why);
+                                   struct progress_item *progress, struct reason *why);
 enum error contents_read(const struct contents *contents, struct backup_store *store,
-                         content_take take, void *data, struct reason *why) MUST_USE;
+                         const char *what, content_take take, void *data,
+                         struct reason *why) MUST_USE;
 
 #endif

@@ -16,6 +16,7 @@
 #include "cli/backup/contents.h"
 #include "cli/backup/notes.h"
 #include "cli/backup/parallel.h"
+#include "cli/backup/preview.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
@@ -24,6 +25,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/transfer/source.h"
 #include "store/catalog/catalog_read.h"
@@ -48,25 +50,26 @@ static struct {
 } given;
 
 static const char *const create_usage =
-    "Usage: caisson backup create --to PLACE [--keep N] [--rate RATE] [CLIENT OPTIONS]\n"
+    "Usage: caisson backup create PLACE [OPTIONS]\n"
     "\n"
-    "Copies a running cluster: users, rights, settings, promotions, history, and every image, as\n"
-    "of one moment. Copies only content that PLACE does not have yet. If it is interrupted, run\n"
-    "it again: it continues where it stopped. Only administrators may do this.\n"
-    "\n" BACKUP_PLACE_USAGE "\n"
-    "Protect PLACE like a password: it holds the hashes of all passwords, and the cluster's keys.\n"
-    "\n"
-    "  --to PLACE   an empty directory, or one with earlier backups\n"
-    "  --keep N     afterwards, remove all but the newest N backups, and the content that only\n"
-    "               those had\n"
+    "  --keep N     afterwards, remove all but the newest N backups, and the content\n"
+    "               that only those had\n"
     "  --rate RATE  limit in bytes a second, such as 50MB\n"
     "\n"
-    "Exit codes: 0, or 1 if the cluster has lost some content, or only nodes that do not answer\n"
+    "Copies a running cluster as of one moment: users, rights, settings, promotions,\n"
+    "history, and every image. Copies only content that PLACE does not have yet. If\n"
+    "it is interrupted, run it again: it continues where it stopped. Only\n"
+    "administrators may do this.\n"
+    "\n" BACKUP_PLACE_USAGE
+    "It must be empty, or have earlier backups. Protect it like a password: it holds\n"
+    "the hashes of all passwords, and the cluster's keys.\n"
+    "\n"
+    "Exit code 1: the cluster has lost some content, or only nodes that do not answer\n"
     "have it; the backup then has everything else.\n"
     "\n"
     "Examples:\n"
-    "  caisson backup create --to /mnt/backup --user admin --password-file pw\n"
-    "  caisson backup create --to rclone:s3:bucket/caisson --keep 14\n";
+    "  caisson backup create /mnt/backup\n"
+    "  caisson backup create rclone:s3:bucket/caisson --keep 14\n";
 
 struct creation {
     struct cli_client client;
@@ -83,8 +86,7 @@ struct creation {
     bool has_state;   /* The draft of the state waits until its content is copied. */
     bool is_complete; /* True even if older backups cannot be removed. */
     struct contents contents;
-    size_t *needed; /* First 1 for each item that the backup store has, then the missing items'
-                       numbers. */
+    size_t *needed; /* The numbers of the items that the backup store lacks. */
     size_t n_needed;
     uint64_t needed_bytes;
     struct progress progress;
@@ -110,36 +112,14 @@ static void read_cluster(struct creation *creation, struct catalog *catalog)
     catalog_read_end(&txn);
 }
 
-/* Files get their names when they are complete, so comparing the size is enough. */
-static void have_visit(void *data, const char *path, uint64_t size)
-{
-    struct creation *creation = data;
-    const struct content_item *item;
-    struct digest digest;
-
-    if (content_path_digest(path, &digest)) {
-        item = contents_find(&creation->contents, &digest);
-        if (item != NULL && item->size == size) {
-            creation->needed[item - creation->contents.items] = 1;
-        }
-    }
-}
-
 /* Find the items that the backup store does not have. */
 static enum error find_needed(struct creation *creation, struct reason *why)
 {
     const struct contents *contents = &creation->contents;
-    enum error error;
 
     creation->needed = memory_zero((contents->n + 1) * sizeof *creation->needed);
-    error = backup_store_list(creation->store, "blobs", have_visit, creation, why);
-    for (size_t i = 0; i < contents->n && error == OK; i++) {
-        if (creation->needed[i] == 0) {
-            creation->needed[creation->n_needed++] = i;
-            creation->needed_bytes += contents->items[i].size;
-        }
-    }
-    return error;
+    return contents_lacking(contents, creation->store, creation->needed, &creation->n_needed,
+                            &creation->needed_bytes, why);
 }
 
 static enum error take_state(struct creation *creation, struct reason *why)
@@ -401,7 +381,7 @@ static enum error remove_old(struct creation *creation, struct reason *why)
     enum error error;
 
     note_take_back(creation->store, &creation->note);
-    error = prune(creation->store, creation->n_kept, why);
+    error = prune(creation->store, &(struct prune_order){.n_kept = creation->n_kept}, why);
     if (error == ERROR_BUSY) { /* The next run will remove them. */
         cli_note("older backups stay this time: %s", why->text);
         return OK;
@@ -444,7 +424,6 @@ static enum error make(struct creation *creation, struct reason *why)
 static int report(const struct creation *creation)
 {
     size_t n_missing = json_array_size(creation->missing) - creation->n_cached - creation->n_away;
-    char all[BYTE_SIZE_TEXT_MAX], copied[BYTE_SIZE_TEXT_MAX];
 
     if (cli_wants_data()) {
         json_t *body =
@@ -457,11 +436,12 @@ static int report(const struct creation *creation)
 
         cli_print_data(body);
         json_decref(body);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", creation->name);
     } else {
-        byte_size_format(creation->contents.bytes, all);
-        byte_size_format(creation->progress.done, copied);
         cli_line("Backup %s: %zu blob%s and manifests, %s, of which %s were copied", creation->name,
-                 creation->contents.n, cli_plural((int64_t)creation->contents.n), all, copied);
+                 creation->contents.n, cli_plural((int64_t)creation->contents.n),
+                 CLI_SIZE(creation->contents.bytes), CLI_SIZE(creation->progress.done));
         if (creation->n_cached > 0) {
             cli_line("%zu cached ones of other registries were left out: they have been evicted",
                      creation->n_cached);
@@ -476,7 +456,7 @@ static int report(const struct creation *creation)
     if (creation->n_away > 0) {
         (void)cli_fail(CLI_FAILED,
                        "%zu of them are only at nodes that do not answer: run this command again "
-                       "when `caisson cluster status` shows these nodes. No older backup was "
+                       "when `caisson status` shows these nodes. No older backup was "
                        "removed",
                        creation->n_away);
     }
@@ -509,7 +489,7 @@ static int read_options(struct creation *creation)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--to", given.to),
+    CLI_OLD_OPTION("--to", given.to),
     CLI_OPTION("--keep", given.keep),
     CLI_OPTION("--rate", given.rate_text),
     {0},
@@ -522,14 +502,18 @@ static int run_create(const struct cli_args *args)
     enum error error;
     int code;
 
-    if (given.to == NULL) {
+    if ((args->n == 0) == (given.to == NULL)) {
         return cli_usage(args);
     }
+    given.to = args->n > 0 ? args->items[0] : given.to;
     code = read_options(&creation);
     if (code != CLI_OK) {
         return code;
     }
     (void)signal(SIGPIPE, SIG_IGN);
+    if (args->is_dry_run) {
+        return backup_preview(args->client, given.to, creation.n_kept);
+    }
     CHECK(uv_mutex_init(&creation.lock) == 0);
     creation.missing = json_array();
     creation.taken_ms = clock_wall_ms();
@@ -552,6 +536,6 @@ static int run_create(const struct cli_args *args)
 
 const struct cli_command cli_backup_commands[] = {
     {"backup create", CLI_KEPT, "copy a running cluster, or what is new in it", create_usage,
-     CLI_ACTION(run_create, {0, 0, "name the place of the backup: --to PLACE"}, options)},
+     CLI_ACTION(run_create, {0, 1, "name one place for the backup"}, options, .changes = true)},
     {0},
 };

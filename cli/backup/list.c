@@ -1,25 +1,36 @@
-/* `caisson backup list`. */
+/* `caisson backup list`, `show` and `delete`. */
 
 #include "base/error.h"
 #include "cli/backup/backup.h"
+#include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
 #include <stdio.h>
 #include <string.h>
 
+static struct {
+    const char *backup;
+} given;
+
+/* --- list ------------------------------------------------------------------------------------- */
+
 static const char *const list_usage =
-    "Usage: caisson backup list PLACE [-o json]\n"
+    "Usage: caisson backup list PLACE\n"
     "\n"
-    "Lists the complete backups in PLACE, the newest first. To create a cluster from one, use\n"
-    "`backup restore --data-dir`.\n"
+    "Lists the complete backups in PLACE, the newest first. To create a cluster from\n"
+    "one, use `backup restore --data-dir`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0, or 1 if one of them is damaged.\n"
+    "Exit code 1: one of them is damaged.\n"
     "\n"
     "Example:\n"
     "  caisson backup list /mnt/backup\n";
@@ -55,10 +66,11 @@ static void print_list(const json_t *list)
 {
     static const struct cli_column columns[] = {
         {"BACKUP", "backup"},
-        {"TAKEN", "taken", .absent = "?"},
+        {"TAKEN", "taken", cli_cell_time, .absent = "?"},
         {"BLOBS", "blobs", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},
+        {"AGE", "taken", cli_cell_age},
         {0},
     };
 
@@ -90,8 +102,211 @@ static int run_list(const struct cli_args *args)
     return error == OK ? code : cli_fail_with(error, &why);
 }
 
+/* --- show ------------------------------------------------------------------------------------- */
+
+static const char *const show_usage =
+    "Usage: caisson backup show PLACE [--backup NAME]\n"
+    "\n"
+    "  --backup NAME  as `backup list` shows it, or its start (default: the newest)\n"
+    "\n"
+    "Shows when a backup was taken, and its repositories. With -o json or yaml, it\n"
+    "also lists their tags.\n"
+    "\n" BACKUP_PLACE_USAGE "\n"
+    "Example:\n"
+    "  caisson backup show /mnt/backup\n";
+
+static bool add_name(void *data, const char *name)
+{
+    json_array_append_new(data, json_string(name));
+    return true;
+}
+
+/* Append {"name", "tags"} for each repository of the source. */
+static enum error list_repositories(struct source *source, json_t *list, struct reason *why)
+{
+    json_t *names = json_array();
+    enum error error = source->kind->repositories(source, add_name, names, why);
+
+    for (size_t i = 0; i < json_array_size(names) && error == OK; i++) {
+        json_t *name = json_array_get(names, i), *tags = json_array();
+
+        error = source->kind->tags(source, json_string_value(name), add_name, tags, why);
+        json_array_append_new(list, json_pack("{s:O, s:o}", "name", name, "tags", tags));
+    }
+    json_decref(names);
+    return error;
+}
+
+/* The caller releases *about in any case. */
+static enum error describe(struct backup_store *store, json_t **about, struct reason *why)
+{
+    struct restore_point_state state = {.catalog = NULL};
+    char name[RESTORE_POINT_NAME_MAX];
+    enum error error = restore_point_find(store, given.backup, name, why);
+
+    error = error != OK ? error : restore_point_about(store, name, about, why);
+    error = error != OK ? error : restore_point_state_open_named(store, name, &state, why);
+    if (error == OK) {
+        struct source *source = backup_source_new(store, state.catalog, name, NULL);
+        json_t *repositories = json_array();
+
+        error = list_repositories(source, repositories, why);
+        source->kind->close(source);
+        json_object_set_new(*about, "backup", json_string(name));
+        json_object_set_new(*about, "repositories", repositories);
+    }
+    restore_point_state_close(&state);
+    return error;
+}
+
+static void print_backup(const json_t *about)
+{
+    static const struct cli_column fields[] = {
+        {"Backup", "backup"},
+        {"Taken", "taken", cli_cell_time},
+        {"Age", "taken", cli_cell_age},
+        {"Cluster", "cluster"},
+        {"Written by", "program"},
+        {"Blobs", "blobs", cli_cell_number},
+        {"Size", "bytes", cli_cell_size},
+        {"Missing", "missing", cli_cell_count},
+        {0},
+    };
+    static const struct cli_column columns[] = {
+        {"REPOSITORY", "name"}, {"TAGS", "tags", cli_cell_count}, {0}};
+    const json_t *repositories = json_object_get(about, "repositories");
+
+    cli_fields_print(fields, about);
+    if (!cli_is_quiet() && json_array_size(repositories) > 0) {
+        printf("\n");
+        cli_table_list(columns, repositories);
+    }
+}
+
+static int fail_with(enum error error, const struct reason *why)
+{
+    return error == ERROR_INVALID ? cli_fail(CLI_USAGE, "%s", why->text)
+                                  : cli_fail_with(error, why);
+}
+
+static int run_show(const struct cli_args *args)
+{
+    struct backup_store *store = NULL;
+    struct reason why = {""};
+    json_t *about = NULL;
+    enum error error = backup_store_open(args->items[0], &store, &why);
+
+    error = error != OK ? error : describe(store, &about, &why);
+    if (error == OK && cli_wants_data()) {
+        cli_print_data(about);
+    } else if (error == OK) {
+        print_backup(about);
+    }
+    json_decref(about);
+    backup_store_close(store);
+    return error == OK ? CLI_OK : fail_with(error, &why);
+}
+
+/* --- delete ----------------------------------------------------------------------------------- */
+
+static const char *const delete_usage =
+    "Usage: caisson backup delete PLACE --backup NAME\n"
+    "\n"
+    "  --backup NAME  as `backup list` shows it, or its start\n"
+    "\n"
+    "Deletes a backup for good, with the content that no other backup needs. While a\n"
+    "backup is being written to PLACE, it fails and deletes nothing.\n"
+    "\n" BACKUP_PLACE_USAGE "\n"
+    "Example:\n"
+    "  caisson backup delete /mnt/backup --backup 20261224T180000123Z\n";
+
+static void print_deletion(FILE *to, const struct prune_order *order)
+{
+    fprintf(to, "%s the backup %s, and %zu blob%s that no other has (%s).\n",
+            order->is_dry_run ? "This would delete" : "Deleted", order->name, order->n_blobs,
+            cli_plural((int64_t)order->n_blobs), CLI_SIZE(order->bytes));
+    if (order->n_left == 0) {
+        fprintf(to, "No backup %s left there.\n", order->is_dry_run ? "would be" : "is");
+    }
+}
+
+static void report_deletion(const struct prune_order *order)
+{
+    if (cli_wants_data()) {
+        json_t *body = json_pack("{s:s, s:I, s:I, s:I, s:b}", "backup", order->name, "blobs",
+                                 (json_int_t)order->n_blobs, "bytes", (json_int_t)order->bytes,
+                                 "backups_left", (json_int_t)order->n_left, "dry_run",
+                                 order->is_dry_run);
+
+        cli_print_data(body);
+        json_decref(body);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", order->name);
+    } else {
+        print_deletion(stdout, order);
+    }
+}
+
+static int delete_backup(const char *place, const char *name)
+{
+    struct prune_order order = {.name = name};
+    struct backup_store *store = NULL;
+    struct reason why = {""};
+    enum error error = backup_store_begin(place, &store, &why);
+
+    error = error != OK ? error : prune(store, &order, &why);
+    backup_store_close(store);
+    if (error != OK) {
+        return fail_with(error, &why);
+    }
+    report_deletion(&order);
+    return CLI_OK;
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    char name[RESTORE_POINT_NAME_MAX];
+    struct prune_order trial = {.name = name, .is_dry_run = true};
+    struct backup_store *store = NULL;
+    struct reason why = {""};
+    enum error error;
+    int code;
+
+    if (given.backup == NULL) {
+        return cli_usage(args);
+    }
+    /* Only for reading, so that no backup has to wait for the answer to the question. */
+    error = backup_store_open(args->items[0], &store, &why);
+    error = error != OK ? error : restore_point_find(store, given.backup, name, &why);
+    if (error == OK && (args->is_dry_run || cli_asks(args))) {
+        error = prune(store, &trial, &why);
+    }
+    backup_store_close(store);
+    if (error != OK) {
+        return fail_with(error, &why);
+    }
+    if (args->is_dry_run) {
+        report_deletion(&trial);
+        return CLI_OK;
+    }
+    if (cli_asks(args)) {
+        print_deletion(stderr, &trial);
+    }
+    code = cli_confirm(args, "Delete it for good?");
+    return code == CLI_OK ? delete_backup(args->items[0], name) : code;
+}
+
+static const struct cli_option options[] = {CLI_OPTION("--backup", given.backup), {0}};
+
+#define NAME_THE_PLACE "name the place of the backups"
+
 const struct cli_command cli_backups_commands[] = {
-    {"backup list", CLI_KEPT, "show the backups in a place", list_usage,
-     CLI_ACTION(run_list, {1, 1, "name the place of the backups"}, .is_standalone = true)},
+    {"backup list", CLI_KEPT, "list the backups in a place", list_usage,
+     CLI_ACTION(run_list, {1, 1, NAME_THE_PLACE}, .is_standalone = true)},
+    {"backup show", CLI_NEW, "show a backup and its repositories", show_usage,
+     CLI_ACTION(run_show, {1, 1, NAME_THE_PLACE}, options, .is_standalone = true)},
+    {"backup delete", CLI_NEW, "delete a backup, and keep what others need", delete_usage,
+     CLI_ACTION(run_delete, {1, 1, NAME_THE_PLACE ", and one of them with --backup NAME"}, options,
+                .is_standalone = true, .changes = true)},
     {0},
 };

@@ -86,11 +86,11 @@ static enum error check_others(struct backup_store *store, struct note_search *s
     }
     if (error == OK && search->until_ms != 0) {
         clock_format(search->until_ms, until);
-        error = fail(
-            why, ERROR_BUSY,
-            "another `caisson backup create` is running there, or was interrupted; that counts "
-            "until %s at the latest",
-            until);
+        error = fail(why, ERROR_BUSY,
+                     "another `caisson backup create` or `delete` is running there, or was "
+                     "interrupted; that counts "
+                     "until %s at the latest",
+                     until);
     }
     return error;
 }

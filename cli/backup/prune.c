@@ -15,6 +15,7 @@
 #define LENT_LISTS 8u /* Loans may be copies: 33 bytes for each digest. */
 
 struct pruning {
+    struct prune_order *order;
     struct restore_points points; /* The first n_kept are kept. */
     size_t n_kept;
     struct digest_set needed;
@@ -31,21 +32,29 @@ static void add_path(struct pruning *pruning, const char *path)
     snprintf(pruning->paths[pruning->n++], BACKUP_STORE_PATH_MAX, "%s", path);
 }
 
+static bool is_kept(const struct pruning *pruning, const char *path)
+{
+    const char *name = path + sizeof RESTORE_POINTS - 1;
+    size_t length = strcspn(name, ".");
+
+    for (size_t i = 0; i < pruning->n_kept; i++) {
+        if (strlen(pruning->points.names[i]) == length &&
+            strncmp(pruning->points.names[i], name, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Select the files of all other restore points, including states of interrupted backups. */
 static void visit_restore_point(void *data, const char *path, uint64_t size)
 {
     struct pruning *pruning = data;
-    const char *name = path + sizeof RESTORE_POINTS - 1;
-    size_t length = strcspn(name, ".");
 
-    (void)size;
-    for (size_t i = 0; i < pruning->n_kept; i++) {
-        if (strlen(pruning->points.names[i]) == length &&
-            strncmp(pruning->points.names[i], name, length) == 0) {
-            return;
-        }
+    if (!is_kept(pruning, path)) {
+        add_path(pruning, path);
+        pruning->order->bytes += size;
     }
-    add_path(pruning, path);
 }
 
 static void visit_blob(void *data, const char *path, uint64_t size)
@@ -53,9 +62,10 @@ static void visit_blob(void *data, const char *path, uint64_t size)
     struct pruning *pruning = data;
     struct digest digest;
 
-    (void)size;
     if (content_path_digest(path, &digest) && !digest_set_has(&pruning->needed, &digest)) {
         add_path(pruning, path);
+        pruning->order->bytes += size;
+        pruning->order->n_blobs++;
     }
 }
 
@@ -123,36 +133,75 @@ static enum error gather_needed(struct backup_store *store, struct pruning *prun
     return error;
 }
 
-/* Called for "moments" before "blobs", so that no backup refers to removed content. */
-static enum error remove_files(struct backup_store *store, struct pruning *pruning,
-                               const char *below, backup_store_visit visit, struct reason *why)
+static enum error remove_paths(struct backup_store *store, struct pruning *pruning,
+                               struct reason *why)
 {
-    enum error error;
+    size_t n = pruning->n;
 
     pruning->n = 0;
-    error = backup_store_list(store, below, visit, pruning, why);
-    return error == OK && pruning->n > 0
-               ? backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])pruning->paths,
-                                     pruning->n, why)
-               : error;
+    return n == 0 || pruning->order->is_dry_run
+               ? OK
+               : backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])pruning->paths, n,
+                                     why);
 }
 
-enum error prune(struct backup_store *store, uint64_t n_kept, struct reason *why)
+/* The descriptions go first, and for good, so that after a crash no listed backup lacks a file. */
+static enum error remove_all(struct backup_store *store, struct pruning *pruning,
+                             struct reason *why)
 {
-    struct pruning pruning = {.n_kept = 0};
+    char path[BACKUP_STORE_PATH_MAX];
+    enum error error;
+
+    for (size_t i = pruning->n_kept; i < pruning->points.n; i++) {
+        restore_point_path(pruning->points.names[i], RESTORE_POINT_ABOUT, path);
+        add_path(pruning, path);
+    }
+    error = remove_paths(store, pruning, why);
+    if (error == OK && !pruning->order->is_dry_run) {
+        error = backup_store_settle(store, why);
+    }
+    error = error != OK ? error
+                        : backup_store_list(store, "moments", visit_restore_point, pruning, why);
+    error = error != OK ? error : backup_store_list(store, "blobs", visit_blob, pruning, why);
+    return error != OK ? error : remove_paths(store, pruning, why);
+}
+
+/* Put the backups that stay first. */
+static enum error choose(struct pruning *pruning, struct reason *why)
+{
+    const struct prune_order *order = pruning->order;
+    struct restore_points *points = &pruning->points;
+
+    if (order->name == NULL) {
+        pruning->n_kept = points->n < order->n_kept ? points->n : (size_t)order->n_kept;
+        return OK;
+    }
+    for (size_t i = 0; i < points->n; i++) {
+        if (strcmp(points->names[i], order->name) == 0) {
+            pruning->n_kept = points->n - 1;
+            memmove(points->names[i], points->names[pruning->n_kept], RESTORE_POINT_NAME_MAX);
+            snprintf(points->names[pruning->n_kept], RESTORE_POINT_NAME_MAX, "%s", order->name);
+            return OK;
+        }
+    }
+    return fail(why, ERROR_NOT_FOUND, "there is no backup %s", order->name);
+}
+
+enum error prune(struct backup_store *store, struct prune_order *order, struct reason *why)
+{
+    struct pruning pruning = {.order = order};
     struct note note = {""};
-    enum error error = note_leave(store, NOTE_REMOVING, &note, why);
+    enum error error = order->is_dry_run ? OK : note_leave(store, NOTE_REMOVING, &note, why);
 
     if (error != OK) {
         return error;
     }
     error = restore_points_list(store, &pruning.points, why);
-    if (error == OK && pruning.points.n > n_kept) {
-        pruning.n_kept = (size_t)n_kept;
+    error = error != OK ? error : choose(&pruning, why);
+    order->n_left = pruning.n_kept;
+    if (error == OK && pruning.n_kept < pruning.points.n) {
         error = gather_needed(store, &pruning, why);
-        error = error != OK ? error
-                            : remove_files(store, &pruning, "moments", visit_restore_point, why);
-        error = error != OK ? error : remove_files(store, &pruning, "blobs", visit_blob, why);
+        error = error != OK ? error : remove_all(store, &pruning, why);
     }
     note_take_back(store, &note);
     restore_points_release(&pruning.points);

@@ -3,13 +3,25 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct backup_store;
 
-/* Remove all but the newest n_kept backups of a backup store that is open for writing, and the
- * content that only those used. Changes nothing if both the list and the state of a kept backup are
- * unreadable, or if another run works there (ERROR_BUSY). */
-enum error prune(struct backup_store *store, uint64_t n_kept, struct reason *why) MUST_USE;
+struct prune_order {
+    const char *name; /* The one backup to remove; NULL: all but the newest n_kept. */
+    uint64_t n_kept;
+    bool is_dry_run; /* Only count. The backup store need not be open for writing. */
+    /* Results. */
+    size_t n_left, n_blobs; /* Backups that stay; blobs and manifests that go. */
+    uint64_t bytes;         /* Of all files that go. */
+};
+
+/* Remove backups from a backup store that is open for writing, and the content that no other uses.
+ * Changes nothing if both the list and the state of a kept backup are unreadable, or if another run
+ * works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of this name. */
+enum error prune(struct backup_store *store, struct prune_order *order,
+                 struct reason *why) MUST_USE;
 
 #endif

@@ -1,5 +1,4 @@
-/* `caisson backup restore`: create a new cluster from a backup, or copy images from a backup into a
- * running cluster. */
+/* `caisson backup restore`: create a new cluster from a backup. */
 
 #include "node/cluster/restore.h"
 #include "base/assert.h"
@@ -7,27 +6,22 @@
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
-#include "base/text/byte_size.h"
 #include "cli/backup/backup.h"
-#include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/contents.h"
-#include "cli/backup/repair.h"
+#include "cli/backup/images.h"
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/place.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/transfer/copy.h"
-#include "cli/transfer/names.h"
-#include "cli/transfer/outcome.h"
-#include "cli/transfer/plan.h"
-#include "cli/transfer/record.h"
-#include "cli/transfer/release.h"
-#include "cli/transfer/target.h"
+#include "cli/transfer/import.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/read.h"
 #include "store/blobs/upload.h"
@@ -47,55 +41,33 @@
 static struct {
     struct cli_client client; /* Only for --repository. */
     struct cli_place place;
-    const char *at, *password_file, *ttl, *repository, *into;
-    bool is_overwriting, is_release;
+    const char *backup, *password_file, *ttl, *repository;
+    struct import_order images;
 } given;
 
 static const char *const restore_usage =
-    "Usage: caisson backup restore PLACE --data-dir DIR --name NAME [--at BACKUP] [OPTIONS]\n"
-    "       caisson backup restore PLACE --repository REPOSITORY[:TAG] [--at BACKUP]\n"
-    "                              [--into PREFIX] [--overwrite] [--as-release] [-o json]\n"
-    "                              [--server URL] [--user NAME --password-file FILE]\n"
+    "Usage: caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
-    "The first form creates a new cluster from a backup, with everything in it, and its first\n"
-    "node in DIR. The new cluster has its own certificates, and never contacts the old nodes.\n"
-    "Users and passwords are those of the backup. Further nodes join as usual.\n"
+    "  --backup NAME               as `backup list` shows it (default: the newest)\n"
+    "  --data-dir DIR              an empty directory\n"
+    "  --name NAME                 of the first node\n"
+    "  --listen ADDRESS            clients, host:port (default 127.0.0.1:5000)\n"
+    "  --advertise ADDRESS         where clients reach it, if not at --listen\n"
+    "  --raft-listen ADDRESS       other nodes, for the log (default 127.0.0.1:5100)\n"
+    "  --data-listen ADDRESS       other nodes, for content (default 127.0.0.1:5200)\n"
+    "  --admin-password-file FILE  give 'admin' this password ('-': standard input)\n"
+    "  --token-ttl DURATION        how long the join token works (default 24h; 0:\n"
+    "                              always)\n"
     "\n"
-    "The second form copies images with all attachments from a backup into a running cluster.\n"
+    "Creates a new cluster from a backup, with everything in it, and its first node\n"
+    "in DIR. It has its own certificates, and never contacts the old nodes. Users and\n"
+    "passwords are those of the backup. Further nodes join as usual. To copy images\n"
+    "into a running cluster instead, see `caisson help image import`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "  --at BACKUP                as `backup list` shows it (default: the newest)\n"
+    "Exit codes: 1 if some content is missing, 4 if DIR is not empty.\n"
     "\n"
-    "For a new cluster, as of `cluster init`:\n"
-    "  --data-dir DIR             an empty directory\n"
-    "  --name NAME                of its first node\n"
-    "  --listen ADDRESS           clients, host:port (default 127.0.0.1:5000)\n"
-    "  --advertise ADDRESS        where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS      the other nodes, for the log (default 127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS      the other nodes, for content (default 127.0.0.1:5200)\n"
-    "  --admin-password-file F    give the user 'admin' this password ('-': standard input)\n"
-    "  --token-ttl DURATION       how long the join token works: 30m, 24h, 7d, 0: always\n"
-    "                             (default 24h)\n"
-    "\n"
-    "For a running one:\n"
-    "  --repository REPOSITORY    or a pattern such as 'prod/**'; with :TAG only that image\n"
-    "  --into PREFIX              prefix for the names of the restored repositories\n"
-    "  --overwrite                replace tags that name another image there; without it they\n"
-    "                             stay\n"
-    "  --as-release               fill repositories of promotion-only stages, as an administrator\n"
-    "  --server URL               the cluster (default: CAISSON_URL, or http://127.0.0.1:5000)\n"
-    "  --ca-file FILE             the CA of its certificate\n"
-    "  --user NAME                the user (default: CAISSON_USER, or the one of `caisson\n"
-    "                             login`)\n"
-    "  --password-file FILE       a file with the password (default: the one in\n"
-    "                             CAISSON_PASSWORD)\n"
-    "\n"
-    "Exit codes: 0, 1 if some content is missing, 4 if a tag of the running cluster is at another\n"
-    "image.\n"
-    "\n"
-    "Examples:\n"
-    "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1 \\\n"
-    "      --listen 10.0.0.1:5000 --raft-listen 10.0.0.1:5100 --data-listen 10.0.0.1:5200\n"
-    "  caisson backup restore /mnt/backup --repository prod/web:1.4 --user admin\n";
+    "Example:\n"
+    "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1\n";
 
 struct restoring {
     struct backup_store *store;
@@ -132,7 +104,7 @@ static enum error step_wait(uv_loop_t *loop, struct step *step, struct reason *w
 
 /* ERROR_DIGEST: the file is damaged. */
 static enum error put_file(struct upload *upload, uv_loop_t *loop, const struct digest *digest,
-                           int fd, struct reason *why)
+                           int fd, struct progress_item *progress, struct reason *why)
 {
     uint8_t *piece = memory_alloc(PIECE_SIZE);
     struct step step = {.is_done = false};
@@ -146,6 +118,7 @@ static enum error put_file(struct upload *upload, uv_loop_t *loop, const struct 
             error = ERROR_DIGEST;
         }
         offset += n;
+        progress_item_add(progress, n);
         if (error == OK && n == PIECE_SIZE) {
             upload_append(upload, loop, bytes_of(piece, n), step_cb, &step);
             error = step_wait(loop, &step, why);
@@ -158,7 +131,8 @@ static enum error put_file(struct upload *upload, uv_loop_t *loop, const struct 
     return error;
 }
 
-static enum error put_item(void *data, const struct content_item *item, int fd, struct reason *why)
+static enum error put_item(void *data, const struct content_item *item, int fd,
+                           struct progress_item *progress, struct reason *why)
 {
     struct restoring *restoring = data;
     char text[DIGEST_TEXT_MAX];
@@ -171,7 +145,7 @@ static enum error put_item(void *data, const struct content_item *item, int fd, 
     }
     CHECK(uv_loop_init(&loop) == 0);
     upload = upload_create(restoring->cluster.blobs);
-    error = put_file(upload, &loop, &item->digest, fd, why);
+    error = put_file(upload, &loop, &item->digest, fd, progress, why);
     upload_discard(upload, NULL);
     CHECK(uv_loop_close(&loop) == 0);
     if (error == ERROR_DIGEST) {
@@ -186,7 +160,6 @@ static enum error put_item(void *data, const struct content_item *item, int fd, 
 static enum error check_room(const struct restoring *restoring, const struct contents *contents,
                              struct reason *why)
 {
-    char needed_text[BYTE_SIZE_TEXT_MAX], room_text[BYTE_SIZE_TEXT_MAX];
     struct blob_store_space space;
     uint64_t needed = ROOM_KEPT;
 
@@ -199,12 +172,10 @@ static enum error check_room(const struct restoring *restoring, const struct con
     if (needed <= space.free_bytes) {
         return OK;
     }
-    byte_size_format(needed, needed_text);
-    byte_size_format(space.free_bytes, room_text);
     return fail(why, ERROR_FULL,
                 "%s: %s are needed, and the disk has room for %s; make room, and run the same "
                 "command again",
-                given.place.data_dir, needed_text, room_text);
+                given.place.data_dir, CLI_SIZE(needed), CLI_SIZE(space.free_bytes));
 }
 
 static enum error begin(void *data, int fd, struct reason *why)
@@ -230,21 +201,28 @@ static enum error make_cluster(struct restoring *restoring, uint64_t *n_missing,
         error = check_room(restoring, &contents, why);
     }
     if (error == OK) {
-        error = contents_read(&contents, restoring->store, put_item, restoring, why);
+        error = contents_read(&contents, restoring->store, "Restoring", put_item, restoring, why);
     }
     contents_release(&contents);
     return error == OK ? cluster_restore_finish(&restoring->cluster, n_missing, why) : error;
 }
 
-static int run_new(struct restoring *restoring)
+static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
 {
     const struct cluster_files *files = &restoring->cluster.files;
-    struct reason why = {""};
-    uint64_t n_missing = 0;
-    enum error error = make_cluster(restoring, &n_missing, &why);
 
-    if (error != OK) {
-        return cli_fail_with(error, &why);
+    if (cli_wants_data()) {
+        json_t *made = json_pack("{s:s, s:s, s:s, s:s, s:I}", "backup", restoring->name, "cluster",
+                                 files->identity.cluster, "node", files->identity.name, "token",
+                                 restoring->cluster.token, "missing", (json_int_t)n_missing);
+
+        cli_print_data(made);
+        json_decref(made);
+        return;
+    }
+    if (cli_is_quiet()) {
+        cli_line("%s", restoring->cluster.token);
+        return;
     }
     printf("Cluster %s has its first node, %s (%016" PRIx64 "), from backup %s.\n",
            files->identity.cluster, files->identity.name, files->identity.member, restoring->name);
@@ -253,17 +231,52 @@ static int run_new(struct restoring *restoring)
     cli_place_print_start(files);
     cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
              "with --dry-run, it shows what they would remove.");
+}
+
+static int show_dry_run(const struct restoring *restoring)
+{
+    struct reason why = {""};
+    json_t *about = NULL;
+    enum error error = restore_point_about(restoring->store, restoring->name, &about, &why);
+
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    if (cli_wants_data()) {
+        json_object_set_new(about, "backup", json_string(restoring->name));
+        cli_print_data(about);
+    } else if (!cli_is_quiet()) {
+        cli_line("Backup %s of %s (%s) would become a new cluster in %s.", restoring->name,
+                 CLI_TIME(cli_time_of(json_object_get(about, "taken"))),
+                 CLI_SIZE((uint64_t)json_member_int(about, "bytes", 0)), given.place.data_dir);
+        cli_line("This was a dry run: nothing was changed.");
+    }
+    json_decref(about);
+    return CLI_OK;
+}
+
+static int run_new(struct restoring *restoring)
+{
+    struct reason why = {""};
+    uint64_t n_missing = 0;
+    enum error error = make_cluster(restoring, &n_missing, &why);
+
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    print_cluster(restoring, n_missing);
     return n_missing == 0
                ? CLI_OK
                : cli_fail(CLI_FAILED,
                           "content is missing: %" PRIu64 " blob%s, of which the backup has %zu "
-                          "damaged. `caisson cluster status` counts them; push their images "
-                          "again, or restore them from another backup with --repository",
+                          "damaged. `caisson status` counts them; push their images "
+                          "again, or copy them from another backup: `caisson image import "
+                          "--from-backup`",
                           n_missing, cli_plural((int64_t)n_missing),
                           atomic_load(&restoring->n_damaged));
 }
 
-static int start_new(struct restoring *restoring)
+static int start_new(struct restoring *restoring, bool is_dry_run)
 {
     struct reason why = {""};
     char *password = NULL;
@@ -273,6 +286,9 @@ static int start_new(struct restoring *restoring)
         cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &restoring->cluster.token_ttl_ms,
                            &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    if (is_dry_run) {
+        return show_dry_run(restoring);
     }
     if (given.password_file != NULL) {
         password = cli_read_new_password(given.password_file);
@@ -290,126 +306,13 @@ static int start_new(struct restoring *restoring)
     return code;
 }
 
-/* --- into a running cluster ------------------------------------------------------------------- */
-
-static size_t count_images(const struct plan *plan)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < plan->n; i++) {
-        n += plan->items[i].n_tags + plan->items[i].n_untagged;
-    }
-    return n;
-}
-
-/* Printed on stderr, because stdout may be JSON. */
-static int report_repaired(const struct repair_result *repaired, int code)
-{
-    if (repaired->n > 0) {
-        cli_note("the cluster had lost content, and has it again: %zu blob%s", repaired->n,
-                 cli_plural((int64_t)repaired->n));
-    }
-    return repaired->n_failed > 0 ? CLI_FAILED : code;
-}
-
-static int copy_images(struct restoring *restoring, struct source *source,
-                       const struct names *names)
-{
-    struct copy_options options = {
-        .source = source, .is_overwriting = given.is_overwriting, .is_quiet = cli_wants_data()};
-    struct copy_result result = {0};
-    struct repair_result repaired = {0};
-    struct target *target = NULL;
-    struct reason why = {""};
-    struct plan plan = {0};
-    enum error error = target_open(&given.client, &target, &why);
-    int code = CLI_OK;
-
-    options.target = target;
-    if (error == OK) {
-        error = plan_imports(source, names, &plan, &why);
-    }
-    if (error == OK) {
-        error = given.is_release ? release_find_filled(target, &plan, &why)
-                                 : repair_images(source, target, &plan, &repaired, &why);
-    }
-    if (error == OK) {
-        error = copy_plan(&options, &plan, NULL, &result, &why);
-    }
-    if (error == OK ? count_images(&plan) == 0 : error == ERROR_NOT_FOUND && plan.n == 0) {
-        error = fail(&why, ERROR_NOT_FOUND, "backup %s has no tag in %s", restoring->name,
-                     given.repository);
-    }
-    if (error == OK && given.is_release) {
-        release_finish(&given.client, target, &plan);
-        plan_remark(&plan, NULL,
-                    "a stage takes only tagged images: if it had others, restore them elsewhere "
-                    "with --into",
-                    false);
-    }
-    record_transfer(&given.client, "restore", source->name, &plan);
-    if (error == OK) {
-        code = outcome_print(&plan, source->name, &result, cli_wants_data());
-        code = report_repaired(&repaired, code);
-    }
-    plan_release(&plan);
-    target_close(target);
-    return error == OK ? code : cli_fail_with(error, &why);
-}
-
-/* only: the repository or pattern, without a tag. */
-static int copy_from_state(struct restoring *restoring, const char *only, const char *tag)
-{
-    const struct cli_list list = {.items = {only}, .n = 1}, none = {.n = 0};
-    struct restore_point_state state = {.catalog = NULL};
-    struct reason why = {""};
-    struct names names;
-    struct source *source;
-    enum error error = names_read(&none, &list, given.into, &names, &why);
-    int code;
-
-    if (error == OK && given.is_release) {
-        names.is_tagged_only = true; /* Every stage has images whose tags have moved on. */
-        error = release_begin(&names, &why);
-    }
-    if (error != OK) {
-        return cli_fail(CLI_USAGE, "%s", why.text);
-    }
-    error = restore_point_state_open_named(restoring->store, restoring->name, &state, &why);
-    if (error == OK) {
-        source = backup_source_new(restoring->store, state.catalog, restoring->name, tag);
-        code = copy_images(restoring, source, &names);
-        source->kind->close(source);
-    } else {
-        code = cli_fail_with(error, &why);
-    }
-    restore_point_state_close(&state);
-    return code;
-}
-
-static int start_copy(struct restoring *restoring)
-{
-    char *only = memory_string(given.repository);
-    char *tag = strrchr(only, ':');
-    int code = cli_client_ready(&given.client);
-
-    if (tag != NULL) {
-        *tag++ = '\0';
-    }
-    if (code == CLI_OK) {
-        code = copy_from_state(restoring, only, tag);
-    }
-    free(only);
-    return code;
-}
-
 /* --- the command ------------------------------------------------------------------------------ */
 
 static int check_options(void)
 {
     if (given.repository == NULL && given.place.data_dir == NULL) {
-        return cli_fail(CLI_USAGE, "choose what to restore: --data-dir for a new cluster, or "
-                                   "--repository to copy images into a running one");
+        return cli_fail(CLI_USAGE, "name the new cluster's --data-dir; `caisson image import "
+                                   "--from-backup` copies images into a running one");
     }
     if (given.repository != NULL &&
         (!cli_place_is_empty(&given.place) || given.password_file != NULL || given.ttl != NULL)) {
@@ -417,7 +320,7 @@ static int check_options(void)
                                    "options for a new one: use either");
     }
     if (given.repository == NULL &&
-        (given.into != NULL || given.is_overwriting || given.is_release)) {
+        (given.images.into != NULL || given.images.is_overwriting || given.images.is_release)) {
         return cli_fail(
             CLI_USAGE, "--into, --overwrite and --as-release belong to --repository: a new cluster "
                        "gets everything as it was");
@@ -427,16 +330,32 @@ static int check_options(void)
 
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
-    CLI_CLIENT_OPTIONS(given.client),
-    CLI_OPTION("--at", given.at),
+    CLI_OPTION("--backup", given.backup),
     CLI_OPTION("--admin-password-file", given.password_file),
     CLI_OPTION("--token-ttl", given.ttl),
-    CLI_OPTION("--repository", given.repository),
-    CLI_OPTION("--into", given.into),
-    CLI_OPTION("--overwrite", given.is_overwriting),
-    CLI_OPTION("--as-release", given.is_release),
+    CLI_OLD_OPTION("--at", given.backup),
+    CLI_OLD_OPTION("--repository", given.repository),
+    CLI_OLD_OPTION("--into", given.images.into),
+    CLI_OLD_OPTION("--overwrite", given.images.is_overwriting),
+    CLI_OLD_OPTION("--as-release", given.images.is_release),
+    CLI_OLD_OPTION("--server", given.client.server),
+    CLI_OLD_OPTION("--user", given.client.user),
+    CLI_OLD_OPTION("--password-file", given.client.password_file),
+    CLI_OLD_OPTION("--ca-file", given.client.ca_file),
     {0},
 };
+
+/* The released spelling of `caisson image import --from-backup`. */
+static int run_images(const struct cli_args *args)
+{
+    struct cli_args with_client = *args;
+    int code = cli_client_ready(&given.client);
+
+    with_client.client = &given.client;
+    given.images.from.location = args->items[0];
+    given.images.only = (struct cli_list){{given.repository}, 1};
+    return code == CLI_OK ? backup_import(&with_client, &given.images, given.backup) : code;
+}
 
 static int run_restore(const struct cli_args *args)
 {
@@ -448,24 +367,26 @@ static int run_restore(const struct cli_args *args)
     if (code != CLI_OK) {
         return code;
     }
+    if (given.repository != NULL) {
+        return run_images(args);
+    }
     (void)signal(SIGPIPE, SIG_IGN);
     error = backup_store_open(args->items[0], &restoring.store, &why);
     if (error == OK) {
-        error = restore_point_find(restoring.store, given.at, restoring.name, &why);
+        error = restore_point_find(restoring.store, given.backup, restoring.name, &why);
     }
     if (error != OK) {
         code = cli_fail_with(error, &why);
     } else {
-        code = given.repository != NULL ? start_copy(&restoring) : start_new(&restoring);
+        code = start_new(&restoring, args->is_dry_run);
     }
     backup_store_close(restoring.store);
     return code;
 }
 
 const struct cli_command cli_restore_commands[] = {
-    {"backup restore", CLI_KEPT, "create a cluster from a backup, or copy images from it",
-     restore_usage,
-     CLI_ACTION(run_restore, {1, 1, "name the place of the backup"}, options,
-                .is_standalone = true)},
+    {"backup restore", CLI_KEPT, "create a new cluster from a backup", restore_usage,
+     CLI_ACTION(run_restore, {1, 1, "name the place of the backup"}, options, .is_standalone = true,
+                .changes = true)},
     {0},
 };

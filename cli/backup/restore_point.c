@@ -91,18 +91,21 @@ enum error restore_point_find(struct backup_store *store, const char *wanted,
 {
     struct restore_points points;
     enum error error = restore_points_list(store, &points, why);
-    size_t i = 0;
+    size_t n = 0;
 
-    while (error == OK && wanted != NULL && i < points.n && strcmp(points.names[i], wanted) != 0) {
-        i++;
+    for (size_t i = 0; error == OK && i < points.n && (wanted != NULL || i == 0); i++) {
+        if (wanted == NULL ||
+            (wanted[0] != '\0' && strncmp(points.names[i], wanted, strlen(wanted)) == 0)) {
+            memcpy(name, points.names[i], RESTORE_POINT_NAME_MAX);
+            n++;
+        }
     }
-    if (error == OK && i < points.n) {
-        memcpy(name, points.names[i], RESTORE_POINT_NAME_MAX);
-    } else if (error == OK) {
-        error = points.n == 0
-                    ? fail(why, ERROR_NOT_FOUND, "there is no complete backup")
-                    : fail(why, ERROR_NOT_FOUND,
-                           "there is no backup %.40s; caisson backup list shows them", wanted);
+    if (error == OK && points.n == 0) {
+        error = fail(why, ERROR_NOT_FOUND, "there is no complete backup");
+    } else if (error == OK && n != 1) {
+        error = fail(why, n == 0 ? ERROR_NOT_FOUND : ERROR_INVALID,
+                     "%s %.40s; caisson backup list shows them",
+                     n == 0 ? "there is no backup" : "several backups begin with", wanted);
     }
     restore_points_release(&points);
     return error;

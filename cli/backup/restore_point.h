@@ -38,7 +38,8 @@ struct restore_points {
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why) MUST_USE;
 void restore_points_release(struct restore_points *points);
-/* The backup of this name, or the newest (NULL). ERROR_NOT_FOUND. */
+/* The backup whose name begins like this, or the newest (NULL). ERROR_NOT_FOUND; ERROR_INVALID:
+ * there are several. */
 enum error restore_point_find(struct backup_store *store, const char *wanted,
                               char name[RESTORE_POINT_NAME_MAX], struct reason *why) MUST_USE;
 

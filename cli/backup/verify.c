@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/text/byte_size.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/contents.h"
@@ -13,6 +12,8 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <errno.h>
@@ -24,17 +25,18 @@
 #define PIECE_SIZE ((size_t)1 << 20)
 
 static struct {
-    const char *at;
+    const char *backup;
 } given;
 
 static const char *const verify_usage =
-    "Usage: caisson backup verify PLACE [--at BACKUP] [-o json]\n"
+    "Usage: caisson backup verify PLACE [--backup NAME]\n"
     "\n"
-    "Reads a whole backup, as `backup restore --data-dir` does, and compares every digest. Moves\n"
-    "damaged content to damaged/ in PLACE, so that the next `backup create` copies it again.\n"
+    "  --backup NAME  as `backup list` shows it (default: the newest)\n"
+    "\n"
+    "Reads a whole backup, as `backup restore --data-dir` does, and compares every\n"
+    "digest. Moves damaged content to damaged/ in PLACE, so that the next\n"
+    "`backup create` copies it again.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "  --at BACKUP   as `backup list` shows it (default: the newest)\n"
-    "\n"
     "Exit codes: 0 if all is good, 1 if something is damaged or missing.\n"
     "\n"
     "Example:\n"
@@ -50,7 +52,8 @@ struct verification {
 };
 
 /* ERROR_DIGEST, without a reason: the file is damaged. */
-static enum error hash_file(const struct content_item *item, int fd, struct reason *why)
+static enum error hash_file(const struct content_item *item, int fd, struct progress_item *progress,
+                            struct reason *why)
 {
     uint8_t *piece = memory_alloc(PIECE_SIZE);
     struct hasher hasher;
@@ -63,6 +66,7 @@ static enum error hash_file(const struct content_item *item, int fd, struct reas
         n = read(fd, piece, PIECE_SIZE);
         if (n > 0) {
             hasher_update(&hasher, bytes_of(piece, (size_t)n));
+            progress_item_add(progress, (uint64_t)n);
         } else if (n < 0 && errno == EINTR) {
             n = 1;
         }
@@ -91,11 +95,11 @@ static bool is_known(const struct verification *verification, const char *digest
 }
 
 static enum error check_item(void *data, const struct content_item *item, int fd,
-                             struct reason *why)
+                             struct progress_item *progress, struct reason *why)
 {
     struct verification *verification = data;
     char text[DIGEST_TEXT_MAX], path[BACKUP_STORE_PATH_MAX];
-    enum error error = fd >= 0 ? hash_file(item, fd, why) : ERROR_NOT_FOUND;
+    enum error error = fd >= 0 ? hash_file(item, fd, progress, why) : ERROR_NOT_FOUND;
     struct reason aside;
 
     if (error != ERROR_DIGEST && error != ERROR_NOT_FOUND) {
@@ -137,8 +141,8 @@ static enum error verify(struct verification *verification, const char *at, stru
     }
     restore_point_state_close(&state);
     json_decref(about);
-    return error == OK ? contents_read(&verification->contents, verification->store, check_item,
-                                       verification, why)
+    return error == OK ? contents_read(&verification->contents, verification->store, "Verifying",
+                                       check_item, verification, why)
                        : error;
 }
 
@@ -156,7 +160,6 @@ static void print_digests(const char *what, const json_t *list)
 static int report(const struct verification *verification, bool is_json)
 {
     size_t n_bad = json_array_size(verification->damaged) + json_array_size(verification->missing);
-    char size[BYTE_SIZE_TEXT_MAX];
 
     if (is_json) {
         json_t *body = json_pack("{s:s, s:I, s:I, s:O, s:O}", "backup", verification->name, "blobs",
@@ -166,13 +169,14 @@ static int report(const struct verification *verification, bool is_json)
 
         cli_print_data(body);
         json_decref(body);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", verification->name);
     } else {
         print_digests("damaged", verification->damaged);
         print_digests("missing", verification->missing);
-        byte_size_format(verification->contents.bytes, size);
         if (n_bad == 0) {
             cli_line("Backup %s is good: %zu blobs and manifests, %s", verification->name,
-                     verification->contents.n, size);
+                     verification->contents.n, CLI_SIZE(verification->contents.bytes));
         }
     }
     return n_bad == 0
@@ -184,7 +188,8 @@ static int report(const struct verification *verification, bool is_json)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--at", given.at),
+    CLI_OPTION("--backup", given.backup),
+    CLI_OLD_OPTION("--at", given.backup),
     {0},
 };
 
@@ -200,7 +205,7 @@ static int run_verify(const struct cli_args *args)
     verification.missing = json_array();
     error = backup_store_open(args->items[0], &verification.store, &why);
     if (error == OK) {
-        error = verify(&verification, given.at, &why);
+        error = verify(&verification, given.backup, &why);
     }
     code = error == OK ? report(&verification, cli_wants_data()) : cli_fail_with(error, &why);
     backup_store_close(verification.store);

@@ -2,18 +2,21 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/image_argument.h"
 #include "cli/output.h"
 #include "cli/place.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
-/* `caisson verify-copies`: request a proof of replication and wait for the nodes' answers. */
+/* `caisson image verify`: request a proof of replication and wait for the nodes' answers. */
 
 #define POLL_US 300000
 
@@ -22,40 +25,30 @@ static struct {
 } given;
 
 static const char *const usage =
-    "Usage: caisson verify-copies [--copies N] [--timeout TIME] [CLIENT OPTIONS] IMAGE\n"
+    "Usage: caisson image verify IMAGE [OPTIONS]\n"
     "\n"
-    "  IMAGE             REPOSITORY:TAG or REPOSITORY@sha256:...\n"
-    "  --copies N        how many nodes must prove each blob (default 2)\n"
-    "  --timeout TIME    how long to wait for all nodes (default 10m)\n"
+    "  --copies N          how many nodes must prove each blob (default 2, or 1 in a\n"
+    "                      cluster of one)\n"
+    "  --timeout DURATION  how long to wait for all nodes (default 10m)\n"
     "\n"
-    "Every node reads its copies of the image from its disk, with layers, platforms, signatures\n"
-    "and SBOMs, and signs the result. Bad copies are replaced. The result counts for the gate\n"
-    "\"replicated\" with \"verify\": \"rehash\".\n"
+    "Every node reads its copies of the image from its disk, with layers, platforms,\n"
+    "signatures and SBOMs, and signs the result. Bad copies are replaced. The result\n"
+    "counts for the gate \"replicated\" with \"verify\": \"rehash\".\n"
+    "\n"
     "Exit code 1: a copy was bad, or there are fewer than N good ones.\n"
     "\n"
     "Example:\n"
-    "  caisson verify-copies --copies 3 test/shop/web:1.0\n";
+    "  caisson image verify test/shop/web:1.0 --copies 3\n";
 
 struct request {
     struct cli_client client;
     uint64_t copies, timeout_ms;
+    bool may_be_alone; /* In a cluster of one, one copy is enough. */
 };
 
-/* The request's body; NULL after a message. */
-static json_t *body_of(const char *image)
+static uint64_t bytes_in(const json_t *object)
 {
-    const char *at = strchr(image, '@'), *slash = strrchr(image, '/');
-    const char *mark = at != NULL ? at : strchr(slash != NULL ? slash : image, ':');
-    json_t *body = NULL;
-
-    if (mark != NULL && mark != image && mark[1] != '\0') {
-        body = json_pack("{s:s%, s:s}", "repository", image, (size_t)(mark - image),
-                         at != NULL ? "digest" : "tag", mark + 1);
-    }
-    if (body == NULL) {
-        (void)cli_fail(CLI_USAGE, "'%.200s': write REPOSITORY:TAG or REPOSITORY@sha256:...", image);
-    }
-    return body;
+    return (uint64_t)json_member_int(object, "bytes", 0);
 }
 
 static void print(const json_t *proof)
@@ -63,18 +56,16 @@ static void print(const json_t *proof)
     json_t *waiting = json_object_get(proof, "waiting"), *statement, *digest, *name;
     size_t i, k;
 
-    printf("%s@%s: %" PRId64 " blob%s, %" PRId64 " bytes\n",
-           json_member_string(proof, "repository"), json_member_string(proof, "digest"),
-           json_member_int(proof, "blobs", 0), cli_plural(json_member_int(proof, "blobs", 0)),
-           json_member_int(proof, "bytes", 0));
+    printf("%s@%s: %" PRId64 " blob%s, %s\n", json_member_string(proof, "repository"),
+           json_member_string(proof, "digest"), json_member_int(proof, "blobs", 0),
+           cli_plural(json_member_int(proof, "blobs", 0)), CLI_SIZE(bytes_in(proof)));
     json_array_foreach(json_object_get(proof, "statements"), i, statement)
     {
         json_t *damaged = json_object_get(statement, "damaged");
 
-        printf("  %s: %" PRId64 " blob%s, %" PRId64 " bytes are good\n",
-               json_member_string(statement, "name"), json_member_int(statement, "blobs", 0),
-               cli_plural(json_member_int(statement, "blobs", 0)),
-               json_member_int(statement, "bytes", 0));
+        printf("  %s: %" PRId64 " blob%s, %s are good\n", json_member_string(statement, "name"),
+               json_member_int(statement, "blobs", 0),
+               cli_plural(json_member_int(statement, "blobs", 0)), CLI_SIZE(bytes_in(statement)));
         json_array_foreach(damaged, k, digest)
         {
             printf("    BAD, and fetched again: %s\n", json_string_value(digest));
@@ -90,21 +81,34 @@ static void print(const json_t *proof)
 
 static int judge(const struct request *request, const json_t *proof)
 {
-    bool is_good = json_member_int(proof, "copies", 0) >= (int64_t)request->copies;
-    const json_t *statement;
-    size_t i;
+    const json_t *statements = json_object_get(proof, "statements");
+    size_t nodes = json_array_size(statements) + json_array_size(json_object_get(proof, "waiting"));
+    uint64_t needed = request->may_be_alone && nodes == 1 ? 1 : request->copies;
 
-    json_array_foreach(json_object_get(proof, "statements"), i, statement)
-    {
-        is_good = is_good && json_array_size(json_object_get(statement, "damaged")) == 0;
+    for (size_t i = 0; i < json_array_size(statements); i++) {
+        if (json_array_size(json_object_get(json_array_get(statements, i), "damaged")) > 0) {
+            return cli_fail(CLI_FAILED, "a copy was bad: verify again once it is replaced");
+        }
     }
-    return is_good ? CLI_OK : CLI_FAILED;
+    return (uint64_t)json_member_int(proof, "copies", 0) >= needed
+               ? CLI_OK
+               : cli_fail(CLI_FAILED, "some blobs have fewer than %" PRIu64 " proven copies",
+                          needed);
+}
+
+/* Nodes only tell when they are done, so there are no bytes to count. */
+static void show_waiting(uint64_t began_ms, const json_t *proof)
+{
+    char nodes[256];
+
+    cli_join(json_object_get(proof, "waiting"), ", ", nodes, sizeof nodes);
+    progress_wait(began_ms, "verifying %s: waiting for %s", CLI_SIZE(bytes_in(proof)), nodes);
 }
 
 /* Wait until all nodes have answered, or the time is up. */
 static int wait_for(struct request *request, const char *id)
 {
-    uint64_t until = clock_monotonic_ms() + request->timeout_ms;
+    uint64_t began_ms = clock_monotonic_ms(), until = began_ms + request->timeout_ms;
     char path[80];
 
     snprintf(path, sizeof path, "/api/v1/proofs/%.26s", id);
@@ -115,12 +119,16 @@ static int wait_for(struct request *request, const char *id)
 
         if (code == CLI_OK && json_array_size(json_object_get(reply.body, "waiting")) > 0 &&
             clock_monotonic_ms() < until) {
+            show_waiting(began_ms, reply.body);
             cli_reply_release(&reply);
             usleep(POLL_US);
             continue;
         }
+        progress_wait_end();
         if (code == CLI_OK && cli_wants_data()) {
             cli_reply_print(&reply);
+        } else if (code == CLI_OK && cli_is_quiet()) {
+            cli_line("%s", cli_text(reply.body, "digest"));
         } else if (code == CLI_OK) {
             print(reply.body);
         }
@@ -157,7 +165,8 @@ static int run(const struct cli_args *args)
 {
     struct request request = {.client = *args->client, .copies = 2, .timeout_ms = 600000};
     struct reason why;
-    json_t *body;
+    struct cli_image image;
+    int code;
 
     if (given.copies != NULL &&
         bytes_to_uint(bytes_of_string(given.copies), &request.copies) != OK) {
@@ -167,12 +176,22 @@ static int run(const struct cli_args *args)
         cli_parse_duration(given.timeout, &request.timeout_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--timeout: %s", why.text);
     }
-    body = body_of(args->items[0]);
-    return body == NULL ? CLI_USAGE : ask(&request, body);
+    request.may_be_alone = args->spelling == CLI_NEW && given.copies == NULL;
+    code = cli_image_name(args->client, args->items[0], &image);
+    if (code != CLI_OK) {
+        return code;
+    }
+    return ask(&request,
+               image.digest[0] != '\0'
+                   ? json_pack("{s:s, s:s}", "repository", image.repository, "digest", image.digest)
+                   : json_pack("{s:s, s:s}", "repository", image.repository, "tag", image.tag));
 }
 
+static const struct cli_action verify = {run, {1, 1, "name one image"}, options};
+
 const struct cli_command cli_proof_commands[] = {
-    {"verify-copies", CLI_KEPT, "make every node prove its copies of an image", usage,
-     CLI_ACTION(run, {1, 1, "verify-copies takes one image"}, options)},
+    {"image verify", CLI_NEW, "make every node prove its copies of an image", usage, &verify},
+    CLI_OLD_SPELLING("verify-copies", "image verify",
+                     "Exit code 1: a copy was bad, or there are too few good ones.\n", &verify),
     {0},
 };

@@ -9,31 +9,28 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "cli/report.h"
+#include "cli/progress.h"
 #include "cli/transfer/image_copy.h"
 #include "cli/transfer/plan_images.h"
 #include "cli/transfer/thread_pool.h"
 #include "promotion/record/attachment.h"
 #include "store/catalog/name.h"
 
-#include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define MOVES_MAX   3u /* Of a tag, while its image is being copied. */
-#define PROGRESS_MS 5000u
+#define MOVES_MAX 3u /* Of a tag, while its image is being copied. */
 
 struct round {
     const struct copy_options *options;
     struct plan *plan, *before;
     struct thread_pool *pool;
     struct image_copier *copier;
-    atomic_uint_fast64_t n_copied, said_ms;
+    atomic_uint_fast64_t n_copied;
 };
 
 struct repository_job {
@@ -112,7 +109,7 @@ static enum error may_replace(const struct image_job *job, struct reason *why)
         job->tag->state = PLAN_KEPT;
         return fail(why, ERROR_CONFLICT,
                     "the tag has an image here that the source does not have: it stays "
-                    "(--overwrite replaces it)");
+                    "(--force replaces it)");
     }
     return error;
 }
@@ -255,19 +252,6 @@ static enum error copy_untagged(struct image_job *job, struct reason *why)
     return error;
 }
 
-static void say_progress(struct round *round)
-{
-    uint_fast64_t now = clock_monotonic_ms(), said = atomic_load(&round->said_ms);
-    uint64_t n = atomic_load(&round->n_copied), n_blobs, bytes;
-
-    if (!round->options->is_quiet && now >= said + PROGRESS_MS &&
-        atomic_compare_exchange_strong(&round->said_ms, &said, now)) {
-        image_copier_sent(round->copier, &n_blobs, &bytes);
-        cli_note("%" PRIu64 " image%s copied, %.1f GB sent", n, cli_plural((int64_t)n),
-                 (double)bytes / 1e9);
-    }
-}
-
 static void note_arrival(struct image_job *job)
 {
     struct plan_tag *tag = job->tag;
@@ -280,7 +264,8 @@ static void note_arrival(struct image_job *job)
     }
     tag->why = job->order.lacks.text[0] != '\0' ? memory_string(job->order.lacks.text) : NULL;
     atomic_fetch_add(&job->owner->round->n_copied, job->order.has_changed);
-    if (job->options->history != NULL && tag->name != NULL) {
+    if (job->options->history != NULL && tag->name != NULL &&
+        !target_pretends(job->options->target)) {
         import_history_add(job->options->history, job->repository->source, &tag->here);
     }
 }
@@ -313,7 +298,6 @@ static void copy_image(struct image_job *job)
         tag->why = memory_string(why.text);
     }
     image_copier_count(job->owner->round->copier, error, &why);
-    say_progress(job->owner->round);
 }
 
 /* --- repositories ----------------------------------------------------------------------------- */
@@ -407,14 +391,14 @@ static void run_repository(struct thread_pool_job *job)
 enum error copy_plan(const struct copy_options *options, struct plan *plan, struct plan *before,
                      struct copy_result *result, struct reason *why)
 {
-    struct round round = {.options = options,
-                          .plan = plan,
-                          .before = before,
-                          .pool = thread_pool_new(),
-                          .said_ms = clock_monotonic_ms()};
+    struct round round = {
+        .options = options, .plan = plan, .before = before, .pool = thread_pool_new()};
+    struct progress progress;
     enum error error;
 
-    round.copier = image_copier_new(options->source, options->target, round.pool);
+    result->is_dry_run = target_pretends(options->target);
+    progress_begin(&progress, result->is_dry_run ? "Comparing" : "Importing", 0);
+    round.copier = image_copier_new(options->source, options->target, round.pool, &progress);
     for (size_t i = 0; i < plan->n; i++) {
         struct repository_job *job = memory_zero(sizeof *job);
 
@@ -425,6 +409,7 @@ enum error copy_plan(const struct copy_options *options, struct plan *plan, stru
     }
     thread_pool_run(round.pool, IMAGE_COPY_THREADS);
     thread_pool_free(round.pool);
+    progress_end(&progress);
     result->n_copied = atomic_load(&round.n_copied);
     image_copier_sent(round.copier, &result->n_blobs, &result->bytes);
     error = image_copier_status(round.copier, why);

@@ -18,12 +18,12 @@ struct copy_options {
     struct target *target;
     struct import_history *history; /* NULL: only images that the source has now may be replaced. */
     bool is_overwriting;            /* Also replace images that the source never had. */
-    bool is_quiet;                  /* Print no progress. */
 };
 
 struct copy_result {
     uint64_t n_copied; /* Tags and untagged images. */
     uint64_t n_blobs, bytes;
+    bool is_dry_run; /* The target only pretended. */
 };
 
 /* Fills in the plan's images. before: the plan of the previous round, which loses its images; NULL:

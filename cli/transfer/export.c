@@ -1,5 +1,4 @@
-/* `caisson export`: images as a file, for air-gapped networks; `caisson signing-key`: the key to
- * verify such files with. */
+/* `caisson image export`: images as a file, for air-gapped networks. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -8,13 +7,16 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/text/byte_size.h"
 #include "base/text/platform.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
+#include "cli/transfer/counted.h"
 #include "cli/transfer/export_plan.h"
 #include "cli/transfer/layout_files.h"
 #include "cli/transfer/layout_writer.h"
@@ -26,36 +28,36 @@
 
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define SIGNED_AT_ONCE 400 /* Images: EXPORT_IMAGES_MAX in node/api/exports/exports.h. */
 #define ATTEMPTS       5   /* To get a list whose tags do not change before it is signed. */
 #define ROOM_KEPT      ((uint64_t)1 << 20) /* Space for headers and lists. */
 
 static struct {
-    const char *to, *since;
+    const char *to, *base;
     struct cli_list platforms;
 } given;
 
 static const char *const export_usage =
-    "Usage: caisson export REPOSITORY[:TAG|@DIGEST]... --to FILE.tar [--since OLD.tar]\n"
-    "                      [--platform OS/ARCH]... [CLIENT OPTIONS]\n"
+    "Usage: caisson image export IMAGE... --to FILE [OPTIONS]\n"
     "\n"
-    "Writes images to a file, with all platforms, signatures, SBOMs and other attachments, and\n"
-    "a list signed by the cluster. `caisson import FILE.tar` reads it on the other side, and so\n"
-    "do podman, skopeo and other tools: it is an OCI image layout. REPOSITORY may be a pattern\n"
-    "such as 'apps/**'. Without a tag, all tags are exported. Repositories of a pattern that\n"
-    "lack the image are named and skipped; an argument that chooses nothing is an error.\n"
+    "  --to FILE           the file; a directory if it is one or ends with '/'\n"
+    "  --base FILE         leave out the layers that this earlier export has\n"
+    "  --platform OS/ARCH  only this platform, such as linux/arm64; may be given\n"
+    "                      several times. On the other side, an image that lacks\n"
+    "                      platforms has another digest\n"
     "\n"
-    "  --to FILE.tar       the file; a directory if it is one or ends with '/'\n"
-    "  --since OLD.tar     leave out the layers that an earlier export has\n"
-    "  --platform OS/ARCH  only this platform, such as linux/arm64; may be given several times.\n"
-    "                      On the other side, an image that lacks platforms has another digest\n"
+    "Writes images to a file, with all platforms, signatures, SBOMs and other\n"
+    "attachments, and a list signed by the cluster. `caisson image import` reads it\n"
+    "on the other side, and so do podman and skopeo: it is an OCI image layout. If it\n"
+    "is interrupted, run it again: it continues where it stopped.\n"
     "\n"
-    "If it is interrupted, run it again: it continues where it stopped.\n"
+    "IMAGE may also be a repository, for all its tags, or a pattern such as 'apps/**'\n"
+    "or 'apps/**:1.4'. Repositories of a pattern that lack the image are named and\n"
+    "skipped; an argument that chooses nothing is an error.\n"
     "\n"
     "Example:\n"
-    "  caisson export apps/web:1.4 'base/**' --to bundle.tar\n";
+    "  caisson image export apps/web:1.4 'base/**' --to bundle.tar\n";
 
 struct export
 {
@@ -67,7 +69,7 @@ struct export
     struct export_plan plan;
     json_t *envelopes; /* Signed by the cluster. */
     struct layout_writer *writer;
-    uint64_t copied, shown_ms;
+    struct progress progress;
 };
 
 /* --- planning --------------------------------------------------------------------------------- */
@@ -89,19 +91,19 @@ static bool is_same(const char *a, const char *b)
            left.st_ino == right.st_ino;
 }
 
-static enum error read_since(struct export *export, struct reason *why)
+static enum error read_base(struct export *export, struct reason *why)
 {
     struct layout_files *files;
     enum error error;
 
-    if (given.since == NULL) {
+    if (given.base == NULL) {
         return OK;
     }
-    if (is_same(given.since, given.to)) {
+    if (is_same(given.base, given.to)) {
         return fail(why, ERROR_INVALID,
-                    "--to and --since are the same: the new export needs the old one");
+                    "--to and --base are the same: the new export needs the old one");
     }
-    error = layout_files_open(given.since, &files, why);
+    error = layout_files_open(given.base, &files, why);
     if (error != OK) {
         return error;
     }
@@ -166,6 +168,9 @@ static int plan(struct export *export, const struct cli_args *args)
                             "one export has at most %u images: name some of the repositories",
                             LAYOUT_IMAGES_MAX);
         }
+        if (args->is_dry_run) {
+            return CLI_OK;
+        }
         for (size_t i = 0; i < json_array_size(export->plan.images) && code == CLI_OK && !moved;
              i += SIGNED_AT_ONCE) {
             code = sign_some(export, i, &moved);
@@ -219,7 +224,7 @@ static enum error copy_manifest(struct export *export, const struct export_item 
 }
 
 static enum error copy_blob(struct export *export, const struct export_item *item,
-                            struct reason *why)
+                            struct progress_item *progress, struct reason *why)
 {
     const char *repository = export->plan.repositories[item->repository];
     struct source_stream *stream = NULL;
@@ -227,63 +232,49 @@ static enum error copy_blob(struct export *export, const struct export_item *ite
                                                   item->size, 0, &stream, why);
 
     if (error == OK) {
+        stream = counted_stream(stream, 0, progress);
         error = layout_writer_take(export->writer, &item->digest, item->size, stream, why);
         stream->close(stream);
     }
     return error == ERROR_NOT_FOUND && item->is_external ? OK : error;
 }
 
-static void show_progress(struct export *export)
-{
-    char done[BYTE_SIZE_TEXT_MAX], all[BYTE_SIZE_TEXT_MAX];
-
-    if (isatty(STDERR_FILENO)) {
-        byte_size_format(export->copied, done);
-        byte_size_format(export->plan.bytes, all);
-        cli_progress("%s of %s ", done, all);
-        if (export->copied == export->plan.bytes) {
-            cli_progress("%s", "");
-        }
-    }
-}
-
 /* Files of an earlier attempt need no further space. */
 static enum error check_room(const struct export *export, struct reason *why)
 {
     uint64_t needed = ROOM_KEPT, room = layout_writer_room(export->writer);
-    char needed_text[BYTE_SIZE_TEXT_MAX], room_text[BYTE_SIZE_TEXT_MAX];
 
     for (size_t i = 0; i < export->plan.n; i++) {
         const struct export_item *item = &export->plan.items[i];
 
         needed += layout_writer_has(export->writer, &item->digest, item->size) ? 0 : item->size;
     }
-    byte_size_format(needed, needed_text);
-    byte_size_format(room, room_text);
     return needed <= room ? OK
                           : fail(why, ERROR_FULL, "%s: %s are needed, and the disk has room for %s",
-                                 given.to, needed_text, room_text);
+                                 given.to, CLI_SIZE(needed), CLI_SIZE(room));
 }
 
 static enum error copy_all(struct export *export, struct reason *why)
 {
     enum error error = check_room(export, why);
 
+    progress_begin(&export->progress, "Exporting", export->plan.bytes);
     for (size_t i = 0; i < export->plan.n && error == OK; i++) {
         const struct export_item *item = &export->plan.items[i];
+        struct progress_item progress = {.progress = &export->progress};
         char text[DIGEST_TEXT_MAX];
 
         if (!layout_writer_has(export->writer, &item->digest, item->size)) {
             error = item->is_manifest ? copy_manifest(export, item, why)
-                                      : copy_blob(export, item, why);
+                                      : copy_blob(export, item, &progress, why);
         }
         if (error != OK) {
             digest_format(&item->digest, text);
             reason_prefix(why, "%s@%s", export->plan.repositories[item->repository], text);
         }
-        export->copied += item->size;
-        show_progress(export);
+        progress_item_seek(&progress, item->size);
     }
+    progress_end(&export->progress);
     return error;
 }
 
@@ -316,11 +307,10 @@ static enum error finish(struct export *export, struct reason *why)
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static void report(const struct export *export)
+static void report(const struct export *export, bool is_dry_run)
 {
     const struct export_plan *plan = &export->plan;
     size_t images = json_array_size(plan->images);
-    char size[BYTE_SIZE_TEXT_MAX];
 
     if (cli_wants_data()) {
         json_t *body = json_pack("{s:s, s:I, s:I, s:I, s:I, s:O}", "file", given.to, "images",
@@ -335,49 +325,62 @@ static void report(const struct export *export)
     for (size_t i = 0; i < json_array_size(plan->skipped); i++) {
         cli_note("skipped %s", json_string_value(json_array_get(plan->skipped, i)));
     }
-    byte_size_format(plan->bytes, size);
-    cli_line("%s has %zu image%s and attachments, %s", given.to, images,
-             cli_plural((int64_t)images), size);
+    if (cli_is_quiet()) {
+        cli_line("%s", given.to);
+        return;
+    }
+    cli_line("%s %s %zu image%s and attachments, %s", given.to, is_dry_run ? "would have" : "has",
+             images, cli_plural((int64_t)images), CLI_SIZE(plan->bytes));
     if (plan->n_left_out > 0) {
         cli_line("%zu layer%s left out, which %s has", plan->n_left_out,
-                 plan->n_left_out == 1 ? " was" : "s were", given.since);
+                 plan->n_left_out == 1 ? " was" : "s were", given.base);
+    }
+    if (is_dry_run) {
+        cli_line("This was a dry run: nothing was written.");
     }
 }
 
 static int run_all(struct export *export, const struct cli_args *args)
 {
     struct reason why = {""};
-    enum error error = read_since(export, &why);
+    enum error error = read_base(export, &why);
     int code;
 
     if (error == OK) {
         error = target_open(&export->client, &export->cluster, &why);
     }
     if (error != OK) {
-        return cli_fail_with(error, &why);
+        return error == ERROR_INVALID && args->spelling == CLI_NEW
+                   ? cli_fail(CLI_USAGE, "%s", why.text)
+                   : cli_fail_with(error, &why);
     }
     export->source = registry_source_on(target_endpoint(export->cluster));
     code = plan(export, args);
     if (code != CLI_OK) {
         return code;
     }
-    error = layout_writer_open(given.to, &export->plan.wanted, &export->writer, &why);
-    if (error == OK) {
-        error = copy_all(export, &why);
-    }
-    if (error == OK) {
-        error = finish(export, &why);
+    if (!args->is_dry_run) {
+        error = layout_writer_open(given.to, &export->plan.wanted, &export->writer, &why);
+        error = error != OK ? error : copy_all(export, &why);
+        error = error != OK ? error : finish(export, &why);
     }
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
-    report(export);
+    report(export, args->is_dry_run);
     return CLI_OK;
 }
 
 static const struct cli_option options[] = {
     CLI_OPTION("--to", given.to),
-    CLI_OPTION("--since", given.since),
+    CLI_OPTION("--base", given.base),
+    CLI_OPTION("--platform", given.platforms),
+    {0},
+};
+
+static const struct cli_option old_options[] = {
+    CLI_OPTION("--to", given.to),
+    CLI_OLD_OPTION("--since", given.base),
     CLI_OPTION("--platform", given.platforms),
     {0},
 };
@@ -431,10 +434,59 @@ static int run_export(const struct cli_args *args)
     return code;
 }
 
+/* Without a repository, a few hex digits are rather the name of one. */
+static bool has_digest(const char *text)
+{
+    return strchr(text, '@') != NULL || strncmp(text, "sha256:", 7) == 0 ||
+           (strlen(text) >= 12 && text[strspn(text, "0123456789abcdef")] == '\0');
+}
+
+/* *out: the argument as export_choices_read() takes it, to be freed. */
+static int spell_out(const struct cli_client *client, const char *text, char **out)
+{
+    struct cli_image image;
+    int code;
+
+    if (strchr(text, '*') != NULL) {
+        *out = memory_string(text);
+        return CLI_OK;
+    }
+    code = has_digest(text) ? cli_image_locate(client, text, &image)
+                            : cli_image_split(client, text, &image);
+    if (code == CLI_OK && image.digest[0] != '\0') {
+        *out = memory_string(CLI_PATH("%s@%s", image.repository, image.digest));
+    } else if (code == CLI_OK) {
+        *out = memory_string(
+            CLI_PATH("%s%s%s", image.repository, image.tag[0] != '\0' ? ":" : "", image.tag));
+    }
+    return code;
+}
+
+static int run_image_export(const struct cli_args *args)
+{
+    char **items = memory_zero(args->n * sizeof *items);
+    struct cli_args whole = *args;
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < args->n && code == CLI_OK; i++) {
+        code = spell_out(args->client, args->items[i], &items[i]);
+    }
+    whole.items = items;
+    code = code == CLI_OK ? run_export(&whole) : code;
+    for (size_t i = 0; i < args->n; i++) {
+        free(items[i]);
+    }
+    free(items);
+    return code;
+}
+
+#define NAME_IMAGES "name what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"
+
 const struct cli_command cli_export_commands[] = {
-    {"export", CLI_KEPT, "write images to a file, for an air-gapped network", export_usage,
-     CLI_ACTION(run_export,
-                {1, CLI_ANY, "name what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"},
-                options)},
+    {"image export", CLI_NEW, "write images to a file, for an air-gapped network", export_usage,
+     CLI_ACTION(run_image_export, {1, CLI_ANY, NAME_IMAGES}, options, .changes = true)},
+    CLI_OLD_SPELLING(
+        "export", "image export", "",
+        CLI_ACTION(run_export, {1, CLI_ANY, NAME_IMAGES}, old_options, .changes = true)),
     {0},
 };

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The arguments of `caisson export`, with their patterns expanded. */
+/* The arguments of `caisson image export`, with their patterns expanded. */
 
 struct source;
 

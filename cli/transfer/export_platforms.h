@@ -7,9 +7,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* `caisson export --platform`. An index is exported unchanged, so that its digest and signatures
- * stay true, but without the entries of other platforms (layout_gaps.h). With an empty list of
- * platforms, all are wanted. */
+/* `caisson image export --platform`. An index is exported unchanged, so that its digest and
+ * signatures stay true, but without the entries of other platforms (layout_gaps.h). With an empty
+ * list of platforms, all are wanted. */
 
 struct remote_names;
 struct source;

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/progress.h"
 #include "node/content/manifest_parse.h"
 #include "node/http/exchange.h"
 #include "store/catalog/content/manifests.h"
@@ -20,6 +21,7 @@ struct image_copier {
     struct source *source;
     struct target *target;
     struct thread_pool *pool;
+    struct progress *progress;
     uv_mutex_t lock; /* Guards all members below. */
     uv_cond_t free;  /* Signalled when a thread has finished a blob. */
     const struct digest *busy[IMAGE_COPY_THREADS];
@@ -42,12 +44,13 @@ struct image {
 /* --- the copier ------------------------------------------------------------------------------- */
 
 struct image_copier *image_copier_new(struct source *source, struct target *target,
-                                      struct thread_pool *pool)
+                                      struct thread_pool *pool, struct progress *progress)
 {
     struct image_copier *copier = memory_alloc(sizeof *copier);
     int rv;
 
-    *copier = (struct image_copier){.source = source, .target = target, .pool = pool};
+    *copier = (struct image_copier){
+        .source = source, .target = target, .pool = pool, .progress = progress};
     rv = uv_mutex_init(&copier->lock);
     CHECK(rv == 0);
     rv = uv_cond_init(&copier->free);
@@ -110,6 +113,7 @@ struct blob_job {
     struct thread_pool_job job;
     struct image *image;
     struct target_blob blob;
+    struct progress_item progress;
 };
 
 /* Images that are copied at the same time often share a layer: the second thread waits, and then
@@ -149,6 +153,7 @@ static void run_blob(struct thread_pool_job *job)
     if (error == OK) {
         error = target_put_blob(copier->target, &self->blob, &sent, &why);
     }
+    progress_item_seek(&self->progress, self->blob.size);
     uv_mutex_lock(&copier->lock);
     if (error == OK && sent > 0) {
         copier->n_blobs++;
@@ -221,7 +226,10 @@ static enum error copy_blobs(struct image *image, const struct manifest *manifes
                                          .source = copier->source,
                                          .source_repository = image->order->source,
                                          .digest = reference->digest,
-                                         .size = reference->size};
+                                         .size = reference->size,
+                                         .progress = &job->progress};
+        job->progress.progress = copier->progress;
+        progress_expect(copier->progress, reference->size);
         thread_pool_add(copier->pool, THREAD_POOL_BLOB, &job->job, &group);
     }
     thread_pool_wait(copier->pool, &group);

@@ -17,10 +17,11 @@
 #define IMAGE_COPY_THREADS 8u /* Of the pool, at most. */
 
 struct image_copier;
+struct progress;
 
 /* Borrows its arguments. */
 struct image_copier *image_copier_new(struct source *source, struct target *target,
-                                      struct thread_pool *pool);
+                                      struct thread_pool *pool, struct progress *progress);
 void image_copier_free(struct image_copier *copier);
 /* The number and the bytes of the blobs that were sent so far. */
 void image_copier_sent(struct image_copier *copier, uint64_t *n_blobs, uint64_t *bytes);

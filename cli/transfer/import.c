@@ -1,14 +1,12 @@
-/* `caisson import`: images of other registries. It works in rounds until one copies nothing,
- * because people may push to the source meanwhile. */
+#include "cli/transfer/import.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/report.h"
-#include "cli/transfer/access.h"
 #include "cli/transfer/copy.h"
 #include "cli/transfer/directory_source.h"
 #include "cli/transfer/import_history.h"
@@ -33,72 +31,12 @@
 #define ROUNDS_MAX 5u
 #define PINNED_MAX ((size_t)64 << 20)
 
-static const char *const import_usage =
-    "Usage: caisson import SOURCE [--into PREFIX] [--map 'FROM=TO']... [--only PATTERN]...\n"
-    "                      [--pinned FILE] [--tagged-only]\n"
-    "                      [--overwrite] [--as-release] [--dry-run] [-o json]\n"
-    "                      [--source-user NAME --source-password-file FILE]\n"
-    "                      [--source-ca-file FILE] [--trust KEY.pub] [CLIENT OPTIONS]\n"
-    "\n"
-    "Copies images with all attachments from another registry, a directory or a file. Run it\n"
-    "again at any time: it continues where it stopped, and copies only new content. At the end\n"
-    "it prints the digests of both sides, and all that it left out. This machine has to reach\n"
-    "both registries.\n"
-    "\n"
-    "SOURCE is one of:\n"
-    "  https://registry.example.com        a registry; http:// without TLS\n"
-    "  https://registry.example.com/team   only the repositories below team\n"
-    "  https://registry.example.com/a:1.4  only one image, by its tag or as a@sha256:...\n"
-    "  /var/lib/docker-registry            the directory of a docker-registry\n"
-    "  bundle.tar                          a file from `caisson export`, or another OCI image\n"
-    "                                      layout or Docker archive, as a file or directory; a\n"
-    "                                      file may be compressed with gzip or zstd\n"
-    "  -                                   such a file on standard input\n"
-    "\n"
-    "  --into PREFIX                put a prefix before all names: team/app becomes\n"
-    "                               PREFIX/team/app\n"
-    "  --map 'FROM=TO'              rename some repositories, with one '*' (a part of the\n"
-    "                               name) or '**' (several) on each side\n"
-    "  --only PATTERN               only repositories whose names at the source match; with\n"
-    "                               :TAG or @DIGEST only those images, as in 'app:1.*'; may be\n"
-    "                               given several times\n"
-    "  --pinned FILE                also these images, each as REPOSITORY@DIGEST: for sources\n"
-    "                               that cannot list their untagged images\n"
-    "  --tagged-only                do without the untagged images that the source lists\n"
-    "  --overwrite                  replace tags here whose image the source never had;\n"
-    "                               without it they stay, and the exit code is 4\n"
-    "  --as-release                 fill repositories of promotion-only stages, as an\n"
-    "                               administrator and once for each: from then on they take\n"
-    "                               only promotions\n"
-    "  --access                     import Harbor's users, rights, robots and quotas instead\n"
-    "                               of images: shows the changes here, and with --yes makes\n"
-    "                               them\n"
-    "  --dry-run                    only show the new names of the repositories\n"
-    "  --trust KEY.pub              the file must come from the cluster with this key\n"
-    "                               (`caisson signing-key`)\n"
-    "  --source-user NAME           the user at the source\n"
-    "  --source-password-file FILE  its password or token ('-': standard input)\n"
-    "  --source-ca-file FILE        the CA of its certificate\n"
-    "\n"
-    "Exit codes: 0 if the cluster stores all that the source shows, 1 if something could not be\n"
-    "copied or nothing was found, 3 if a release waits for approval, 4 if an image here is newer.\n"
-    "\n"
-    "Examples:\n"
-    "  caisson import https://old.example.com --map 'library/**=base/**' --into dev\n"
-    "  caisson import /var/lib/docker-registry --only 'shop/**'\n";
-
 /* Tried in this order. */
 static const source_open openers[] = {registry_source_open, layout_open, directory_source_open};
 
-static struct {
-    struct source_options from;
-    struct cli_list map, only;
-    const char *into, *pinned;
-    bool is_tagged_only, is_overwriting, is_dry, is_release, is_access, is_sure;
-} given;
-
 struct import {
-    struct cli_client client;
+    const struct cli_args *args;
+    struct import_order order;
     struct names names;
     struct source *source;
     char *repository_url; /* NULL unless the location is the URL of one image. */
@@ -118,7 +56,7 @@ static char *repository_url_of(const char *location)
 
 static enum error open_source(struct import *import, struct reason *why)
 {
-    struct source_options from = given.from;
+    struct source_options from = import->order.from;
     enum error error = ERROR_UNSUPPORTED;
 
     from.location = import->repository_url != NULL ? import->repository_url : from.location;
@@ -128,19 +66,19 @@ static enum error open_source(struct import *import, struct reason *why)
     return error == ERROR_UNSUPPORTED
                ? fail(why, ERROR_INVALID,
                       "%.200s is neither the URL of a registry nor a directory with one",
-                      given.from.location)
+                      import->order.from.location)
                : error;
 }
 
 /* Say what the plan's images do not show. is_moving: the last round still found news. */
-static void add_remarks(struct plan *plan, bool is_moving)
+static void add_remarks(const struct import *import, struct plan *plan, bool is_moving)
 {
     bool hides_untagged = false;
 
     for (size_t i = 0; i < plan->n; i++) {
         hides_untagged = hides_untagged || plan->items[i].hides_untagged;
     }
-    if (hides_untagged && given.pinned == NULL) {
+    if (hides_untagged && import->order.pinned == NULL) {
         plan_remark(plan, NULL,
                     "the source cannot list its untagged images, so those are left out. If anybody "
                     "pulls by digest, name the digests with --pinned FILE, or import the "
@@ -155,43 +93,94 @@ static void add_remarks(struct plan *plan, bool is_moving)
     plan_check_found(plan);
 }
 
-/* *total: of all rounds. *plan: of the last round, also after an error. */
-static enum error run_rounds(struct import *import, struct target *target, struct plan *plan,
-                             struct copy_result *total, struct reason *why)
+/* Print the tags that stay unless they are replaced by force. Returns their number. */
+static size_t print_kept(const struct plan *plan)
 {
-    const struct copy_options options = {.source = import->source,
-                                         .target = target,
-                                         .history = import_history_open(import->source->name),
-                                         .is_overwriting = given.is_overwriting,
-                                         .is_quiet = cli_wants_data()};
+    size_t n = 0;
+
+    for (size_t i = 0; i < plan->n; i++) {
+        for (size_t k = 0; k < plan->items[i].n_tags; k++) {
+            const struct plan_tag *tag = &plan->items[i].tags[k];
+            char here[DIGEST_TEXT_MAX], there[DIGEST_TEXT_MAX];
+
+            if (tag->state == PLAN_KEPT) {
+                digest_format(&tag->here, here);
+                digest_format(&tag->there, there);
+                fprintf(stderr, "~ tag %s:%s: %.19s -> %.19s\n", plan->items[i].target, tag->name,
+                        here, there);
+                n++;
+            }
+        }
+    }
+    return n;
+}
+
+int import_confirm(const struct cli_args *args, const struct copy_options *options,
+                   const struct names *names)
+{
+    struct copy_options trial = *options;
+    struct copy_result result;
+    struct reason why = {""};
+    struct plan plan;
+    enum error error;
+    size_t n;
+
+    if (!options->is_overwriting || !cli_asks(args)) {
+        return CLI_OK;
+    }
+    trial.is_overwriting = false;
+    target_pretend(trial.target, true);
+    error = plan_imports(trial.source, names, &plan, &why);
+    error = error != OK ? error : copy_plan(&trial, &plan, NULL, &result, &why);
+    target_pretend(trial.target, false);
+    n = error == OK ? print_kept(&plan) : 0;
+    plan_release(&plan);
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    return n == 0 ? CLI_OK
+                  : cli_confirm(args, CLI_TEXT_OF("Replace %zu tag%s whose image the source lacks?",
+                                                  n, cli_plural((int64_t)n)));
+}
+
+static bool fills_stages(const struct import *import)
+{
+    return import->order.is_release && !import->args->is_dry_run;
+}
+
+/* *total: of all rounds. *plan: of the last round, also after an error. */
+static enum error run_rounds(struct import *import, const struct copy_options *options,
+                             struct plan *plan, struct copy_result *total, struct reason *why)
+{
+    unsigned rounds = total->is_dry_run ? 1 : ROUNDS_MAX;
     struct copy_result result = {.n_copied = 1};
     enum error error = OK;
 
-    for (unsigned i = 0; i < ROUNDS_MAX && error == OK && result.n_copied > 0; i++) {
+    for (unsigned i = 0; i < rounds && error == OK && result.n_copied > 0; i++) {
         struct plan next;
 
         error = plan_imports(import->source, &import->names, &next, why);
-        if (error == OK && given.is_release) {
-            error = release_find_filled(target, &next, why);
+        if (error == OK && fills_stages(import)) {
+            error = release_find_filled(options->target, &next, why);
         }
         if (error != OK) {
             plan_release(&next);
             break;
         }
-        error = copy_plan(&options, &next, i > 0 ? plan : NULL, &result, why);
+        error = copy_plan(options, &next, i > 0 ? plan : NULL, &result, why);
         plan_release(plan);
         *plan = next;
         total->n_copied += result.n_copied;
         total->n_blobs += result.n_blobs;
         total->bytes += result.bytes;
     }
-    import_history_close(options.history);
     if (error == OK) {
-        add_remarks(plan, result.n_copied > 0);
+        add_remarks(import, plan, result.n_copied > 0 && !total->is_dry_run);
     }
     return error;
 }
 
+/* The dry run of the released spelling. */
 static int show_names(struct import *import)
 {
     struct plan plan;
@@ -202,42 +191,62 @@ static int show_names(struct import *import)
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
-    code = outcome_print_names(&plan, cli_wants_data());
+    code = outcome_print_names(&plan);
     plan_release(&plan);
     return code;
 }
 
-static int copy_all(struct import *import)
+static int copy_all(struct import *import, const struct copy_options *options)
 {
-    struct copy_result total = {0};
-    struct target *target = NULL;
+    const struct cli_client *client = import->args->client;
+    struct copy_result total = {.is_dry_run = import->args->is_dry_run};
     struct plan plan = {0};
     struct reason why = {""};
-    enum error error = target_open(&import->client, &target, &why);
+    enum error error;
     int code = CLI_OK;
 
+    target_pretend(options->target, total.is_dry_run);
+    error = run_rounds(import, options, &plan, &total, &why);
+    if (error == OK && fills_stages(import)) {
+        release_finish(client, options->target, &plan);
+    }
+    if (!total.is_dry_run) {
+        record_transfer(client, "import", import->source->name, &plan);
+    }
+    if (plan.n > 0 || error == OK) {
+        code = outcome_print(&plan, import->source->name, &total);
+    }
+    plan_release(&plan);
+    if (error != OK) {
+        code = cli_fail_with(error, &why);
+        if (total.n_copied > 0 && !total.is_dry_run) {
+            cli_note("run the same command again to continue");
+        }
+    }
+    return code;
+}
+
+static int check_and_copy(struct import *import)
+{
+    struct copy_options options = {.source = import->source,
+                                   .is_overwriting = import->order.is_overwriting};
+    struct reason why = {""};
+    enum error error = target_open(import->args->client, &options.target, &why);
+    int code;
+
     if (error == OK && import->source->kind->check != NULL) {
-        layout_trust_known(import->source, &import->client);
+        layout_trust_known(import->source, import->args->client);
         error = import->source->kind->check(import->source, &why);
     }
     if (error == OK) {
-        error = run_rounds(import, target, &plan, &total, &why);
-    }
-    if (given.is_release && error == OK) {
-        release_finish(&import->client, target, &plan);
-    }
-    record_transfer(&import->client, "import", import->source->name, &plan);
-    if (plan.n > 0 || error == OK) {
-        code = outcome_print(&plan, import->source->name, &total, cli_wants_data());
-    }
-    plan_release(&plan);
-    target_close(target);
-    if (error != OK) {
+        options.history = import_history_open(import->source->name);
+        code = import_confirm(import->args, &options, &import->names);
+        code = code == CLI_OK ? copy_all(import, &options) : code;
+        import_history_close(options.history);
+    } else {
         code = cli_fail_with(error, &why);
-        if (total.n_copied > 0) {
-            fprintf(stderr, "caisson: run the same command again to continue\n");
-        }
     }
+    target_close(options.target);
     return code;
 }
 
@@ -251,21 +260,21 @@ static bool has_login(const char *location)
 
 static enum error read_names(struct import *import, struct reason *why)
 {
-    enum error error = names_read(&given.map, &given.only, given.into, &import->names, why);
+    enum error error = names_read(&import->order.map, &import->order.only, import->order.into,
+                                  &import->names, why);
 
-    import->names.is_tagged_only = given.is_tagged_only;
-    return error == OK && given.is_release && !given.is_dry ? release_begin(&import->names, why)
-                                                            : error;
+    import->names.is_tagged_only = import->order.is_tagged_only;
+    return error == OK && fills_stages(import) ? release_begin(&import->names, why) : error;
 }
 
 static int read_pinned(struct import *import)
 {
     struct reason why = {""};
     struct buffer text;
-    int code = cli_read_file(given.pinned, PINNED_MAX, &text);
+    int code = cli_read_file(import->order.pinned, PINNED_MAX, &text);
 
     if (code == CLI_OK && pinned_parse(buffer_view(&text), &import->names.pinned, &why) != OK) {
-        code = cli_fail(CLI_USAGE, "--pinned %s: %s", given.pinned, why.text);
+        code = cli_fail(CLI_USAGE, "--pinned %s: %s", import->order.pinned, why.text);
     }
     buffer_release(&text);
     return code;
@@ -277,15 +286,16 @@ static enum error choose_image(struct import *import, struct reason *why)
     const char *repository = import->source->below;
     enum error error;
 
-    if (given.only.n > 0 || repository == NULL ||
+    if (import->order.only.n > 0 || repository == NULL ||
         !repository_name_is_valid(bytes_of_string(repository)) ||
         snprintf(import->image, sizeof import->image, "%s%s", repository,
-                 given.from.location + strlen(import->repository_url)) >=
+                 import->order.from.location + strlen(import->repository_url)) >=
             (int)sizeof import->image) {
-        return fail(why, ERROR_INVALID,
-                    "the URL of one image is https://HOST/REPOSITORY:TAG, and takes no --only");
+        return fail(
+            why, ERROR_INVALID,
+            "the URL of one image is https://HOST/REPOSITORY:TAG, and takes no --repositories");
     }
-    given.only = (struct cli_list){{import->image}, 1};
+    import->order.only = (struct cli_list){{import->image}, 1};
     error = read_names(import, why);
     import->names.repository = repository;
     return error;
@@ -296,85 +306,63 @@ static int run_with_source(struct import *import)
     struct reason why = {""};
     int code;
 
-    if (given.from.trust != NULL && import->source->kind->check == NULL) {
+    if (import->order.from.trust != NULL && import->source->kind->check == NULL) {
         return cli_fail(CLI_USAGE,
-                        "--trust is for files and directories that caisson export wrote");
+                        "--trust is for files and directories that `caisson image export` wrote");
     }
     if (import->repository_url != NULL && choose_image(import, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
-    code = given.pinned != NULL ? read_pinned(import) : CLI_OK;
+    code = import->order.pinned != NULL ? read_pinned(import) : CLI_OK;
     if (code == CLI_OK) {
-        code = given.is_dry ? show_names(import) : copy_all(import);
+        code = import->args->is_dry_run && import->args->spelling != CLI_NEW
+                   ? show_names(import)
+                   : check_and_copy(import);
     }
     pinned_release(&import->names.pinned);
     return code;
+}
+
+int import_check_source(const struct source_options *from)
+{
+    if ((from->user != NULL) != (from->password_file != NULL)) {
+        return cli_fail(CLI_USAGE, "--source-user and --source-password-file belong together");
+    }
+    if (has_login(from->location)) {
+        return cli_fail(CLI_USAGE, "give the login by --source-user and --source-password-file");
+    }
+    return from->ca_file != NULL && cli_check_pem(from->ca_file) != CLI_OK ? CLI_USAGE : CLI_OK;
 }
 
 static int run(struct import *import)
 {
     struct reason why = {""};
     enum error error = read_names(import, &why);
-    int code;
+    int code = error == OK ? import_check_source(&import->order.from)
+                           : cli_fail(CLI_USAGE, "%s", why.text);
 
-    if (error != OK) {
-        return cli_fail(CLI_USAGE, "%s", why.text);
-    }
-    if ((given.from.user != NULL) != (given.from.password_file != NULL)) {
-        return cli_fail(CLI_USAGE, "--source-user and --source-password-file belong together");
-    }
-    if (has_login(given.from.location)) {
-        return cli_fail(CLI_USAGE, "give the login by --source-user and --source-password-file");
-    }
-    if (given.from.ca_file != NULL && cli_check_pem(given.from.ca_file) != CLI_OK) {
-        return CLI_USAGE;
-    }
-    if (given.is_access) {
-        return access_import(&import->client, &given.from, &import->names, given.is_sure);
+    if (code != CLI_OK) {
+        return code;
     }
     error = open_source(import, &why);
     if (error != OK) {
-        return cli_fail_with(error, &why);
+        return error == ERROR_INVALID && import->args->spelling == CLI_NEW
+                   ? cli_fail(CLI_USAGE, "%s", why.text)
+                   : cli_fail_with(error, &why);
     }
     code = run_with_source(import);
     import->source->kind->close(import->source);
     return code;
 }
 
-static const struct cli_option import_options[] = {
-    CLI_OPTION("--into", given.into),
-    CLI_OPTION("--map", given.map),
-    CLI_OPTION("--only", given.only),
-    CLI_OPTION("--pinned", given.pinned),
-    CLI_OPTION("--tagged-only", given.is_tagged_only),
-    CLI_OPTION("--overwrite", given.is_overwriting),
-    CLI_OPTION("--dry-run", given.is_dry),
-    CLI_OPTION("--as-release", given.is_release),
-    CLI_OPTION("--access", given.is_access),
-    CLI_OPTION("--yes", given.is_sure),
-    CLI_OPTION("--trust", given.from.trust),
-    CLI_OPTION("--source-user", given.from.user),
-    CLI_OPTION("--source-password-file", given.from.password_file),
-    CLI_OPTION("--source-ca-file", given.from.ca_file),
-    {0},
-};
-
-static int run_import(const struct cli_args *args)
+int import_images(const struct cli_args *args, const struct import_order *order)
 {
-    struct import import = {.client = *args->client,
-                            .repository_url = repository_url_of(args->items[0])};
+    struct import import = {
+        .args = args, .order = *order, .repository_url = repository_url_of(order->from.location)};
     int code;
 
-    given.from.location = args->items[0];
     (void)signal(SIGPIPE, SIG_IGN); /* libcurl reports connections that were cut. */
     code = run(&import);
     free(import.repository_url);
     return code;
 }
-
-const struct cli_command cli_import_commands[] = {
-    {"import", CLI_KEPT, "copy images from another registry or a file", import_usage,
-     CLI_ACTION(run_import, {1, 1, "name one source: a URL, a directory or a file"},
-                import_options)},
-    {0},
-};

@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
-/* The images that a source of `caisson import` had under a tag, in this run and in earlier runs of
- * this user. Some registries, such as zot, forget an image when its tag moves. Without this record,
- * the copied image would look like one that was pushed here.
+/* The images that a source of `caisson image import` had under a tag, in this run and in earlier
+ * runs of this user. Some registries, such as zot, forget an image when its tag moves. Without this
+ * record, the copied image would look like one that was pushed here.
  *
  * For registries, it is stored in ~/.local/state/caisson/imported ($XDG_STATE_HOME), one image a
  * line. If no file can be written, only this run counts. */

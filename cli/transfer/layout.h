@@ -6,8 +6,9 @@
 
 #include <stdbool.h>
 
-/* OCI image layouts as a source of `caisson import`: those of `caisson export`, with a list signed
- * by a cluster, and those of skopeo, podman, crane, oras, docker, containerd, buildx and cosign.
+/* OCI image layouts as a source of `caisson image import`: those of `caisson export`, with a list
+ * signed by a cluster, and those of skopeo, podman, crane, oras, docker, containerd, buildx and
+ * cosign.
  *
  * An image's name is in the annotation org.opencontainers.image.ref.name:
  *

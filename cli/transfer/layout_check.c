@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/progress.h"
 #include "cli/report.h"
 #include "cli/transfer/layout.h"
 #include "cli/transfer/layout_files.h"
@@ -99,7 +100,7 @@ static enum error check_list(struct layout *layout, struct signed_list *list, st
                    ? fail(
                          why, ERROR_DENIED,
                          "no cluster signed it, so --trust cannot be fulfilled: only what `caisson "
-                         "export` writes has a signed list")
+                         "image export` writes has a signed list")
                    : OK;
     }
     error = layout_file_read(layout->files, LAYOUT_LIST, SIGNED_LIST_MAX, &text, why);
@@ -122,6 +123,7 @@ struct walk {
     struct digest *waiting; /* Manifests. */
     size_t n, capacity;
     uint8_t *piece;
+    struct progress progress;
 };
 
 static void wait_for(struct walk *walk, const struct digest *digest)
@@ -154,6 +156,7 @@ static enum error check_bytes(struct walk *walk, const struct digest *digest,
                                 &n, why);
         hasher_update(&hasher, bytes_of(walk->piece, n));
         at += n;
+        (void)progress_add(&walk->progress, n);
     }
     hasher_peek(&hasher, &found);
     hasher_release(&hasher);
@@ -229,17 +232,28 @@ static void wait_for_image(struct walk *walk, const struct layout_image *image)
     }
 }
 
+static void add_size(void *data, const struct digest *digest, uint64_t size)
+{
+    (void)digest;
+    *(uint64_t *)data += size;
+}
+
 enum error layout_check(struct source *source, struct reason *why)
 {
     struct layout *layout = container_of(source, struct layout, source);
     struct signed_list list = {.images = NULL};
     struct walk walk = {.layout = layout};
     enum error error = check_list(layout, &list, why);
+    uint64_t bytes = 0;
 
     if (error == OK) {
         error = layout_gaps_find(layout, list.platforms, why);
     }
     signed_list_release(&list);
+    if (error == OK && progress_is_shown()) {
+        error = layout_blobs_each(layout->files, add_size, &bytes, why);
+    }
+    progress_begin(&walk.progress, "Checking", bytes);
     walk.piece = memory_alloc(PIECE_SIZE);
     for (size_t i = 0; i < layout->n && error == OK; i++) {
         wait_for_image(&walk, &layout->images[i]);
@@ -249,6 +263,7 @@ enum error layout_check(struct source *source, struct reason *why)
             error = check_manifest(&walk, &next, why);
         }
     }
+    progress_end(&walk.progress);
     free(walk.piece);
     free(walk.waiting);
     digest_set_release(&walk.seen);

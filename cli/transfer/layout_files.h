@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* The files of an OCI image layout, in a directory or in a tar archive, which may be compressed.
- * `caisson export` adds two files that other tools ignore. Docker archives are presented as
+ * `caisson image export` adds two files that other tools ignore. Docker archives are presented as
  * layouts, too (docker_archive.h). */
 
 enum layout_name {

@@ -7,8 +7,8 @@
 #include <jansson.h>
 
 /* Indexes of which a layout has only some platforms. `docker save` and `ctr images export` write
- * the whole index of an image, but only the platforms that were pulled; `caisson export --platform`
- * does the same.
+ * the whole index of an image, but only the platforms that were pulled; `caisson image export
+ * --platform` does the same.
  *
  * A registry refuses such an index, so each gets a substitute: the only manifest that is there, or
  * a new index of those that are there. The same layout always gives the same substitutes. */

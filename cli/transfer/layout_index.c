@@ -60,7 +60,7 @@ static void take_name(const struct layout *layout, const json_t *notes, struct l
 
     /* Kubernetes gives each image its id as a further name, which is no "repository:tag". */
     if (name.size > 0 && digest_parse(name, &id) != OK) {
-        /* `caisson export` writes names of repositories, without a host. */
+        /* `caisson image export` writes names of repositories, without a host. */
         struct bytes local = layout->is_signed ? name : names_without_host(name);
 
         split(local, full.size > 0 || local.size < name.size, &repository, &tag);

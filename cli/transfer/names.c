@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A pattern of --only. Both point to its end; NULL: it has none. Beside a digest, a tag is only a
- * comment, as for `docker pull`. */
+/* A pattern of --repositories. Both point to its end; NULL: it has none. Beside a digest, a tag is
+ * only a comment, as for `docker pull`. */
 struct choice {
     struct bytes repository;
     const char *tag, *digest;

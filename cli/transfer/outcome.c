@@ -1,17 +1,19 @@
 #include "cli/transfer/outcome.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/json.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define SHORT_SIZE 19 /* "sha256:" and 12 digits. */
 #define ROW_MAX    ((size_t)1 << 20)
@@ -106,13 +108,14 @@ static void each_left_out(const struct plan *plan, left_out_visit visit, void *d
 
 /* Printed row by row, because a tree of all rows would take more memory than the import. */
 struct rows {
+    FILE *out;
     struct buffer row;
     size_t n;
 };
 
 static void open_rows(struct rows *rows, const char *key)
 {
-    printf("  \"%s\": [", key);
+    fprintf(rows->out, "  \"%s\": [", key);
     buffer_init(&rows->row, ROW_MAX);
     rows->n = 0;
 }
@@ -132,20 +135,20 @@ static void add_member(struct rows *rows, const char *key, const char *value)
 
 static void end_row(struct rows *rows)
 {
-    printf("%s\n    {%s}", rows->n++ > 0 ? "," : "", buffer_string(&rows->row));
+    fprintf(rows->out, "%s\n    {%s}", rows->n++ > 0 ? "," : "", buffer_string(&rows->row));
     buffer_clear(&rows->row);
 }
 
 static void close_rows(struct rows *rows)
 {
-    printf("%s],\n", rows->n > 0 ? "\n  " : "");
+    fprintf(rows->out, "%s],\n", rows->n > 0 ? "\n  " : "");
     buffer_release(&rows->row);
 }
 
-static void print_image_rows(const struct plan *plan, bool is_tagged)
+static void print_image_rows(FILE *out, const struct plan *plan, bool is_tagged)
 {
     char text[DIGEST_TEXT_MAX];
-    struct rows rows;
+    struct rows rows = {.out = out};
 
     open_rows(&rows, is_tagged ? "tags" : "untagged");
     for (size_t i = 0; i < plan->n; i++) {
@@ -198,33 +201,55 @@ static void print_left_out_row(void *data, const struct left_out *item)
     end_row(rows);
 }
 
-static void print_json(const struct plan *plan, const char *source, const struct counts *counts,
-                       const struct copy_result *result)
+static void print_json(FILE *out, const struct plan *plan, const char *source,
+                       const struct counts *counts, const struct copy_result *result)
 {
-    struct rows rows;
+    struct rows rows = {.out = out};
 
-    printf("{\n");
-    print_image_rows(plan, true);
-    print_image_rows(plan, false);
+    fprintf(out, "{\n");
+    print_image_rows(out, plan, true);
+    print_image_rows(out, plan, false);
     open_rows(&rows, "problems");
     each_left_out(plan, print_problem_row, &rows);
     close_rows(&rows);
     open_rows(&rows, "left_out");
     each_left_out(plan, print_left_out_row, &rows);
     close_rows(&rows);
+    if (result->is_dry_run) {
+        fprintf(out, "  \"dry_run\": true,\n");
+    }
     buffer_init(&rows.row, ROW_MAX);
     add_member(&rows, "source", source);
-    printf("  %s,\n  \"copied\": %zu,\n  \"same\": %zu,\n  \"kept\": %zu,\n  \"failed\": %zu,\n"
-           "  \"waiting\": %zu,\n  \"bytes\": %" PRIu64 "\n}\n",
-           buffer_string(&rows.row), counts->tags[PLAN_COPIED], counts->tags[PLAN_SAME],
-           counts->tags[PLAN_KEPT], counts->n_failed, counts->tags[PLAN_WAITING], result->bytes);
+    fprintf(out,
+            "  %s,\n  \"copied\": %zu,\n  \"same\": %zu,\n  \"kept\": %zu,\n  \"failed\": %zu,\n"
+            "  \"waiting\": %zu,\n  \"bytes\": %" PRIu64 "\n}\n",
+            buffer_string(&rows.row), counts->tags[PLAN_COPIED], counts->tags[PLAN_SAME],
+            counts->tags[PLAN_KEPT], counts->n_failed, counts->tags[PLAN_WAITING], result->bytes);
     buffer_release(&rows.row);
+}
+
+static void print_yaml(const struct plan *plan, const char *source, const struct counts *counts,
+                       const struct copy_result *result)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    json_t *document;
+
+    CHECK(out != NULL);
+    print_json(out, plan, source, counts, result);
+    CHECK(fclose(out) == 0);
+    document = json_loadb(text, size, 0, NULL);
+    CHECK(document != NULL);
+    cli_print_data(document);
+    json_decref(document);
+    free(text);
 }
 
 /* --- text ------------------------------------------------------------------------------------- */
 
 static void add_cells(struct cli_table *table, const char *repository,
-                      const struct plan_tag *images, size_t n)
+                      const struct plan_tag *images, size_t n, bool is_dry_run)
 {
     char text[DIGEST_TEXT_MAX];
 
@@ -238,12 +263,15 @@ static void add_cells(struct cli_table *table, const char *repository,
                            digest_text(&image->there, text) != NULL ? text : "-");
             cli_table_cell(table, "%.*s", SHORT_SIZE,
                            digest_text(&image->here, text) != NULL ? text : "-");
-            cli_table_cell(table, "%s", plan_state_name(image->state));
+            cli_table_cell(table, "%s",
+                           is_dry_run && image->state == PLAN_COPIED
+                               ? "to copy"
+                               : plan_state_name(image->state));
         }
     }
 }
 
-static void print_table(const struct plan *plan)
+static void print_table(const struct plan *plan, bool is_dry_run)
 {
     static const char *const headings[] = {"REPOSITORY", "TAG", "SOURCE", "HERE", "STATE"};
     struct cli_table table;
@@ -252,10 +280,33 @@ static void print_table(const struct plan *plan)
     for (size_t i = 0; i < plan->n; i++) {
         const struct plan_repository *repository = &plan->items[i];
 
-        add_cells(&table, repository->target, repository->tags, repository->n_tags);
-        add_cells(&table, repository->target, repository->untagged, repository->n_untagged);
+        add_cells(&table, repository->target, repository->tags, repository->n_tags, is_dry_run);
+        add_cells(&table, repository->target, repository->untagged, repository->n_untagged,
+                  is_dry_run);
     }
     cli_table_print(&table);
+}
+
+/* Of the images that the cluster has now. */
+static void print_names(const struct plan *plan)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    for (size_t k = 0; k < plan->n; k++) {
+        const struct plan_repository *one = &plan->items[k];
+
+        for (size_t i = 0; i < one->n_tags; i++) {
+            if (plan_is_here(&one->tags[i])) {
+                cli_line("%s:%s", one->target, one->tags[i].name);
+            }
+        }
+        for (size_t i = 0; i < one->n_untagged; i++) {
+            if (plan_is_here(&one->untagged[i])) {
+                digest_format(&one->untagged[i].here, text);
+                cli_line("%s@%s", one->target, text);
+            }
+        }
+    }
 }
 
 static void print_left_out(void *data, const struct left_out *item)
@@ -279,15 +330,15 @@ static void print_text(const struct plan *plan, const char *source, const struct
                        const struct copy_result *result)
 {
     const size_t *tags = counts->tags, *untagged = counts->untagged;
+    const char *copied = result->is_dry_run ? "to copy" : "copied";
 
-    print_table(plan);
-    cli_line("%zu repositor%s of %s: %zu tag%s copied, %zu the same, %zu kept, %zu failed; "
-             "%.1f MB sent",
+    print_table(plan, result->is_dry_run);
+    cli_line("%zu repositor%s of %s: %zu tag%s %s, %zu the same, %zu kept, %zu failed; %s %s",
              plan->n, plan->n == 1 ? "y" : "ies", source, tags[PLAN_COPIED],
-             cli_plural((int64_t)tags[PLAN_COPIED]), tags[PLAN_SAME], tags[PLAN_KEPT],
-             counts->n_failed, (double)result->bytes / 1e6);
+             cli_plural((int64_t)tags[PLAN_COPIED]), copied, tags[PLAN_SAME], tags[PLAN_KEPT],
+             counts->n_failed, CLI_SIZE(result->bytes), result->is_dry_run ? "at most" : "sent");
     if (untagged[PLAN_COPIED] + untagged[PLAN_SAME] > 0) {
-        cli_line("Untagged images: %zu copied, %zu the same.", untagged[PLAN_COPIED],
+        cli_line("Untagged images: %zu %s, %zu the same.", untagged[PLAN_COPIED], copied,
                  untagged[PLAN_SAME]);
     }
     if (tags[PLAN_WAITING] > 0) {
@@ -295,19 +346,27 @@ static void print_text(const struct plan *plan, const char *source, const struct
                  "removes the temporary copies.",
                  tags[PLAN_WAITING], cli_plural((int64_t)tags[PLAN_WAITING]));
     }
-    (void)fflush(stdout); /* What was left out comes last, also in a common log. */
-    each_left_out(plan, print_left_out, NULL);
+    if (result->is_dry_run) {
+        cli_line("This was a dry run: nothing was changed.");
+    }
 }
 
-int outcome_print(const struct plan *plan, const char *source, const struct copy_result *result,
-                  bool is_json)
+int outcome_print(const struct plan *plan, const char *source, const struct copy_result *result)
 {
     struct counts counts = count(plan);
 
-    if (is_json) {
-        print_json(plan, source, &counts, result);
+    if (cli_wants_yaml()) {
+        print_yaml(plan, source, &counts, result);
+    } else if (cli_wants_data()) {
+        print_json(stdout, plan, source, &counts, result);
+    } else if (cli_is_quiet()) {
+        print_names(plan);
     } else {
         print_text(plan, source, &counts, result);
+    }
+    if (!cli_wants_data()) {
+        (void)fflush(stdout); /* What was left out comes last, also in a common log. */
+        each_left_out(plan, print_left_out, NULL);
     }
     return counts.n_failed > 0             ? CLI_FAILED
            : counts.tags[PLAN_KEPT] > 0    ? CLI_CONFLICT
@@ -315,12 +374,12 @@ int outcome_print(const struct plan *plan, const char *source, const struct copy
                                            : CLI_OK;
 }
 
-int outcome_print_names(const struct plan *plan, bool is_json)
+int outcome_print_names(const struct plan *plan)
 {
     static const char *const headings[] = {"SOURCE", "HERE"};
     struct cli_table table;
 
-    if (is_json) {
+    if (cli_wants_data()) {
         json_t *all = json_object();
 
         for (size_t i = 0; i < plan->n; i++) {

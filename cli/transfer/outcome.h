@@ -4,16 +4,13 @@
 #include "cli/transfer/copy.h"
 #include "cli/transfer/plan.h"
 
-#include <stdbool.h>
-
-/* The final report of `caisson import`. */
+/* The final report of `caisson image import`. */
 
 /* Print both digests of each image, a summary, and all that was left out. Returns the exit code:
  * CLI_FAILED if something could not be copied, CLI_CONFLICT if something here is newer, CLI_WAITING
  * if something waits for approval. */
-int outcome_print(const struct plan *plan, const char *source, const struct copy_result *result,
-                  bool is_json);
+int outcome_print(const struct plan *plan, const char *source, const struct copy_result *result);
 /* Print the repositories' names at the source and here, and the remarks. Returns the exit code. */
-int outcome_print_names(const struct plan *plan, bool is_json);
+int outcome_print_names(const struct plan *plan);
 
 #endif

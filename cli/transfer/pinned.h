@@ -7,8 +7,8 @@
 
 #include <stddef.h>
 
-/* The file of `caisson import --pinned`: images that people run by digest, for sources that cannot
- * list them. Pure. */
+/* The file of `caisson image import --pinned`: images that people run by digest, for sources that
+ * cannot list them. Pure. */
 
 struct pinned_image {
     char *repository; /* At the source. */

@@ -13,8 +13,8 @@ struct filling {
     struct plan *plan;
     const struct names *names;
     size_t capacity;
-    bool has_matched[CLI_LIST_MAX];  /* Of each rule; also a repository that --only leaves out. */
-    bool has_chosen[CLI_LIST_MAX];   /* Of each pattern of --only. */
+    bool has_matched[CLI_LIST_MAX];  /* Of each rule; also a repository that no pattern chooses. */
+    bool has_chosen[CLI_LIST_MAX];   /* Of each pattern of --repositories. */
     char example[NAME_MAX_SIZE + 1]; /* A repository of the source; "": it has none. */
     enum error error;
     struct reason *why;
@@ -54,9 +54,10 @@ static bool add_repository(void *data, const char *name)
         return true;
     }
     if (plan->n + plan->n_remarks == PLAN_REPOSITORIES_MAX) {
-        filling->error = fail(filling->why, ERROR_TOO_LARGE,
-                              "the source lists more than %u repositories: import some with --only",
-                              PLAN_REPOSITORIES_MAX);
+        filling->error =
+            fail(filling->why, ERROR_TOO_LARGE,
+                 "the source lists more than %u repositories: import some with --repositories",
+                 PLAN_REPOSITORIES_MAX);
         return false;
     }
     if (error != OK) {
@@ -347,7 +348,7 @@ static bool has_image(const struct plan_tag *images, size_t n)
     return false;
 }
 
-/* Did this pattern of --only match repositories, but none of their tags? */
+/* Did this pattern of --repositories match repositories, but none of their tags? */
 static bool misses_all_tags(const struct plan *plan, size_t pattern)
 {
     bool has_repository = false;

@@ -6,8 +6,9 @@
 #include "cli/transfer/plan.h"
 #include "cli/transfer/target.h"
 
-/* `caisson import --as-release`: nobody can push into promotion-only stages. So the images first go
- * into temporary repositories, and from there into the stage, in one step for each repository:
+/* `caisson image import --as-release`: nobody can push into promotion-only stages. So the images
+ * first go into temporary repositories, and from there into the stage, in one step for each
+ * repository:
  *
  * release_begin() --> copy into caisson-import/NAME --> release_finish() --> NAME
  *

@@ -58,9 +58,9 @@ enum error signed_key_parse(struct bytes text, struct signed_key *out, struct re
         memcmp(der.data, key_head, sizeof key_head) == 0) {
         memcpy(out->bytes, der.data + sizeof key_head, sizeof out->bytes);
     } else {
-        error =
-            fail(why, ERROR_INVALID,
-                 "it has no Ed25519 public key: `caisson signing-key` prints that of a cluster");
+        error = fail(
+            why, ERROR_INVALID,
+            "it has no Ed25519 public key: `caisson signing-key show` prints that of a cluster");
     }
     buffer_release(&copy);
     buffer_release(&der);

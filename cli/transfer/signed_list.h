@@ -23,7 +23,7 @@ struct signed_list {
     json_t *platforms; /* Texts: the export has only these. NULL: all. */
 };
 
-/* Parse a public key in PEM, as `caisson signing-key` prints it, or as 64 hex digits.
+/* Parse a public key in PEM, as `caisson signing-key show` prints it, or as 64 hex digits.
  * ERROR_INVALID. */
 enum error signed_key_parse(struct bytes text, struct signed_key *out, struct reason *why) MUST_USE;
 /* The same from a file. */

@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -19,24 +20,34 @@
 
 #define NAME_A_CLUSTER "name one cluster by letters, digits, '.', '_' and '-'"
 
-static void print_key(const json_t *body)
+static struct {
+    const char *file;
+} given;
+
+static const struct cli_column columns[] = {
+    {"CLUSTER", "name"}, {"KEY", "key"}, {"ADDED", "added", cli_cell_time}, {"BY", "by"}, {0},
+};
+
+static void print_own_key(const json_t *body)
 {
     const char *pem = json_member_string(body, "pem");
 
     printf("%s", pem != NULL ? pem : "");
 }
 
+static void print_key(const json_t *key)
+{
+    cli_fields_print(columns, key);
+}
+
 static int run_show(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/signing-key", print_key);
+    return args->n > 0 ? cli_setting_show(args)
+                       : cli_get(args->client, "/api/v1/signing-key", print_own_key);
 }
 
 static void print_keys(const json_t *body)
 {
-    static const struct cli_column columns[] = {
-        {"CLUSTER", "name"}, {"KEY", "key"}, {"ADDED", "added"}, {"BY", "by"}, {0},
-    };
-
     cli_table_list(columns, json_object_get(body, "keys"));
 }
 
@@ -45,29 +56,30 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, "/api/v1/signing-keys", print_keys);
 }
 
-static int run_add(const struct cli_args *args)
+static int read_key(const struct setting_call *call, json_t *body)
 {
+    const char *file = call->args->n > 1 ? call->args->items[1] : given.file;
     char hex[2 * sizeof(struct signed_key) + 1];
-    struct cli_call call = {.method = "PUT",
-                            .path = CLI_PATH("/api/v1/signing-keys/%s", args->items[0])};
     struct reason why = {""};
     struct signed_key key;
 
-    if (signed_key_read(args->items[1], &key, &why) != OK) {
-        return cli_fail(CLI_FAILED, "%s", why.text);
+    if (file == NULL) {
+        return cli_fail(CLI_USAGE, "name the file with the key: --key-file FILE");
+    }
+    if (signed_key_read(file, &key, &why) != OK) {
+        return cli_fail(call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED, "%s", why.text);
     }
     hex_format(bytes_of(key.bytes, sizeof key.bytes), hex);
-    call.body = json_pack("{s:s}", "key", hex);
-    return cli_send_and_say(args->client, &call, "exports of %s can be imported", args->items[0]);
+    json_object_set_new(body, "key", json_string(hex));
+    return CLI_OK;
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/signing-keys/%s", args->items[0])};
-
-    return cli_send_and_say(args->client, &call, "removed the key of %s", args->items[0]);
-}
+static const struct cli_setting keys = {.noun = "signing-key",
+                                        .path = "/api/v1/signing-keys",
+                                        .list = "keys",
+                                        .key = "name",
+                                        .read = read_key,
+                                        .print = print_key};
 
 /* --- for imports ------------------------------------------------------------------------------ */
 
@@ -103,34 +115,62 @@ void layout_trust_known(struct source *source, const struct cli_client *client)
     }
 }
 
+static const struct cli_option options[] = {CLI_OPTION("--key-file", given.file), {0}};
+
 const struct cli_command cli_signing_key_commands[] = {
-    {"signing-key", CLI_KEPT, "print the cluster's public key for signatures",
-     "Usage: caisson signing-key [CLIENT OPTIONS]\n"
-     "\n"
-     "Prints the public key (Ed25519, PEM) of exports, receipts, proofs and drills. It never\n"
-     "changes. Use it to verify exports of this cluster when you import them elsewhere.\n"
-     "\n"
-     "Example:\n"
-     "  caisson signing-key > cluster.pub\n",
-     CLI_ACTION(run_show)},
     {"signing-key list", CLI_KEPT, "list the trusted keys of other clusters",
-     "Usage: caisson signing-key list [CLIENT OPTIONS]\n"
+     "Usage: caisson signing-key list\n"
      "\n"
-     "Lists the clusters whose exports can be imported without --trust.\n",
-     CLI_ACTION(run_list)},
-    {"signing-key add", CLI_KEPT, "trust the exports of another cluster",
-     "Usage: caisson signing-key add CLUSTER FILE [CLIENT OPTIONS]\n"
-     "\n"
-     "Adds the key of another cluster, under any name: its exports can then be imported\n"
-     "without --trust. FILE has the output of `caisson signing-key` from there.\n"
+     "Lists the clusters whose exports can be imported without --trust.\n"
      "\n"
      "Example:\n"
-     "  caisson signing-key add headquarters cluster.pub\n",
-     CLI_ACTION(run_add, {2, 2, NAME_A_CLUSTER ", then the file with its key", cli_is_name})},
-    {"signing-key remove", CLI_KEPT, "remove the key of another cluster",
-     "Usage: caisson signing-key remove CLUSTER [CLIENT OPTIONS]\n"
+     "  caisson signing-key list\n",
+     CLI_ACTION(run_list)},
+    {"signing-key show", CLI_NEW, "print this cluster's public key, or a trusted one",
+     "Usage: caisson signing-key show [NAME]\n"
      "\n"
-     "Removes the key. Images that were imported stay.\n",
-     CLI_ACTION(run_remove, {1, 1, NAME_A_CLUSTER, cli_is_name})},
+     "Without a name, prints the public key (Ed25519, PEM) of this cluster's exports,\n"
+     "receipts, proofs and drills. It never changes. Give it to the clusters that\n"
+     "import your exports.\n"
+     "\n"
+     "Example:\n"
+     "  caisson signing-key show > cluster.pub\n",
+     CLI_ACTION(run_show, {0, 1, NAME_A_CLUSTER, cli_is_name}, .setting = &keys)},
+    {"signing-key create", CLI_NEW, "trust the exports of another cluster",
+     "Usage: caisson signing-key create NAME --key-file FILE\n"
+     "\n"
+     "  --key-file FILE  what `caisson signing-key show` prints there\n"
+     "\n"
+     "Adds the key of another cluster, under any name. Its exports can then be\n"
+     "imported without --trust.\n"
+     "\n"
+     "Example:\n"
+     "  caisson signing-key create headquarters --key-file cluster.pub\n",
+     CLI_SETTING(create, keys, {1, 1, NAME_A_CLUSTER, cli_is_name}, options)},
+    {"signing-key update", CLI_NEW, "replace the key of another cluster",
+     "Usage: caisson signing-key update NAME --key-file FILE\n"
+     "\n"
+     "  --key-file FILE  what `caisson signing-key show` prints there\n"
+     "\n"
+     "Exports that were signed with the old key then need --trust.\n"
+     "\n"
+     "Example:\n"
+     "  caisson signing-key update headquarters --key-file cluster.pub\n",
+     CLI_SETTING(update, keys, {1, 1, NAME_A_CLUSTER, cli_is_name}, options)},
+    {"signing-key delete", CLI_NEW, "stop trusting another cluster",
+     "Usage: caisson signing-key delete NAME\n"
+     "\n"
+     "Removes the key. Images that were imported stay.\n"
+     "\n"
+     "Example:\n"
+     "  caisson signing-key delete headquarters\n",
+     CLI_SETTING(delete, keys, {1, 1, NAME_A_CLUSTER, cli_is_name})},
+    CLI_OLD_SPELLING("signing-key", "signing-key show", "", CLI_ACTION(run_show)),
+    CLI_OLD_SPELLING(
+        "signing-key add", "signing-key create",
+        "Exports of that cluster can then be imported without --trust.\n",
+        CLI_SETTING(put, keys, {2, 2, NAME_A_CLUSTER ", then the file with its key", cli_is_name})),
+    CLI_OLD_SPELLING("signing-key remove", "signing-key delete", "",
+                     CLI_SETTING(delete, keys, {1, 1, NAME_A_CLUSTER, cli_is_name})),
     {0},
 };

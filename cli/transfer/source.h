@@ -10,8 +10,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A source of `caisson import`: another registry, a registry's directory, an OCI layout. Each kind
- * has its own file with a function that opens it, and embeds struct source as its first member.
+/* A source of `caisson image import`: another registry, a registry's directory, an OCI layout. Each
+ * kind has its own file with a function that opens it, and embeds struct source as its first
+ * member.
  *
  * All functions block. Several threads call them at once, except open, check and close. Names and
  * references are NUL-terminated. Some errors have a fixed meaning: ERROR_NOT_FOUND (it does not

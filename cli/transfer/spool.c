@@ -162,7 +162,7 @@ static enum error zstd_failed(size_t code, struct reason *why)
     return ZSTD_getErrorCode(code) == ZSTD_error_frameParameter_windowTooLarge
                ? fail(why, ERROR_UNSUPPORTED,
                       "its zstd data needs more than 128 MiB of memory: use `zstd -dc --long=31 "
-                      "FILE | caisson import -`")
+                      "FILE | caisson image import -`")
                : fail(why, ERROR_CORRUPT, "its zstd data is damaged: %s", ZSTD_getErrorName(code));
 }
 

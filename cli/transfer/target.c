@@ -5,6 +5,7 @@
 #include "base/escape.h"
 #include "base/memory.h"
 #include "cli/report.h"
+#include "cli/transfer/counted.h"
 #include "cli/transfer/endpoint.h"
 #include "node/http/exchange.h"
 #include "node/registry/pushed_at.h"
@@ -41,6 +42,7 @@
 
 struct target {
     struct endpoint *endpoint;
+    bool pretends;
 };
 
 enum error target_open(const struct cli_client *client, struct target **out, struct reason *why)
@@ -59,6 +61,16 @@ enum error target_open(const struct cli_client *client, struct target **out, str
     }
     *out = target;
     return OK;
+}
+
+void target_pretend(struct target *target, bool is_on)
+{
+    target->pretends = is_on;
+}
+
+bool target_pretends(const struct target *target)
+{
+    return target->pretends;
 }
 
 struct endpoint *target_endpoint(const struct target *target)
@@ -158,6 +170,9 @@ enum error target_put_manifest(struct target *target, const char *repository, co
     size_t n = 0;
     enum error error;
 
+    if (target->pretends) {
+        return OK;
+    }
     snprintf(path, sizeof path, "/v2/%s/manifests/%s", repository, reference);
     if (manifest->pushed_ms > 0 && manifest->pushed_ms < YEAR_10000_MS) {
         clock_format(manifest->pushed_ms, when);
@@ -191,6 +206,9 @@ void target_remove(struct target *target, const char *repository, const char *re
     struct endpoint_answer answer;
     struct reason why;
 
+    if (target->pretends) {
+        return;
+    }
     snprintf(path, sizeof path, "/v2/%s/manifests/%s", repository, reference);
     if (endpoint_ask(target->endpoint, &ask, &answer, &why) != OK) {
         cli_note("%s of %s stays: %s", reference, repository, why.text);
@@ -222,6 +240,18 @@ static enum error begin(struct target *target, const struct target_blob *blob,
     return error;
 }
 
+static enum error open_blob(const struct target_blob *blob, uint64_t offset,
+                            struct source_stream **out, struct reason *why)
+{
+    enum error error = blob->source->kind->blob(blob->source, blob->source_repository,
+                                                &blob->digest, blob->size, offset, out, why);
+
+    if (error == OK && blob->progress != NULL) {
+        *out = counted_stream(*out, offset, blob->progress);
+    }
+    return error;
+}
+
 /* Send the rest from *offset on, and update *offset. */
 static enum error send_rest(struct target *target, const struct target_blob *blob,
                             struct buffer *location, uint64_t *offset, struct reason *why)
@@ -233,8 +263,7 @@ static enum error send_rest(struct target *target, const struct target_blob *blo
                                .size = blob->size - *offset};
     struct endpoint_answer answer = {0};
     struct source_stream *stream;
-    enum error error = blob->source->kind->blob(blob->source, blob->source_repository,
-                                                &blob->digest, blob->size, *offset, &stream, why);
+    enum error error = open_blob(blob, *offset, &stream, why);
 
     if (error != OK) {
         return error;
@@ -285,8 +314,7 @@ static enum error finish(struct target *target, const struct target_blob *blob,
     enum error error = OK;
 
     if (is_whole) {
-        error = blob->source->kind->blob(blob->source, blob->source_repository, &blob->digest,
-                                         blob->size, 0, &ask.stream, why);
+        error = open_blob(blob, 0, &ask.stream, why);
     }
     if (error != OK) {
         return error;
@@ -378,6 +406,10 @@ enum error target_put_blob(struct target *target, const struct target_blob *blob
 
     *sent = 0;
     if (has_blob(target, blob)) {
+        return OK;
+    }
+    if (target->pretends) {
+        *sent = blob->size;
         return OK;
     }
     buffer_init(&location, URL_MAX);

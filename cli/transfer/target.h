@@ -13,6 +13,7 @@
 /* The cluster that receives the images, through the same routes as for any client. Thread-safe. */
 
 struct endpoint;
+struct progress_item;
 struct target;
 
 /* Connects with the client's server and login, and checks both. Errors of endpoint_ask() and
@@ -22,6 +23,9 @@ enum error target_open(const struct cli_client *client, struct target **out,
 void target_close(struct target *target);
 /* The connection, owned by the target. */
 struct endpoint *target_endpoint(const struct target *target);
+/* For dry runs: while is_on, all that would write succeeds without a request. Not thread-safe. */
+void target_pretend(struct target *target, bool is_on);
+bool target_pretends(const struct target *target);
 
 struct target_image {
     struct digest digest; /* Algorithm 0: there is none. */
@@ -51,6 +55,7 @@ struct target_blob {
     const char *source_repository;
     struct digest digest;
     uint64_t size;
+    struct progress_item *progress; /* NULL: none. */
 };
 
 /* Bring the blob into the repository, by a mount from another repository or else from the source.

@@ -206,7 +206,7 @@ def test_all_that_is_left_out_is_named_at_the_end(cluster, into):
 
         done = subprocess.run([caisson.BINARY, "import", harbor.url, "--into", into], env=command.environment(cluster),
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
-        end = done.stdout.partition("MB sent")[2]
+        end = done.stdout.partition("B sent")[2]
         assert all(f"left out: shop/web:{tag}: " in end for tag in ("blocked", "signed", "ancient", "elsewhere")), end
 
 

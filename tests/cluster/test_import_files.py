@@ -136,7 +136,7 @@ def test_files_of_two_machines_make_the_whole_image(cluster, saved, tmp_path):
     bring(cluster, saved.path)
     saved.path = second
     saved.lose(amd, ("config", "layers"))
-    assert "--overwrite" in bring(cluster, second, code=4)
+    assert "--force" in bring(cluster, second, code=4)
     assert "lacks" not in bring(cluster, second, "--overwrite")
     assert tags(cluster, saved.repository) == {"1": index["digest"]}
 

@@ -200,7 +200,7 @@ def test_a_damaged_copy_does_not_pass_for_proven(cluster, run):
     assert waits.status == 202 and "REPLICAS_UNPROVEN" in waits.body.decode(), waits
     damaged = verify()
     assert damaged.returncode == 1 and layer in damaged.stdout, damaged
-    assert f"node-2: 2 blobs, {len(config) + len(manifest)} bytes are good" in damaged.stdout
+    assert f"node-2: 2 blobs, {len(config) + len(manifest)} B are good" in damaged.stdout
     # Two of three copies are good, and the gate requires three. Until it is repaired, the third is missing.
     shown = cluster.call(1, f"/api/v1/promotions/{waits.json()['id']}")
     assert "REPLICAS_UNPROVEN" in shown.body.decode() or "REPLICAS_MISSING" in shown.body.decode(), shown

@@ -1,4 +1,4 @@
-#include "cli/transfer/access.h"
+#include "cli/access/harbor_import.h"
 
 #include "base/error.h"
 #include "base/hex.h"
@@ -6,14 +6,18 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "cli/access/grants.h"
+#include "cli/change.h"
 #include "cli/cli.h"
+#include "cli/client.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/transfer/harbor.h"
+#include "cli/transfer/import.h"
 
-#include <inttypes.h>
 #include <jansson.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,7 +53,7 @@ static void print_rows(const json_t *rows)
         if (is_kind(row, "quota")) {
             cli_table_cell(&table, "quota");
             cli_table_cell(&table, "%s", json_member_string(row, "name"));
-            cli_table_cell(&table, "%" PRId64 " bytes", json_member_int(row, "max_bytes", 0));
+            cli_table_cell(&table, "%s", CLI_SIZE((uint64_t)json_member_int(row, "max_bytes", 0)));
             cli_table_cell(&table, "-");
         }
     }
@@ -94,7 +98,7 @@ static int ask(const struct cli_client *client, const char *method, const char *
     return code;
 }
 
-/* Create the user with an initial password, for `caisson user passwd` to change. */
+/* Create the user with an initial password, for `caisson user update --password` to change. */
 static int make_user(const struct cli_client *client, json_t *row)
 {
     uint8_t random[PASSWORD_SIZE];
@@ -133,7 +137,7 @@ static int make_subject(const struct cli_client *client, json_t *row)
     }
     return cli_fail(CLI_FAILED, "there is no %s %s here yet: %s, then run this again",
                     json_member_string(row, "kind"), name,
-                    is_kind(row, "group") ? "make it with caisson group add"
+                    is_kind(row, "group") ? "make it with `caisson group create`"
                                           : "connect the directory that Harbor used");
 }
 
@@ -184,6 +188,7 @@ static int make_row(const struct cli_client *client, json_t *row)
     return is_kind(row, "robot") ? make_robot(client, row) : make_subject(client, row);
 }
 
+/* Also with -q: they are not shown again. */
 static void print_secrets(const json_t *rows)
 {
     json_t *row;
@@ -204,34 +209,54 @@ static void print_secrets(const json_t *rows)
     }
 }
 
-int access_import(const struct cli_client *client, const struct source_options *given,
-                  const struct names *names, bool is_wanted)
+static int make_rows(const struct cli_client *client, json_t *rows)
 {
-    bool is_json = cli_wants_data();
-    struct reason why = {""};
-    json_t *rows, *row;
-    enum error error = harbor_read(given, names, &rows, &why);
     int code = CLI_OK;
-    size_t i;
 
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    if (!is_json) {
-        print_rows(rows);
-    }
-    if (!is_wanted) {
-        fprintf(stderr, "Nothing was changed: add --yes to make these changes.\n");
-    }
-    json_array_foreach(rows, i, row)
-    {
-        int one = is_wanted ? make_row(client, row) : CLI_OK;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        int one = make_row(client, json_array_get(rows, i));
 
         code = code == CLI_OK ? one : code;
     }
-    if (is_json) {
-        json_dumpf(rows, stdout, JSON_INDENT(2) | JSON_SORT_KEYS);
-        printf("\n");
+    return code;
+}
+
+static int read_rows(const struct import_order *order, json_t **rows)
+{
+    struct reason why = {""};
+    struct names names;
+    enum error error = names_read(&order->map, &order->only, order->into, &names, &why);
+    int code = error == OK ? import_check_source(&order->from)
+                           : cli_fail(CLI_USAGE, "%s", why.text);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    (void)signal(SIGPIPE, SIG_IGN); /* libcurl reports connections that were cut. */
+    error = harbor_read(&order->from, &names, rows, &why);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+int harbor_import(const struct cli_args *args, const struct import_order *order, bool is_wanted)
+{
+    json_t *rows = NULL;
+    int code = read_rows(order, &rows);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (!cli_wants_data() && !cli_is_quiet()) {
+        print_rows(rows);
+    }
+    if (is_wanted) {
+        code = cli_confirm(args, "Make Harbor's accounts, rights and quotas here?");
+        code = code == CLI_OK ? make_rows(args->client, rows) : code;
+    } else {
+        fprintf(stderr, "Nothing was changed: %s.\n",
+                args->is_dry_run ? "this was a dry run" : "add --yes to make these changes");
+    }
+    if (cli_wants_data()) {
+        cli_print_data(rows);
     } else {
         print_secrets(rows);
     }

@@ -1,0 +1,150 @@
+#include "cli/backup/images.h"
+
+#include "base/memory.h"
+#include "cli/backup/backup_source.h"
+#include "cli/backup/backup_store.h"
+#include "cli/backup/repair.h"
+#include "cli/backup/restore_point.h"
+#include "cli/cli.h"
+#include "cli/report.h"
+#include "cli/transfer/copy.h"
+#include "cli/transfer/import.h"
+#include "cli/transfer/names.h"
+#include "cli/transfer/outcome.h"
+#include "cli/transfer/plan.h"
+#include "cli/transfer/record.h"
+#include "cli/transfer/release.h"
+#include "cli/transfer/target.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct job {
+    const struct cli_args *args;
+    const struct import_order *order;
+    struct names names;
+    bool fills_stages;
+};
+
+static size_t count_images(const struct plan *plan)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < plan->n; i++) {
+        n += plan->items[i].n_tags + plan->items[i].n_untagged;
+    }
+    return n;
+}
+
+/* Printed on stderr, because stdout may be JSON. */
+static int report_repaired(const struct repair_result *repaired, bool is_dry_run, int code)
+{
+    if (repaired->n > 0) {
+        cli_note("the cluster had lost content, and %s it again: %zu blob%s",
+                 is_dry_run ? "would have" : "has", repaired->n, cli_plural((int64_t)repaired->n));
+    }
+    return repaired->n_failed > 0 ? CLI_FAILED : code;
+}
+
+static int copy_images(const struct job *job, const struct copy_options *options)
+{
+    struct source *source = options->source;
+    struct target *target = options->target;
+    struct copy_result result = {0};
+    struct repair_result repaired = {0};
+    struct reason why = {""};
+    struct plan plan = {0};
+    enum error error = plan_imports(source, &job->names, &plan, &why);
+    int code = CLI_OK;
+
+    target_pretend(target, job->args->is_dry_run);
+    if (error == OK) {
+        error = job->fills_stages ? release_find_filled(target, &plan, &why)
+                                  : repair_images(source, target, &plan, &repaired, &why);
+    }
+    if (error == OK) {
+        error = copy_plan(options, &plan, NULL, &result, &why);
+    }
+    if (error == OK ? count_images(&plan) == 0 : error == ERROR_NOT_FOUND && plan.n == 0) {
+        error = fail(&why, ERROR_NOT_FOUND, "backup %s has no tag in %s", source->name,
+                     job->order->only.items[0]);
+    }
+    if (error == OK && job->fills_stages) {
+        release_finish(job->args->client, target, &plan);
+        plan_remark(&plan, NULL,
+                    "a stage takes only tagged images: if it had others, restore them elsewhere "
+                    "with --into",
+                    false);
+    }
+    if (!job->args->is_dry_run) {
+        record_transfer(job->args->client, "restore", source->name, &plan);
+    }
+    if (error == OK) {
+        code = outcome_print(&plan, source->name, &result);
+        code = report_repaired(&repaired, job->args->is_dry_run, code);
+    }
+    plan_release(&plan);
+    return error == OK ? code : cli_fail_with(error, &why);
+}
+
+static int copy_from(const struct job *job, const char *backup, const char *tag)
+{
+    struct copy_options options = {.is_overwriting = job->order->is_overwriting};
+    struct restore_point_state state = {.catalog = NULL};
+    char name[RESTORE_POINT_NAME_MAX];
+    struct backup_store *store = NULL;
+    struct reason why = {""};
+    enum error error = backup_store_open(job->order->from.location, &store, &why);
+    int code;
+
+    error = error != OK ? error : restore_point_find(store, backup, name, &why);
+    error = error != OK ? error : restore_point_state_open_named(store, name, &state, &why);
+    error = error != OK ? error : target_open(job->args->client, &options.target, &why);
+    if (error == OK) {
+        options.source = backup_source_new(store, state.catalog, name, tag);
+        code = import_confirm(job->args, &options, &job->names);
+        code = code == CLI_OK ? copy_images(job, &options) : code;
+        options.source->kind->close(options.source);
+    } else {
+        code = cli_fail_with(error, &why);
+    }
+    target_close(options.target);
+    restore_point_state_close(&state);
+    backup_store_close(store);
+    return code;
+}
+
+/* Cut a single tag off the pattern. The source takes it, and shields that image from retention. */
+static const char *cut_tag(char *pattern)
+{
+    char *colon = strrchr(pattern, ':');
+
+    if (colon == NULL || strchr(pattern, '@') != NULL || strchr(colon, '*') != NULL) {
+        return NULL;
+    }
+    *colon = '\0';
+    return colon + 1;
+}
+
+int backup_import(const struct cli_args *args, const struct import_order *order, const char *backup)
+{
+    struct job job = {
+        .args = args, .order = order, .fills_stages = order->is_release && !args->is_dry_run};
+    char *pattern = memory_string(order->only.items[0]);
+    const char *tag = cut_tag(pattern);
+    const struct cli_list only = {.items = {pattern}, .n = 1};
+    struct reason why = {""};
+    enum error error = names_read(&order->map, &only, order->into, &job.names, &why);
+    int code;
+
+    /* Every stage has images whose tags have moved on. */
+    job.names.is_tagged_only = order->is_tagged_only || order->is_release;
+    if (error == OK && job.fills_stages) {
+        error = release_begin(&job.names, &why);
+    }
+    (void)signal(SIGPIPE, SIG_IGN);
+    code = error == OK ? copy_from(&job, backup, tag) : cli_fail(CLI_USAGE, "%s", why.text);
+    free(pattern);
+    return code;
+}

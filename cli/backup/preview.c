@@ -1,0 +1,130 @@
+#include "cli/backup/preview.h"
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "cli/backup/backup_store.h"
+#include "cli/backup/contents.h"
+#include "cli/backup/restore_point.h"
+#include "cli/backup/server.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+struct preview {
+    struct contents contents;
+    size_t n_lacking;
+    uint64_t lacking_bytes;
+    struct restore_points points;
+};
+
+static enum error read_state(struct server *server, struct contents *out, struct reason *why)
+{
+    struct restore_point_state state = {.catalog = NULL};
+    char path[PATH_MAX];
+    enum error error;
+    int fd;
+
+    snprintf(path, sizeof path, "%s/caisson-state-XXXXXX", cli_scratch_directory());
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0) {
+        return fail_errno(why, errno, "make a temporary file in %s", cli_scratch_directory());
+    }
+    unlink(path);
+    error = server_save_state(server, fd, why); /* It leaves the file's position at the start. */
+    error = error != OK ? error : restore_point_state_open(fd, &state, why);
+    if (error == OK) {
+        contents_of(state.catalog, out);
+    }
+    restore_point_state_close(&state);
+    close(fd);
+    return error;
+}
+
+/* A node hands out its state only to a registered backup, so one begins and is given up. */
+static enum error read_cluster(const struct cli_client *client, struct contents *out,
+                               struct reason *why)
+{
+    char name[RESTORE_POINT_NAME_MAX];
+    struct server *server = NULL;
+    enum error error;
+
+    restore_point_name(clock_wall_ms(), name);
+    error = server_open(client, name, &server, why);
+    error = error != OK ? error : read_state(server, out, why);
+    server_close(server, false);
+    return error;
+}
+
+static enum error compare(struct preview *preview, const struct cli_client *client,
+                          const char *place, struct reason *why)
+{
+    struct backup_store *store = NULL;
+    enum error error = backup_store_open(place, &store, why);
+
+    if (error == OK) {
+        error = restore_points_list(store, &preview->points, why);
+    } else if (error == ERROR_NOT_FOUND) { /* The first backup creates the directory. */
+        error = OK;
+    }
+    error = error != OK ? error : read_cluster(client, &preview->contents, why);
+    if (error == OK) {
+        size_t *numbers = memory_alloc((preview->contents.n + 1) * sizeof *numbers);
+
+        error = contents_lacking(&preview->contents, store, numbers, &preview->n_lacking,
+                                 &preview->lacking_bytes, why);
+        free(numbers);
+    }
+    backup_store_close(store);
+    return error;
+}
+
+static void print(const struct preview *preview, uint64_t n_kept)
+{
+    const struct contents *contents = &preview->contents;
+    json_t *removed = json_array();
+
+    /* The new backup is one of those that are kept. */
+    for (size_t i = 0; n_kept > 0 && i < preview->points.n; i++) {
+        if (i + 1 >= n_kept) {
+            json_array_append_new(removed, json_string(preview->points.names[i]));
+        }
+    }
+    if (cli_wants_data()) {
+        json_t *body = json_pack("{s:b, s:I, s:I, s:I, s:I, s:O}", "dry_run", true, "blobs",
+                                 (json_int_t)contents->n, "bytes", (json_int_t)contents->bytes,
+                                 "copied_blobs", (json_int_t)preview->n_lacking, "copied_bytes",
+                                 (json_int_t)preview->lacking_bytes, "removed", removed);
+
+        cli_print_data(body);
+        json_decref(body);
+    } else if (!cli_is_quiet()) {
+        cli_line("This would copy %zu of %zu blobs and manifests, %s of %s.", preview->n_lacking,
+                 contents->n, CLI_SIZE(preview->lacking_bytes), CLI_SIZE(contents->bytes));
+        for (size_t i = 0; i < json_array_size(removed); i++) {
+            cli_line("- backup %s", json_string_value(json_array_get(removed, i)));
+        }
+        cli_line("This was a dry run: nothing was changed.");
+    }
+    json_decref(removed);
+}
+
+int backup_preview(const struct cli_client *client, const char *place, uint64_t n_kept)
+{
+    struct preview preview = {.n_lacking = 0};
+    struct reason why = {""};
+    enum error error = compare(&preview, client, place, &why);
+
+    if (error == OK) {
+        print(&preview, n_kept);
+    }
+    contents_release(&preview.contents);
+    restore_points_release(&preview.points);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
