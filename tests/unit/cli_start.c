@@ -85,7 +85,7 @@ static void test_cli_start__gives_a_standalone_action_no_client(void **state)
     (void)state;
     assert_int_equal(start(&action, ""), RAN);
     assert_null(seen.client);
-    assert_int_equal(start(&action, "-o json"), CLI_USAGE);
+    assert_int_equal(start(&action, "--server x"), CLI_USAGE);
 }
 
 static void test_cli_table_list__shows_missing_and_empty_values_as_described(void **state)
