@@ -1,267 +1,319 @@
-#include "base/bytes.h"
-#include "base/error.h"
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/apply.h"
+#include "cli/config/document.h"
+#include "cli/config/export.h"
 #include "cli/config/files.h"
+#include "cli/config/lint.h"
+#include "cli/config/schema.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
+#include "node/api/forms/form.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-/* `caisson config ...`: the settings of a cluster as files. */
+/* `caisson apply` and `caisson config ...`: the settings of a cluster as files. */
 
-#define PATH       "/api/v1/config"
-#define ONE_FOLDER {0, 1, "name one folder: -f DIR"}
+#define FILES {0, 1, "name the files: -f FILE, -f DIR, or -f - for standard input"}
 
 static struct {
-    struct cli_list only;
+    struct config_choice choice;
     const char *folder;
-    bool prune;
 } given;
+
+/* The files come with -f, or as the argument. */
+static int take_paths(const struct cli_args *args)
+{
+    if ((args->n == 1) == (given.choice.paths.n > 0)) {
+        return cli_usage(args);
+    }
+    if (args->n == 1) {
+        given.choice.paths = (struct cli_list){{args->items[0]}, 1};
+    }
+    given.choice.is_strict = args->spelling == CLI_NEW;
+    return CLI_OK;
+}
+
+/* --- apply, diff ------------------------------------------------------------------------------ */
+
+static const char *const apply_usage =
+    "Usage: caisson apply -f FILE|DIR [OPTIONS]\n"
+    "\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
+    "  --kind KIND       only this kind; may repeat\n"
+    "  --prune           remove what no file has: of the kinds in the files, or of\n"
+    "                    those that --kind names; --kind all names every kind\n"
+    "\n"
+    "Changes the cluster's settings to those in the files: all at once, or none.\n"
+    "What a document leaves out has its default. A file:\n"
+    "\n"
+    "    kind: group\n"
+    "    name: web\n"
+    "    members: [alice, bob]\n"
+    "    grants: [\"pull,push:dev/web/**\"]\n"
+    "    ---\n"
+    "    kind: pipeline\n"
+    "    name: shop\n"
+    "    stages:\n"
+    "    - {name: dev, repositories: \"dev/shop/*\", write: open}\n"
+    "    - name: prod\n"
+    "      repositories: \"prod/shop/*\"\n"
+    "      write: promotion-only\n"
+    "      from: dev\n"
+    "      gates:\n"
+    "      - {id: soak, type: soak, min: 24h}\n"
+    "      - {id: 4eyes, type: approvals, rules: [{users: [\"group:web\"], min: 2}]}\n"
+    "\n"
+    "Kinds: user, group, robot, everybody, link, directory, issuer, trust, pipeline,\n"
+    "remote, mirror, virtual, signing-key, retention, scanner, quota, cache,\n"
+    "replication, gc. The name of the last four is a pattern of repositories.\n"
+    "\"caisson NOUN show NAME -o yaml\" and \"caisson config export\" print such\n"
+    "documents. Pipelines and links are never pruned.\n"
+    "\n"
+    "Exit codes: 0 done, 3 a change waits for the approval of a pipeline's people,\n"
+    "4 somebody else changed settings meanwhile, 64 the files are invalid.\n"
+    "\n"
+    "Example:\n"
+    "  caisson apply -f settings --prune --dry-run\n";
+
+#define FILE_OPTIONS                                                                               \
+    CLI_OPTION("-f", given.choice.paths), CLI_OPTION("--file", given.choice.paths),                \
+        CLI_OPTION("--kind", given.choice.kinds)
+
+static const struct cli_option apply_options[] = {
+    FILE_OPTIONS,
+    CLI_OPTION("--prune", given.choice.prunes),
+    {0},
+};
+
+static const struct cli_option released_options[] = {
+    FILE_OPTIONS,
+    CLI_OPTION("--prune", given.choice.prunes),
+    CLI_OLD_OPTION("--files", given.choice.paths),
+    CLI_OLD_OPTION("--only", given.choice.only),
+    {0},
+};
+
+static int run_apply(const struct cli_args *args)
+{
+    int code = take_paths(args);
+
+    return code != CLI_OK ? code : config_apply(args, &given.choice);
+}
+
+static const char *const diff_usage =
+    "Usage: caisson config diff -f FILE|DIR [OPTIONS]\n"
+    "\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
+    "  --kind KIND       only this kind; may repeat\n"
+    "  --prune           also show what no file has, as caisson apply removes it\n"
+    "\n"
+    "Shows what caisson apply would change. With --prune --kind all, it finds every\n"
+    "change that somebody made by hand since an export.\n"
+    "\n"
+    "Exit code 0: nothing; 1: there are differences; 64: the files are invalid.\n"
+    "A refused login exits with 2.\n"
+    "\n"
+    "Example:\n"
+    "  caisson config diff -f settings --prune --kind all\n";
+
+static int run_diff(const struct cli_args *args)
+{
+    int code = take_paths(args);
+
+    return code != CLI_OK ? code : config_diff(args, &given.choice);
+}
 
 /* --- export ----------------------------------------------------------------------------------- */
 
 static const char *const export_usage =
-    "Usage: caisson config export DIR [--only KIND]... [CLIENT OPTIONS]\n"
+    "Usage: caisson config export [OPTIONS]\n"
     "\n"
-    "  --only KIND   groups, quotas, remotes and so on: only these files\n"
+    "  --to DIR      write a file for each kind, and replace an earlier export\n"
+    "  --kind KIND   only this kind, such as group; may repeat\n"
     "\n"
-    "Writes the settings of the cluster to YAML files, which you can keep in Git: users, robots,\n"
-    "groups and their rights, directories, issuers, trust rules, remotes, virtual repositories,\n"
-    "pipelines, copies, quotas, caches, mirrors, retention rules, garbage collection, and public\n"
-    "keys of other clusters. Passwords and secret keys are not included.\n"
+    "Prints all settings of the cluster as the YAML that caisson apply reads, to\n"
+    "keep in Git or to set up another cluster. Passwords and secret keys are not\n"
+    "included. With DIR as an argument in place of --to, a folder that --to has not\n"
+    "written gets the lists of earlier versions, for scripts that read them.\n"
     "\n"
     "Example:\n"
-    "  caisson config export settings\n";
+    "  caisson config export --to settings\n";
 
-static const struct cli_option export_options[] = {CLI_OPTION("--only", given.only), {0}};
-
-static int run_export(const struct cli_args *args)
-{
-    json_t *answer;
-    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &answer);
-
-    if (code == CLI_OK) {
-        code = config_files_write(args->items[0], json_object_get(answer, "settings"), &given.only);
-    }
-    if (code == CLI_OK) {
-        cli_line("The settings were written to %s.", args->items[0]);
-    }
-    json_decref(answer);
-    return code;
-}
-
-/* --- diff, apply ------------------------------------------------------------------------------ */
-
-/* Values that are not printed: the name, which is in the heading, and empty ones. */
-static bool is_plain(const json_t *value, const char *name)
-{
-    return json_is_string(value)
-               ? strcmp(json_string_value(value), name) == 0 || json_string_length(value) == 0
-               : json_is_array(value) && json_array_size(value) == 0;
-}
-
-/* new: the name of an added object, whose members are all printed; NULL: the object is changed. */
-static void print_side(char sign, const json_t *members, const char *new)
-{
-    const char *key;
-    json_t *value;
-
-    json_object_foreach((json_t *)(uintptr_t)members, key, value)
-    {
-        char *text;
-
-        if (new != NULL && is_plain(value, new)) {
-            continue;
-        }
-        text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS);
-        cli_line("    %c %s: %s", sign, key, text != NULL ? text : "?");
-        free(text);
-    }
-}
-
-/* Print a heading such as "+ groups web" for each change, with old and new values below. */
-static void print_changes(const json_t *answer)
-{
-    json_t *change;
-    size_t i;
-
-    json_array_foreach(json_object_get(answer, "changes"), i, change)
-    {
-        const char *action = json_member_string(change, "action");
-        const char *kind = json_member_string(change, "kind");
-        const char *name = json_member_string(change, "name");
-        bool is_change = action != NULL && strcmp(action, "change") == 0;
-        bool is_removal = action != NULL && strcmp(action, "remove") == 0;
-
-        name = name != NULL ? name : "";
-        cli_line("%c %s %s",
-                 is_change    ? '~'
-                 : is_removal ? '-'
-                              : '+',
-                 kind != NULL ? kind : "?", name[0] != '\0' ? name : "(cluster)");
-        if (is_change) {
-            print_side('-', json_object_get(change, "before"), NULL);
-        }
-        if (!is_removal) {
-            print_side('+', json_object_get(change, "after"), is_change ? NULL : name);
-        }
-    }
-}
-
-static const struct cli_option files_options[] = {
-    CLI_OPTION("-f", given.folder),
-    CLI_OPTION("--files", given.folder),
-    CLI_OPTION("--only", given.only),
-    CLI_OPTION("--prune", given.prune),
+static const struct cli_option export_options[] = {
+    CLI_OPTION("--to", given.folder),
+    CLI_OPTION("--kind", given.choice.kinds),
+    CLI_OLD_OPTION("--only", given.choice.only),
     {0},
 };
 
-/* The folder comes with -f, or as an argument like that of `config export`. */
-static int read_files(const struct cli_args *args, json_t **settings)
+static int print_settings(const json_t *settings)
 {
-    if ((args->n == 1) == (given.folder != NULL)) {
-        return cli_usage(args);
+    json_t *documents = json_array();
+    int code = CLI_OK;
+
+    FORM_KIND_FOR_EACH (kind) {
+        if (form_kind_find(kind->noun) == kind && config_is_chosen(&given.choice, kind->noun)) {
+            json_t *some = documents_of(settings, kind->noun, NULL);
+
+            (void)json_array_extend(documents, some);
+            json_decref(some);
+        }
     }
-    *settings =
-        config_files_read(args->n == 1 ? args->items[0] : given.folder, &given.only, given.prune);
-    return *settings != NULL ? CLI_OK : CLI_USAGE;
-}
-
-/* revision: of the differences to apply; NULL: only show them. */
-static int ask(const struct cli_client *client, json_t *settings, const json_t *revision,
-               json_t **answer)
-{
-    struct cli_call call = {.method = "POST", .path = PATH};
-
-    call.body = json_pack("{s:O, s:b}", "settings", settings, "prune", (int)given.prune);
-    if (revision != NULL) {
-        json_object_set_new(call.body, "revision", json_integer(json_integer_value(revision)));
-    }
-    return cli_fetch(client, &call, answer);
-}
-
-static void print_json(const json_t *answer)
-{
-    char *text = json_dumps(answer, JSON_INDENT(2));
-
-    printf("%s\n", text != NULL ? text : "");
-    free(text);
-}
-
-static const char *const diff_usage =
-    "Usage: caisson config diff -f DIR [--prune] [--only KIND]... [CLIENT OPTIONS]\n"
-    "\n"
-    "  -f, --files DIR   the files, as `caisson config export` writes them\n"
-    "  --prune           also show settings to remove, because no file has them\n"
-    "  --only KIND       groups, quotas, remotes and so on: only these\n"
-    "\n"
-    "Shows what `caisson config apply` would change. Exit code 0: nothing; 1: there are\n"
-    "differences; 64: the files are invalid.\n"
-    "\n"
-    "Example:\n"
-    "  caisson config diff -f settings --prune\n";
-
-static int run_diff(const struct cli_args *args)
-{
-    json_t *settings = NULL, *answer = NULL;
-    int code = read_files(args, &settings);
-    size_t n;
-
-    code = code != CLI_OK ? code : ask(args->client, settings, NULL, &answer);
-    json_decref(settings);
-    if (code != CLI_OK) {
-        return code == CLI_FAILED ? CLI_USAGE : code; /* 1 means that there are differences. */
-    }
-    n = json_array_size(json_object_get(answer, "changes"));
-    if (cli_wants_data()) {
-        print_json(answer);
-    } else if (n == 0) {
-        printf("The cluster has the settings in the files.\n");
+    if (cli_wants_data() && !cli_wants_yaml()) {
+        cli_print_data(documents);
+    } else if (cli_is_quiet()) {
+        documents_print_names(documents);
     } else {
-        print_changes(answer);
+        code = documents_print(documents);
     }
-    json_decref(answer);
-    return n == 0 ? CLI_OK : CLI_FAILED;
+    json_decref(documents);
+    return code;
 }
 
-static const char *const apply_usage =
-    "Usage: caisson config apply -f DIR [--prune] [--only KIND]... [CLIENT OPTIONS]\n"
+/* An export that silently lacked a kind could not restore the cluster. */
+static int check_known(const json_t *settings)
+{
+    const char *key;
+    json_t *list;
+
+    json_object_foreach((json_t *)(uintptr_t)settings, key, list)
+    {
+        if (form_kind_find(key) == NULL && json_array_size(list) > 0 &&
+            config_is_chosen(&given.choice, key)) {
+            return cli_fail(CLI_FAILED, "the cluster has %s, which only a newer caisson knows",
+                            key);
+        }
+    }
+    return CLI_OK;
+}
+
+static int export_settings(const json_t *settings, const char *folder)
+{
+    int code = config_choice_check(&given.choice, settings);
+
+    if (code == CLI_OK && folder != NULL && given.folder == NULL && !config_has_documents(folder)) {
+        return config_export_lists(folder, settings, &given.choice);
+    }
+    code = code != CLI_OK ? code : check_known(settings);
+    if (code != CLI_OK) {
+        return code;
+    }
+    return folder != NULL ? config_export_documents(folder, settings, &given.choice)
+                          : print_settings(settings);
+}
+
+static int run_export(const struct cli_args *args)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/config"};
+    const char *folder = args->n == 1 ? args->items[0] : given.folder;
+    json_t *answer = NULL;
+    int code = args->n == 1 && given.folder != NULL ? cli_usage(args)
+                                                    : cli_fetch(args->client, &call, &answer);
+
+    code = code != CLI_OK ? code : export_settings(json_object_get(answer, "settings"), folder);
+    json_decref(answer);
+    if (code != CLI_OK || folder == NULL) {
+        return code;
+    }
+    if (cli_wants_data()) {
+        answer = json_pack("{s:o?}", "folder", json_string(folder));
+        cli_print_data(answer);
+        json_decref(answer);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", folder);
+    } else {
+        cli_line("The settings were written to %s.", folder);
+    }
+    return CLI_OK;
+}
+
+/* --- lint, schema ----------------------------------------------------------------------------- */
+
+static const char *const lint_usage =
+    "Usage: caisson config lint -f FILE|DIR [OPTIONS]\n"
     "\n"
-    "  -f, --files DIR   the files, as `caisson config export` writes them\n"
-    "  --prune           remove settings that no file has; kinds that are in no file stay\n"
-    "  --only KIND       groups, quotas, remotes and so on: only these\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
+    "  --kind KIND       only this kind; may repeat\n"
     "\n"
-    "Changes the cluster's settings to those in the files: all changes at once, or none. If\n"
-    "somebody else changes settings at the same moment, it changes nothing and exits with 4.\n"
-    "Changes that need the approval of a pipeline's people wait for it: the exit code is 3.\n"
-    "New users have no password yet: set it with caisson user passwd NAME.\n"
+    "Checks the keys and values of every kind, and all rules of pipelines. Warns of\n"
+    "settings that let more through than they seem to, such as a last stage without\n"
+    "approvals. It needs no server and reads no password_file; caisson apply\n"
+    "--dry-run also checks the files against a cluster.\n"
     "\n"
     "Example:\n"
-    "  caisson config apply -f settings --prune\n";
+    "  caisson config lint -f settings\n";
 
-/* Name the changes that only wait for approval, and return their number. */
-static size_t report_waiting(const json_t *answer)
+static const struct cli_option lint_options[] = {FILE_OPTIONS, {0}};
+
+static void print_lint(json_t *warnings)
 {
-    json_t *change;
-    size_t i, n = 0;
+    size_t n = json_array_size(warnings);
+    json_t *result = json_pack("{s:b, s:O}", "valid", 1, "warnings", warnings);
 
-    json_array_foreach(json_object_get(answer, "changes"), i, change)
-    {
-        const char *message = json_member_string(json_object_get(change, "waits"), "message");
-
-        if (message != NULL) {
-            (void)cli_fail(CLI_WAITING, BYTES_FMT " " BYTES_FMT ": %s",
-                           BYTES_ARG(json_member_bytes(change, "kind")),
-                           BYTES_ARG(json_member_bytes(change, "name")), message);
-            n++;
+    if (cli_wants_data()) {
+        cli_print_data(result);
+    } else if (!cli_is_quiet()) {
+        for (size_t i = 0; i < n; i++) {
+            cli_line("%s", json_string_value(json_array_get(warnings, i)));
         }
+        cli_line("The files are good: %zu warning%s.", n, cli_plural((int64_t)n));
     }
-    return n;
+    json_decref(result);
 }
 
-static int run_apply(const struct cli_args *args)
+static int run_lint(const struct cli_args *args)
 {
-    json_t *settings = NULL, *planned = NULL, *answer = NULL;
-    int code = read_files(args, &settings);
-    bool wants_json = false;
-    size_t n = 0, n_waiting;
+    struct config_files files = {0};
+    json_t *warnings = json_array();
+    int code = take_paths(args);
 
-    code = code != CLI_OK ? code : ask(args->client, settings, NULL, &planned);
+    given.choice.skips_secrets = true;
+    code = code != CLI_OK ? code : config_files_read(&given.choice, &files);
+    code = code != CLI_OK ? code : config_lint(&files, warnings);
     if (code == CLI_OK) {
-        wants_json = cli_wants_data();
-        n = json_array_size(json_object_get(planned, "changes"));
-        if (!wants_json) {
-            print_changes(planned);
-        }
+        print_lint(warnings);
     }
-    if (code == CLI_OK && n > 0) {
-        code = ask(args->client, settings, json_object_get(planned, "revision"), &answer);
-    }
-    n_waiting = report_waiting(answer);
-    if (code == CLI_OK && wants_json) {
-        print_json(answer != NULL ? answer : planned);
-    } else if (code == CLI_OK && n == 0) {
-        printf("The cluster has the settings in the files.\n");
-    } else if (code == CLI_OK) {
-        printf("%zu change%s made.\n", n - n_waiting, cli_plural((int64_t)(n - n_waiting)));
-    }
-    json_decref(settings);
-    json_decref(planned);
-    json_decref(answer);
-    return n_waiting > 0 ? CLI_WAITING : code;
+    config_files_release(&files);
+    json_decref(warnings);
+    return code;
+}
+
+static const char *const schema_usage =
+    "Usage: caisson config schema\n"
+    "\n"
+    "Prints the JSON Schema of the files that caisson apply reads. Save it, and\n"
+    "editors complete and check a file that begins with this line:\n"
+    "\n"
+    "    # yaml-language-server: $schema=" CONFIG_SCHEMA_FILE "\n"
+    "\n"
+    "Example:\n"
+    "  caisson config schema\n";
+
+static int run_schema(const struct cli_args *args)
+{
+    json_t *schema = config_schema();
+
+    (void)args;
+    cli_print_data(schema);
+    json_decref(schema);
+    return CLI_OK;
 }
 
 const struct cli_command cli_config_commands[] = {
-    {"config export", CLI_KEPT, "write the cluster's settings to files", export_usage,
-     CLI_ACTION(run_export, {1, 1, "name the folder for the files"}, export_options)},
-    {"config diff", CLI_KEPT, "show differences between the cluster and the files", diff_usage,
-     CLI_ACTION(run_diff, ONE_FOLDER, files_options)},
-    {"config apply", CLI_KEPT, "change the cluster's settings to those in the files", apply_usage,
-     CLI_ACTION(run_apply, ONE_FOLDER, files_options)},
+    {"apply", CLI_NEW, "set pipelines, rules and rights from YAML files", apply_usage,
+     CLI_ACTION(run_apply, FILES, apply_options, .changes = true)},
+    {"config export", CLI_KEPT, "print the cluster's settings, or write them to files",
+     export_usage, CLI_ACTION(run_export, {0, 1, "name one folder: --to DIR"}, export_options)},
+    {"config diff", CLI_KEPT, "show differences between the cluster and files", diff_usage,
+     CLI_ACTION(run_diff, FILES, released_options)},
+    {"config lint", CLI_NEW, "check files of settings, without a server", lint_usage,
+     CLI_ACTION(run_lint, FILES, lint_options, .is_standalone = true)},
+    {"config schema", CLI_NEW, "print the JSON Schema of the files, for editors", schema_usage,
+     CLI_ACTION(run_schema, CLI_NONE("config schema"), .is_standalone = true)},
+    CLI_OLD_SPELLING("config apply", "apply", "",
+                     CLI_ACTION(run_apply, FILES, released_options, .changes = true)),
     {0},
 };

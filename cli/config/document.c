@@ -44,7 +44,7 @@ json_t *documents_of(const json_t *settings, const char *noun, const char *name)
     json_t *by_name = json_object(), *documents = json_array(), *document;
     const char *key;
 
-    for (const struct form_kind *kind = form_kinds; kind->noun != NULL; kind++) {
+    FORM_KIND_FOR_EACH (kind) {
         if (strcmp(kind->noun, noun) == 0) {
             add_documents(by_name, kind, json_object_get(settings, kind->list), name);
         }
@@ -80,6 +80,16 @@ int documents_print(const json_t *documents)
     }
     buffer_release(&text);
     return code;
+}
+
+void documents_print_names(const json_t *documents)
+{
+    for (size_t i = 0; i < json_array_size(documents); i++) {
+        const json_t *document = json_array_get(documents, i);
+        const char *name = cli_text(document, "name");
+
+        cli_line("%s%s%s", cli_text(document, "kind"), name[0] != '\0' ? "/" : "", name);
+    }
 }
 
 /* --- show ------------------------------------------------------------------------------------- */

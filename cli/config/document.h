@@ -21,5 +21,7 @@ json_t *documents_of(const json_t *settings, const char *noun, const char *name)
 void documents_write(struct buffer *out, const json_t *documents);
 /* The same on stdout. Returns the exit code. */
 int documents_print(const json_t *documents) MUST_USE;
+/* For -q: "group/web" for each document, or for each change of one. */
+void documents_print_names(const json_t *documents);
 
 #endif

@@ -1,25 +1,51 @@
 #ifndef CLI_CONFIG_FILES_H
 #define CLI_CONFIG_FILES_H
 
+#include "base/error.h"
 #include "cli/cli.h"
 
 #include <jansson.h>
 
-/* A folder with the settings of a cluster:
+/* Reads files of settings. Their names have no meaning, and their documents may have any of these
+ * forms, of which the last two are older:
  *
- * groups.yaml             groups: [{name: web, members: [ann]}]
- * pipeline-shop.yaml      a pipeline, in the format of `caisson pipeline apply`
+ *   kind: group           groups:               pipeline: shop       (also remote, mirror,
+ *   name: web             - name: web           stages: ...           retention and directory)
  *
- * File names have no meaning. A file may have lists of several kinds, and all lists of a kind are
- * joined. Secrets are in separate files: password_file, client_secret_file, ca_file and
- * certificate_ca_file are paths relative to the file that names them. */
+ * Secrets are in separate files: password_file and its kin are paths relative to the file that
+ * names them. */
 
-/* The joined content of the folder's files (folder.h): {"groups": [...], ...}. only:
- * read just these kinds; empty: all. prunes: what they lack will be removed. NULL after a message.
- */
-json_t *config_files_read(const char *folder, const struct cli_list *only, bool prunes);
-/* Write the settings, a file for each kind and each pipeline. CLI_OK, or the exit code after a
- * message. */
-int config_files_write(const char *folder, const json_t *settings, const struct cli_list *only);
+struct config_choice {
+    struct cli_list paths; /* Files, folders (folder.h), or "-" for standard input. */
+    /* Read only these kinds, by their noun or their list; both empty: all. With prunes, those of
+     * `kinds` count even if no file has one. "all" stands for every kind. */
+    struct cli_list kinds, only;
+    bool prunes;        /* What the files lack will be removed. */
+    bool is_strict;     /* Check the older forms too, which otherwise the server does. */
+    bool skips_secrets; /* Leave password_file and its kin unread. */
+};
+
+struct config_files {
+    json_t *settings; /* For /api/v1/config: {"groups": [...], ...}. */
+    json_t *places;   /* {"groups": {"web": "teams.yaml, document 2"}}, for messages. */
+    bool has_new_form;
+};
+
+/* CLI_OK, or CLI_USAGE after a message. Call config_files_release() either way. */
+int config_files_read(const struct config_choice *choice, struct config_files *out) MUST_USE;
+void config_files_release(struct config_files *files);
+
+/* word: a list, or a noun, which is chosen if one of its lists is. */
+bool config_is_chosen(const struct config_choice *choice, const char *word);
+/* CLI_OK, or CLI_USAGE after a message: a chosen kind does not exist. settings: its lists count
+ * too, since a newer server may know them. */
+int config_choice_check(const struct config_choice *choice, const json_t *settings) MUST_USE;
+
+/* For the old spellings that take one object of this kind: a document of any form as they expect
+ * it, with its name under the noun. The caller owns *out. ERROR_INVALID. */
+enum error config_document_as(const char *noun, const json_t *document, json_t **out,
+                              struct reason *why) MUST_USE;
+/* The same for a file; NULL after a message. */
+json_t *config_file_as(const char *noun, const char *path);
 
 #endif

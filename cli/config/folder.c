@@ -1,6 +1,7 @@
 #include "cli/config/folder.h"
 
 #include "base/assert.h"
+#include "cli/config/schema.h"
 #include "cli/report.h"
 
 #include <dirent.h>
@@ -56,7 +57,8 @@ static int is_of_interest(const struct dirent *item)
 {
     const char *name = item->d_name;
 
-    return strcmp(name, ".") != 0 && strncmp(name, "..", 2) != 0 && strncmp(name, ".git", 4) != 0;
+    return strcmp(name, ".") != 0 && strncmp(name, "..", 2) != 0 && strncmp(name, ".git", 4) != 0 &&
+           strcmp(name, CONFIG_SCHEMA_FILE) != 0;
 }
 
 /* False after a message: the command cannot do without it. */

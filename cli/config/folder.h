@@ -7,7 +7,8 @@
 /* Finds the files of settings in a folder and all folders below it: *.yaml, *.yml and *.json, in
  * small or capital letters. Links are followed, and a file with several names counts once. Because
  * `--prune` removes what no file has, all else is named or is an error, except for the files of Git
- * (.git*) and the copies that Kubernetes keeps of a mounted ConfigMap (..data). */
+ * (.git*), the schema of an export, and the copies that Kubernetes keeps of a mounted ConfigMap
+ * (..data). */
 
 struct config_folder {
     json_t *files; /* Paths, by name; those of a folder before those of its subfolders. */

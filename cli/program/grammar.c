@@ -13,7 +13,7 @@ const struct cli_word cli_single_words[] = {
     {"Start", "logout", NULL},
     {"Start", "whoami", NULL},
     {"Start", "search", NULL},
-    {"Start", "apply", "config apply"},
+    {"Start", "apply", NULL},
     {"Release", "promote", "promotion create"},
     {"Release", "approve", "promotion approve"},
     {"Release", "reject", "promotion reject"},

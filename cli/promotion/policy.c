@@ -1,195 +1,99 @@
-
-#include "base/bytes.h"
-#include "base/clock.h"
-#include "base/error.h"
 #include "base/json.h"
-#include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/files.h"
+#include "cli/config/lint.h"
+#include "cli/config/people.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "node/api/promotion/zone_rules.h"
-#include "promotion/gates/approvals.h"
-#include "promotion/gates/gate_kinds.h"
-#include "promotion/pipeline_parse.h"
-#include "promotion/policy/pipeline.h"
+#include "node/api/forms/form.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson policy lint` and `policy test`: check a pipeline's document before it is set. */
+/* The old spellings for the file of one pipeline. They print the answers of the pipeline's own
+ * route, and so cannot go by /api/v1/config as `caisson apply` does. */
 
 static struct {
     const char *file;
     struct cli_client unused; /* `policy lint` accepts the options of `policy test`. */
 } given;
 
-/* The single file, given with or without -f; NULL after a message. */
-static const char *file_of(const struct cli_args *args)
+/* The file comes with -f, or as the argument. */
+static int take_file(const struct cli_args *args)
 {
     if ((args->n == 1) == (given.file != NULL)) {
-        (void)cli_usage(args);
+        return cli_usage(args);
+    }
+    given.file = args->n == 1 ? args->items[0] : given.file;
+    return CLI_OK;
+}
+
+/* NULL after a message. */
+static json_t *read_pipeline(const struct cli_args *args)
+{
+    json_t *document = take_file(args) == CLI_OK ? config_file_as("pipeline", given.file) : NULL;
+
+    if (document != NULL && !cli_is_pipeline_name(cli_text(document, "pipeline"))) {
+        (void)cli_fail(CLI_USAGE,
+                       "%s: the pipeline needs a name: lower-case letters, digits and dashes",
+                       given.file);
+        json_decref(document);
         return NULL;
     }
-    return args->n == 1 ? args->items[0] : given.file;
+    return document;
 }
 
 /* --- lint ------------------------------------------------------------------------------------- */
 
-static bool leads_on(const struct pipeline *pipeline, const struct stage *stage)
+static void print_lint(const json_t *document, json_t *warnings)
 {
-    size_t i;
+    size_t n = json_array_size(warnings),
+           n_stages = json_array_size(json_object_get(document, "stages"));
+    json_t *result = json_pack("{s:b, s:O}", "valid", 1, "warnings", warnings);
 
-    for (i = 0; i < pipeline->n_stages && pipeline->stages[i].from != stage; i++) {
-    }
-    return i < pipeline->n_stages;
-}
-
-static size_t warn_rules(const struct stage *stage, const struct gate *gate)
-{
-    size_t warnings = 0;
-
-    for (size_t i = 0; i < gate->n_parts; i++) {
-        warnings += warn_rules(stage, &gate->parts[i]);
-    }
-    if (approvals_may_count_twice(gate, gate)) {
-        printf("warning: stage %s, gate %s: one person can count for several of its rules; set "
-               "distinct: true, or distinct: false if that is meant\n",
-               stage->name, gate->id);
-        warnings++;
-    }
-    return warnings;
-}
-
-/* Of the gate and those before it. */
-static size_t warn_shared_approvals(const struct stage *stage, const struct gate *gate)
-{
-    for (const struct gate *other = stage->gates; other < gate; other++) {
-        if (approvals_may_count_twice(other, gate)) {
-            printf("warning: stage %s, gates %s and %s: one person can count for both; put their "
-                   "rules into one gate with distinct: true, or set distinct: false if that is "
-                   "meant\n",
-                   stage->name, other->id, gate->id);
-            return 1;
+    if (cli_wants_data()) {
+        cli_print_data(result);
+    } else {
+        for (size_t i = 0; i < n; i++) {
+            cli_line("warning: %s", json_string_value(json_array_get(warnings, i)));
         }
+        cli_line("pipeline %s is good: %zu stage%s, %zu warning%s", cli_text(document, "pipeline"),
+                 n_stages, cli_plural((int64_t)n_stages), n, cli_plural((int64_t)n));
     }
-    return 0;
-}
-
-static size_t warn_stage(const struct pipeline *pipeline, const struct stage *stage)
-{
-    bool has_people = false;
-    size_t warnings = 0, i;
-
-    for (i = 0; i < stage->n_gates; i++) {
-        const struct gate *gate = &stage->gates[i];
-
-        has_people = has_people || strcmp(gate_type_name(gate), "approvals") == 0;
-        warnings += warn_rules(stage, gate) + warn_shared_approvals(stage, gate);
-        if (gate->mode != GATE_ENFORCE) {
-            printf("warning: stage %s, gate %s: its mode stops nothing\n", stage->name, gate->id);
-            warnings++;
-        }
-        if (gate->is_mandatory && gate->mode != GATE_ENFORCE) {
-            printf("warning: stage %s, gate %s: mandatory, but its mode stops nothing\n",
-                   stage->name, gate->id);
-            warnings++;
-        }
-    }
-    if (stage->from != NULL && !leads_on(pipeline, stage) && !has_people) {
-        printf("warning: stage %s is the last, and needs no approval\n", stage->name);
-        warnings++;
-    }
-    if (stage->from != NULL && !stage->is_promotion_only) {
-        printf("warning: stage %s takes pushes too, since write is open\n", stage->name);
-        warnings++;
-    }
-    return warnings;
-}
-
-/* Warn of each "until" and "notAfter" at any depth that has passed. */
-static size_t warn_times(const json_t *value, const char *place)
-{
-    size_t warnings = 0, i;
-    json_t *member;
-    const char *key;
-    char inner[300];
-
-    json_object_foreach((json_t *)(uintptr_t)value, key, member)
-    {
-        const char *text = json_string_value(member);
-        uint64_t until;
-
-        if (text != NULL && (strcmp(key, "until") == 0 || strcmp(key, "notAfter") == 0) &&
-            clock_parse(bytes_of_string(text), &until) == OK && until <= clock_wall_ms()) {
-            printf("warning: %s: \"%s\": %s is over\n", place, key, text);
-            warnings++;
-        }
-        snprintf(inner, sizeof inner, "%.200s%s%.64s", place, place[0] != '\0' ? "." : "", key);
-        warnings += warn_times(member, inner);
-    }
-    json_array_foreach((json_t *)(uintptr_t)value, i, member)
-    {
-        const char *name = json_member_string(member, "name");
-
-        name = name != NULL ? name : json_member_string(member, "id");
-        name = name != NULL ? name : json_member_string(member, "cve");
-        snprintf(inner, sizeof inner, "%.200s.%.64s", place, name != NULL ? name : "");
-        warnings += warn_times(member, name != NULL ? inner : place);
-    }
-    return warnings;
-}
-
-static void warn(const struct pipeline *pipeline, size_t warnings)
-{
-    size_t i;
-
-    for (i = 0; i < pipeline->n_stages; i++) {
-        warnings += warn_stage(pipeline, &pipeline->stages[i]);
-    }
-    printf("pipeline %s is good: %zu stage%s, %zu warning%s\n", pipeline->name, pipeline->n_stages,
-           cli_plural((int64_t)pipeline->n_stages), warnings, cli_plural((int64_t)warnings));
+    json_decref(result);
 }
 
 static int run_lint(const struct cli_args *args)
 {
-    const char *file = file_of(args);
-    struct pipeline *pipeline = NULL;
+    json_t *written = take_file(args) == CLI_OK ? cli_read_yaml(given.file) : NULL;
+    json_t *document, *warnings;
     struct reason why = {""};
-    struct buffer text;
-    json_t *document;
     enum error error;
 
-    if (file == NULL) {
+    if (written == NULL) {
         return CLI_USAGE;
     }
-    document = cli_read_yaml(file);
-    if (document == NULL) {
-        return CLI_USAGE;
-    }
-    buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
-    error = zone_rules_add(document, &why);
-    json_write(&text, document);
+    warnings = json_array();
+    error = config_document_as("pipeline", written, &document, &why);
     if (error == OK) {
-        error = pipeline_parse(buffer_view(&text), BYTES_NONE, &pipeline, &why);
+        error = config_lint_pipeline(document, warnings, &why);
+        if (json_object_get(written, "kind") != NULL) {
+            form_reword(&why);
+        }
     }
-    buffer_release(&text);
     if (error == OK) {
-        error = pipeline_check_keys(pipeline, &why);
+        print_lint(document, warnings);
     }
-    if (error != OK) {
-        json_decref(document);
-        pipeline_release(pipeline);
-        return cli_fail(CLI_BLOCKED, "%s: %s", file, why.text);
-    }
-    warn(pipeline, warn_times(document, ""));
+    json_decref(written);
     json_decref(document);
-    pipeline_release(pipeline);
-    return CLI_OK;
+    json_decref(warnings);
+    return error == OK ? CLI_OK : cli_fail(CLI_BLOCKED, "%s: %s", given.file, why.text);
 }
 
 /* --- test ------------------------------------------------------------------------------------- */
@@ -211,23 +115,86 @@ static void print_test(const json_t *body)
 
 static int run_test(const struct cli_args *args)
 {
-    const char *file = file_of(args), *name;
-    struct cli_call call = {.method = "PUT"};
+    struct cli_call call = {.method = "PUT", .body = read_pipeline(args)};
 
-    if (file == NULL) {
-        return CLI_USAGE;
-    }
-    call.body = cli_read_yaml(file);
     if (call.body == NULL) {
         return CLI_USAGE;
     }
-    name = cli_text(call.body, "pipeline");
-    if (!pipeline_name_is_valid(bytes_of_string(name))) {
-        json_decref(call.body);
-        return cli_fail(CLI_USAGE, "%s: 'pipeline' must be its name", file);
-    }
-    call.path = CLI_PATH("/api/v1/pipelines/%s?dry_run=1", name);
+    call.path = CLI_PATH("/api/v1/pipelines/%s?dry_run=1", cli_text(call.body, "pipeline"));
     return cli_show(args->client, &call, print_test, NULL);
+}
+
+/* --- apply ------------------------------------------------------------------------------------ */
+
+/* The number of the document in force; 0: there is none, or the request failed. */
+static long long number_in_force(const struct cli_client *client, const char *name)
+{
+    char path[160];
+    struct cli_call call = {.method = "GET", .path = path, .is_repeated = true, .most = 1};
+    struct cli_reply reply;
+    long long number = 0;
+
+    snprintf(path, sizeof path, "/api/v1/pipelines/%s/revisions", name);
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        const json_t *newest = json_array_get(json_object_get(reply.body, "revisions"), 0);
+
+        number = json_member_int(newest, "number", 0);
+    }
+    cli_reply_release(&reply);
+    return number;
+}
+
+static void print_applied(const char *name, const json_t *body, long long number_before)
+{
+    long long number = json_member_int(body, "number", 0);
+    if (strcmp(cli_text(body, "state"), "waiting") == 0) {
+        printf("the change of pipeline %s waits: %lld of %lld people agreed\n"
+               "ask them to run: caisson pipeline approve %s\n",
+               name, (long long)json_member_int(body, "agreed", 0),
+               (long long)json_member_int(body, "wanted", 0), name);
+    } else {
+        printf("pipeline %s%s: number %lld, revision %s\n", name,
+               number == number_before ? " has this document already" : "", number,
+               cli_text(body, "revision"));
+    }
+}
+
+static int run_apply(const struct cli_args *args)
+{
+    json_t *document = read_pipeline(args);
+    const char *name = cli_text(document, "pipeline");
+    struct cli_call call = {.method = "PUT"};
+    struct cli_reply reply;
+    long long number = 0;
+    int code;
+
+    if (document == NULL) {
+        return CLI_USAGE;
+    }
+    if (!args->is_dry_run && !cli_wants_data()) {
+        number = number_in_force(args->client, name);
+    }
+    call.path = CLI_PATH("/api/v1/pipelines/%s%s", name, args->is_dry_run ? "?dry_run=1" : "");
+    call.body = json_incref(document);
+    code = cli_send(args->client, &call, &reply);
+    if (code != CLI_OK) {
+        json_decref(document);
+        return code;
+    }
+    if (cli_wants_data()) {
+        cli_reply_print(&reply);
+    } else if (args->is_dry_run) {
+        printf("the document is good; its revision would be %s\n",
+               cli_text(reply.body, "revision"));
+    } else {
+        print_applied(name, reply.body, number);
+    }
+    cli_pipeline_check_people(args->client, document);
+    code = !args->is_dry_run && strcmp(cli_text(reply.body, "state"), "waiting") == 0 ? CLI_WAITING
+                                                                                      : CLI_OK;
+    cli_reply_release(&reply);
+    json_decref(document);
+    return code;
 }
 
 static const struct cli_option lint_options[] = {
@@ -237,7 +204,7 @@ static const struct cli_option lint_options[] = {
     {0},
 };
 
-static const struct cli_option test_options[] = {
+static const struct cli_option file_options[] = {
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
     {0},
@@ -245,6 +212,13 @@ static const struct cli_option test_options[] = {
 
 #define ONE_FILE {0, 1, "say which file, and no more"}
 
-const struct cli_action cli_policy_lint_action = {run_lint, ONE_FILE, lint_options,
-                                                  .is_standalone = true};
-const struct cli_action cli_policy_test_action = {run_test, ONE_FILE, test_options};
+static const struct cli_action apply_action = {run_apply, ONE_FILE, file_options, .changes = true};
+
+const struct cli_command cli_pipeline_commands[] = {
+    CLI_OLD_SPELLING("pipeline apply", "apply", "", &apply_action),
+    CLI_OLD_SPELLING("policy apply", "apply", "", &apply_action),
+    CLI_OLD_SPELLING("policy test", "apply", "", CLI_ACTION(run_test, ONE_FILE, file_options)),
+    CLI_OLD_SPELLING("policy lint", "config lint", "Exit codes: 0 valid, 2 invalid.\n",
+                     CLI_ACTION(run_lint, ONE_FILE, lint_options, .is_standalone = true)),
+    {0},
+};

@@ -41,9 +41,6 @@ bool cli_is_pipeline_name(const char *text);
 /* Write "/api/v1/promotions/ID" and suffix to path. False after a message if id is invalid. */
 bool cli_promotion_path(const char *id, const char *suffix, char *path, size_t size);
 
-/* Warn on stderr of each name in a pipeline's document that is not a user: group members, approvers
- * and reporters. Silent if the caller may not list the users. */
-void cli_pipeline_check_people(const struct cli_client *client, const json_t *document);
 /* Request a promotion and print the result; returns the exit code. Takes ownership of body. While
  * the cluster has no leader, the request is repeated for up to 15 s. key: idempotency key, NULL:
  * generate one; wait_ms: how long to wait until the promotion is closed. */
@@ -54,7 +51,5 @@ int cli_promotion_request(const struct cli_client *client, json_t *body, const c
 extern const struct cli_action cli_promote_action;
 extern const struct cli_action cli_approve_action, cli_reject_action, cli_override_action,
     cli_cancel_action;
-extern const struct cli_action cli_pipeline_apply_action;
-extern const struct cli_action cli_policy_lint_action, cli_policy_test_action;
 
 #endif

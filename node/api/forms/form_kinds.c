@@ -255,7 +255,7 @@ const struct form_kind form_kinds[] = {
 
 const struct form_kind *form_kind_find(const char *word)
 {
-    for (const struct form_kind *kind = form_kinds; kind->noun != NULL; kind++) {
+    FORM_KIND_FOR_EACH (kind) {
         if (strcmp(kind->noun, word) == 0 || strcmp(kind->list, word) == 0) {
             return kind;
         }

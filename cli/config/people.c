@@ -1,6 +1,6 @@
-#include "base/bytes.h"
-#include "cli/promotion/promotion.h"
+#include "cli/config/people.h"
 
+#include "base/bytes.h"
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"

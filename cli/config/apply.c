@@ -1,0 +1,356 @@
+#include "cli/config/apply.h"
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/client.h"
+#include "cli/config/document.h"
+#include "cli/config/effects.h"
+#include "cli/config/files.h"
+#include "cli/config/lint.h"
+#include "cli/config/people.h"
+#include "cli/difference.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "node/api/config/kinds.h"
+#include "node/api/forms/form.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PATH         "/api/v1/config"
+#define DRY_RUN_PATH "/api/v1/dry-run/config"
+#define IS_CURRENT   "The cluster has the settings in the files."
+
+struct applying {
+    const struct cli_args *args;
+    const struct config_choice *choice;
+    struct config_files files;
+    json_t *plan;     /* The server's answer. */
+    json_t *changes;  /* Those of the plan, in the words that the user knows. */
+    json_t *warnings; /* Sentences. */
+    long status;      /* Of the last reply. */
+};
+
+static void applying_release(struct applying *applying)
+{
+    config_files_release(&applying->files);
+    json_decref(applying->plan);
+    json_decref(applying->changes);
+    json_decref(applying->warnings);
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+/* The place of the object that a refusal begins with, "the group web: ..."; NULL: none. */
+static const char *place_of(const struct config_files *files, const char *message)
+{
+    for (size_t i = 0; i < setting_kinds_n; i++) {
+        const char *name;
+        json_t *place;
+
+        json_object_foreach(json_object_get(files->places, setting_kinds[i].name), name, place)
+        {
+            const char *start = CLI_TEXT_OF("the %s %s: ", setting_kinds[i].one,
+                                            name[0] != '\0' ? name : "of the cluster");
+
+            if (strncmp(message, start, strlen(start)) == 0) {
+                return json_string_value(place);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The server knows neither the files nor their words. */
+static void explain_refusal(const struct applying *applying, const json_t *answer)
+{
+    json_t *error = json_array_get(json_object_get(answer, "errors"), 0);
+    const char *place = place_of(&applying->files, cli_text(error, "message"));
+    struct reason sentence;
+
+    if (place != NULL) {
+        (void)fail(&sentence, ERROR_INVALID, "%s", cli_text(error, "message"));
+        if (applying->files.has_new_form) {
+            form_reword(&sentence);
+        }
+        json_object_set_new(error, "message",
+                            json_string_nocheck(CLI_TEXT_OF("%s: %s", place, sentence.text)));
+    }
+}
+
+/* Without a plan, this asks for one; with it, for its changes. */
+static int post(struct applying *applying, const char *path, json_t **answer)
+{
+    struct cli_call call = {.method = "POST", .path = path};
+    struct cli_reply reply;
+    int code;
+
+    call.body = json_pack("{s:O, s:b, s:O*}", "settings", applying->files.settings, "prune",
+                          (int)applying->choice->prunes, "revision",
+                          json_object_get(applying->plan, "revision"));
+    code = cli_request(applying->args->client, &call, &reply);
+    if (code == CLI_OK) {
+        explain_refusal(applying, reply.body);
+        code = cli_reply_check(&reply);
+    }
+    applying->status = reply.status;
+    *answer = code == CLI_OK ? json_incref(reply.body) : NULL;
+    cli_reply_release(&reply);
+    return code;
+}
+
+/* --- the plan --------------------------------------------------------------------------------- */
+
+static json_t *side_in_new_words(const struct form_kind *kind, const json_t *members)
+{
+    return json_is_object(members) ? form_write(kind, members) : json_null();
+}
+
+/* An omitted member is as it would be in an export, so both sides leave out their defaults. */
+static json_t *in_new_words(const json_t *changes)
+{
+    json_t *out = json_array(), *change;
+    size_t i;
+
+    json_array_foreach(changes, i, change)
+    {
+        const struct form_kind *kind = form_kind_find(cli_text(change, "kind"));
+        json_t *copy = json_copy(change);
+
+        if (kind != NULL) {
+            json_object_set_new(copy, "kind", json_string(kind->noun));
+            json_object_set_new(copy, "before",
+                                side_in_new_words(kind, json_object_get(change, "before")));
+            json_object_set_new(copy, "after",
+                                side_in_new_words(kind, json_object_get(change, "after")));
+        }
+        json_array_append_new(out, copy);
+    }
+    return out;
+}
+
+static json_t *changes_of(const struct applying *applying, const json_t *answer)
+{
+    json_t *changes = json_object_get(answer, "changes");
+
+    return applying->args->spelling == CLI_NEW || applying->files.has_new_form
+               ? in_new_words(changes)
+               : json_incref(changes);
+}
+
+static int make_plan(struct applying *applying)
+{
+    int code = config_files_read(applying->choice, &applying->files);
+
+    applying->warnings = json_array();
+    if (code == CLI_OK && applying->args->spelling == CLI_NEW) {
+        code = config_lint(&applying->files, applying->warnings);
+    }
+    code = code != CLI_OK ? code : post(applying, PATH, &applying->plan);
+    if (code == CLI_OK) {
+        applying->changes = changes_of(applying, applying->plan);
+    }
+    return code;
+}
+
+int config_diff(const struct cli_args *args, const struct config_choice *choice)
+{
+    struct applying applying = {args, choice};
+    int code = make_plan(&applying);
+
+    if (code == CLI_FAILED) { /* 1 means that there are differences. */
+        code = applying.status == 401 ? CLI_BLOCKED : CLI_USAGE;
+    } else if (code == CLI_OK) {
+        code = json_array_size(applying.changes) == 0 ? CLI_OK : CLI_FAILED;
+        if (cli_wants_data()) {
+            cli_print_data(applying.plan);
+        } else if (cli_is_quiet()) {
+            documents_print_names(applying.changes);
+        } else if (code == CLI_OK) {
+            cli_line(IS_CURRENT);
+        } else {
+            cli_difference_print(stdout, applying.changes);
+        }
+    }
+    applying_release(&applying);
+    return code;
+}
+
+/* --- applying --------------------------------------------------------------------------------- */
+
+static void print_warnings(const struct applying *applying)
+{
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(applying->warnings); i++) {
+        cli_note("%s", json_string_value(json_array_get(applying->warnings, i)));
+    }
+}
+
+/* A new refusal takes rights away, too. */
+static bool adds_refusal(const json_t *changes)
+{
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *after = json_object_get(json_array_get(changes, i), "after");
+
+        if (json_array_size(json_object_get(after, "deny")) > 0 &&
+            strcmp(cli_text(json_array_get(changes, i), "action"), "change") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Let the server try the changes, and collect what they would do. */
+static int try_plan(struct applying *applying, bool *destroys)
+{
+    const struct cli_args *args = applying->args;
+    const json_t *settings = applying->files.settings;
+    json_t *trial;
+    int code = post(applying, DRY_RUN_PATH, &trial);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    (void)json_array_extend(applying->warnings, json_object_get(trial, "warnings"));
+    json_decref(trial);
+    *destroys =
+        config_effects_on_content(args->client, settings, applying->plan, applying->warnings) ||
+        cli_difference_removes(applying->changes) || adds_refusal(applying->changes);
+    if (args->is_dry_run) {
+        config_effects_on_promotions(args->client, settings, applying->plan, applying->warnings);
+    }
+    return CLI_OK;
+}
+
+/* Name the changes that only wait for approval, and return their number. */
+static size_t report_waiting(const json_t *changes)
+{
+    json_t *change;
+    size_t i, n = 0;
+
+    (void)fflush(stdout);
+    json_array_foreach(changes, i, change)
+    {
+        const char *message = json_member_string(json_object_get(change, "waits"), "message");
+
+        if (message != NULL) {
+            cli_note("%s %s: %s", cli_text(change, "kind"), cli_text(change, "name"), message);
+            n++;
+        }
+    }
+    return n;
+}
+
+/* A new spelling prints the new words, in JSON too. */
+static void print_data(const struct applying *applying, json_t *answer, json_t *changes)
+{
+    if (applying->args->spelling == CLI_NEW) {
+        json_object_set(answer, "changes", changes);
+        json_object_set(answer, "warnings", applying->warnings);
+    }
+    cli_print_data(answer);
+}
+
+/* answer: the plan, if nothing was applied. */
+static int report(const struct applying *applying, json_t *answer)
+{
+    json_t *changes = changes_of(applying, answer);
+    size_t n_waiting = report_waiting(changes), n = json_array_size(changes) - n_waiting;
+
+    if (cli_wants_data()) {
+        print_data(applying, answer, changes);
+    } else if (cli_is_quiet()) {
+        documents_print_names(changes);
+    } else if (n + n_waiting == 0) {
+        cli_line(IS_CURRENT);
+    } else if (applying->args->is_dry_run) {
+        cli_line("This was a dry run: nothing was changed.");
+    } else {
+        cli_line("%zu change%s made.", n, cli_plural((int64_t)n));
+    }
+    json_decref(changes);
+    return n_waiting > 0 ? CLI_WAITING : CLI_OK;
+}
+
+static int make_changes(struct applying *applying)
+{
+    const struct cli_args *args = applying->args;
+    size_t n = json_array_size(applying->changes);
+    json_t *answer = NULL, *pipelines = json_object_get(applying->files.settings, "pipelines");
+    bool destroys = false, asks;
+    int code = n > 0 && (args->spelling == CLI_NEW || args->is_dry_run)
+                   ? try_plan(applying, &destroys)
+                   : CLI_OK;
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    asks = destroys && cli_asks(args);
+    if (asks || (!cli_wants_data() && !cli_is_quiet())) {
+        cli_difference_print(asks ? stderr : stdout, applying->changes);
+    }
+    print_warnings(applying);
+    if (n == 0 || args->is_dry_run) {
+        return report(applying, applying->plan);
+    }
+    code = asks ? cli_confirm(args, n == 1 ? "Make this change?" : "Make these changes?") : CLI_OK;
+    code = code != CLI_OK ? code : post(applying, PATH, &answer);
+    if (code == CLI_OK && args->spelling == CLI_NEW && json_array_size(pipelines) > 0) {
+        cli_pipeline_check_people(args->client, pipelines);
+    }
+    code = code != CLI_OK ? code : report(applying, answer);
+    json_decref(answer);
+    return code;
+}
+
+int config_apply(const struct cli_args *args, const struct config_choice *choice)
+{
+    struct applying applying = {args, choice};
+    int code = make_plan(&applying);
+
+    code = code != CLI_OK ? code : make_changes(&applying);
+    applying_release(&applying);
+    return code;
+}
+
+static int check_one(const struct applying *applying, enum setting_verb verb, const char *noun,
+                     const char *wanted)
+{
+    const struct form_kind *kind = form_kind_find(noun);
+    const json_t *list = json_object_get(applying->files.settings, kind->list);
+    const char *name = cli_text(json_array_get(list, 0), form_api_name(kind->fields));
+    const char *path = applying->choice->paths.items[0];
+    bool is_new = strcmp(cli_text(json_array_get(applying->changes, 0), "action"), "add") == 0;
+
+    if (json_object_size(applying->files.settings) != 1 || json_array_size(list) != 1) {
+        return cli_fail(CLI_USAGE,
+                        "%s must have one %s and nothing else; caisson apply -f takes more", path,
+                        noun);
+    }
+    if (wanted != NULL && strcmp(name, wanted) != 0) {
+        return cli_fail(CLI_USAGE, "%s has the %s %s, not %s", path, noun, name, wanted);
+    }
+    if (verb == SETTING_CREATE && !is_new) {
+        return cli_fail(CLI_CONFLICT, "the %s %s exists already: caisson %s update changes it",
+                        noun, name, noun);
+    }
+    if (verb == SETTING_UPDATE && is_new) {
+        return cli_fail(CLI_FAILED, "there is no %s %s: caisson %s create makes it", noun, name,
+                        noun);
+    }
+    return CLI_OK;
+}
+
+int config_apply_one(const struct cli_args *args, enum setting_verb verb, const char *noun,
+                     const char *name, const char *path)
+{
+    const struct config_choice choice = {.paths = {{path}, 1}, .is_strict = true};
+    struct applying applying = {args, &choice};
+    int code = make_plan(&applying);
+
+    code = code != CLI_OK ? code : check_one(&applying, verb, noun, name);
+    code = code != CLI_OK ? code : make_changes(&applying);
+    applying_release(&applying);
+    return code;
+}

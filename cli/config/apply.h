@@ -1,0 +1,26 @@
+#ifndef CLI_CONFIG_APPLY_H
+#define CLI_CONFIG_APPLY_H
+
+#include "base/error.h"
+#include "cli/config/setting.h"
+
+/* Changes the cluster's settings to those of files:
+ *
+ *   read --> plan --> (try it, and ask) --> one entry of the log, if the plan is still current
+ *                          `--> --dry-run: show, and stop
+ *
+ * Functions return the exit code. */
+
+struct config_choice;
+
+int config_apply(const struct cli_args *args, const struct config_choice *choice) MUST_USE;
+/* Only print the plan. CLI_FAILED: there are differences. */
+int config_diff(const struct cli_args *args, const struct config_choice *choice) MUST_USE;
+
+/* For `NOUN create -f` and `NOUN update -f`: the file has one object, of this kind and, unless
+ * name is NULL, of this name. SETTING_CREATE refuses one that exists, SETTING_UPDATE one that does
+ * not. */
+int config_apply_one(const struct cli_args *args, enum setting_verb verb, const char *noun,
+                     const char *name, const char *path) MUST_USE;
+
+#endif

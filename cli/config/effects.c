@@ -1,0 +1,182 @@
+#include "cli/config/effects.h"
+
+#include "base/json.h"
+#include "base/text/byte_size.h"
+#include "cli/answers.h"
+#include "cli/client.h"
+#include "cli/report.h"
+
+#include <string.h>
+
+#define SEARCH_MS  (10u * 60 * 1000) /* A preview reads all tags. */
+#define TAGS_SHOWN 5
+
+static bool is(const json_t *change, const char *list, const char *action)
+{
+    return strcmp(cli_text(change, "kind"), list) == 0 &&
+           strcmp(cli_text(change, "action"), action) == 0;
+}
+
+/* The whole object of a change, as the files have it. key: of its name. */
+static json_t *wanted(const json_t *settings, const json_t *change, const char *key)
+{
+    const json_t *list = json_object_get(settings, cli_text(change, "kind"));
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (strcmp(cli_text(json_array_get(list, i), key), cli_text(change, "name")) == 0) {
+            return json_array_get(list, i);
+        }
+    }
+    return NULL;
+}
+
+/* The answer, which the caller owns; NULL after a sentence: `what` is unknown. A preview knows
+ * nothing of the other changes in the files, so it may be refused although they are good. */
+static json_t *preview(const struct cli_client *client, const struct cli_call *call,
+                       const char *what, json_t *sentences)
+{
+    struct cli_reply reply;
+    bool is_good = cli_request(client, call, &reply) == CLI_OK && reply.status == 200;
+    const json_t *error = json_array_get(json_object_get(reply.body, "errors"), 0);
+    json_t *answer = is_good ? json_incref(reply.body) : NULL;
+
+    if (!is_good) {
+        json_array_append_new(sentences, json_sprintf("%s cannot be shown in advance: %s", what,
+                                                      cli_text_or(error, "message", "no answer")));
+    }
+    cli_reply_release(&reply);
+    return answer;
+}
+
+static bool removes_tags(const struct cli_client *client, const json_t *settings,
+                         const json_t *change, json_t *sentences)
+{
+    const char *name = cli_text(change, "name");
+    json_t *rule = json_copy(wanted(settings, change, "retention")), *answer;
+    struct cli_call call = {.method = "POST",
+                            .path = "/api/v1/retention-preview",
+                            .body = rule,
+                            .timeout_ms = SEARCH_MS,
+                            .most = TAGS_SHOWN};
+    const json_t *rows;
+    struct buffer text;
+    int64_t n;
+
+    if (strcmp(cli_text(rule, "keep"), "all") == 0) {
+        json_object_set_new(rule, "keep", json_pack("{s:b}", "all", 1));
+    }
+    answer =
+        preview(client, &call, CLI_PATH("what the retention rule %s removes", name), sentences);
+    n = json_member_int(answer, "tags", 0);
+    rows = json_object_get(answer, "remove");
+    buffer_init(&text, 4096);
+    for (size_t i = 0; i < json_array_size(rows) && i < TAGS_SHOWN; i++) {
+        const json_t *row = json_array_get(rows, i);
+
+        buffer_print(&text, "%s%s:%s", i > 0 ? ", " : "", cli_text(row, "repository"),
+                     cli_text(row, "tag"));
+    }
+    if (n > 0) {
+        json_array_append_new(
+            sentences, json_sprintf("with the retention rule %s, %lld tag%s will be removed: %s%s",
+                                    name, (long long)n, cli_plural(n), buffer_string(&text),
+                                    n > TAGS_SHOWN ? ", ..." : ""));
+    }
+    buffer_release(&text);
+    json_decref(answer);
+    return n > 0 || answer == NULL;
+}
+
+static void describe_cache(const struct cli_client *client, const char *remote, json_t *sentences)
+{
+    const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/remotes/%s", remote)};
+    json_t *answer =
+        preview(client, &call, CLI_PATH("the cache of the remote %s", remote), sentences);
+    const json_t *state = json_object_get(answer, "state");
+    int64_t n = json_member_int(state, "tags", 0), bytes = json_member_int(state, "bytes", 0);
+    char size[BYTE_SIZE_TEXT_MAX];
+
+    if (n > 0 || bytes > 0) {
+        byte_size_format((uint64_t)bytes, size);
+        json_array_append_new(sentences,
+                              json_sprintf("the cached images of the remote %s go too, for good: "
+                                           "%lld tag%s, %s",
+                                           remote, (long long)n, cli_plural(n), size));
+    }
+    json_decref(answer);
+}
+
+/* Does it give content or history an end, or another one? */
+static bool sets_lifetime(const json_t *change)
+{
+    const char *kind = cli_text(change, "kind"), *key;
+    json_t *after = json_object_get(change, "after"), *value;
+
+    if (strcmp(kind, "untagged") != 0 && strcmp(kind, "history") != 0) {
+        return false;
+    }
+    json_object_foreach(after, key, value)
+    {
+        if (strcmp(key, "repositories") != 0 && strcmp(cli_text(after, key), "forever") != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool config_effects_on_content(const struct cli_client *client, const json_t *settings,
+                               const json_t *plan, json_t *sentences)
+{
+    bool destroys = false;
+    json_t *change;
+    size_t i;
+
+    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    {
+        const json_t *after = json_object_get(change, "after");
+
+        if (is(change, "retention", "add") || is(change, "retention", "change")) {
+            destroys = removes_tags(client, settings, change, sentences) || destroys;
+        } else if (is(change, "remotes", "remove")) {
+            describe_cache(client, cli_text(change, "name"), sentences);
+        }
+        /* Other limits of a cache may evict images. */
+        destroys = destroys || sets_lifetime(change) || is(change, "caches", "change") ||
+                   (is(change, "remotes", "change") &&
+                    json_object_size(json_object_get(after, "keep")) > 0);
+    }
+    return destroys;
+}
+
+void config_effects_on_promotions(const struct cli_client *client, const json_t *settings,
+                                  const json_t *plan, json_t *sentences)
+{
+    json_t *change, *open;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    {
+        const char *name = cli_text(change, "name");
+        struct cli_call call = {.method = "PUT",
+                                .path = CLI_PATH("/api/v1/pipelines/%s?dry_run=1", name)};
+        json_t *answer;
+
+        if (!is(change, "pipelines", "change")) {
+            continue;
+        }
+        call.body = json_incref(wanted(settings, change, "pipeline"));
+        answer =
+            preview(client, &call, CLI_PATH("the effect on the promotions of %s", name), sentences);
+        json_array_foreach(json_object_get(answer, "open"), k, open)
+        {
+            const char *code = cli_text(open, "code");
+
+            json_array_append_new(sentences,
+                                  json_sprintf("the promotion %s to %s is %s, and would be %s%s%s",
+                                               cli_text(open, "id"), cli_text(open, "to"),
+                                               cli_text(open, "now"), cli_text(open, "then"),
+                                               code[0] != '\0' ? ": " : "", code));
+        }
+        json_decref(answer);
+    }
+}

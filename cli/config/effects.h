@@ -1,0 +1,21 @@
+#ifndef CLI_CONFIG_EFFECTS_H
+#define CLI_CONFIG_EFFECTS_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* What the changes of a plan do beyond the settings. settings and plan: the body and the answer of
+ * POST /api/v1/config. Sentences are appended to the list. */
+
+struct cli_client;
+
+/* Tags, images and history that go. Returns whether any may. */
+bool config_effects_on_content(const struct cli_client *client, const json_t *settings,
+                               const json_t *plan, json_t *sentences);
+/* Open promotions of changed pipelines, with their verdict now and then. */
+void config_effects_on_promotions(const struct cli_client *client, const json_t *settings,
+                                  const json_t *plan, json_t *sentences);
+
+#endif

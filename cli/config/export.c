@@ -1,0 +1,236 @@
+#include "cli/config/export.h"
+
+#include "base/bytes.h"
+#include "base/durable.h"
+#include "base/json.h"
+#include "base/text/name.h"
+#include "cli/answers.h"
+#include "cli/client.h"
+#include "cli/config/document.h"
+#include "cli/config/files.h"
+#include "cli/config/schema.h"
+#include "cli/report.h"
+#include "node/api/forms/form.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FILE_SIZE_MAX ((size_t)16 * 1024 * 1024)
+#define FOR_EDITORS   "# yaml-language-server: $schema=" CONFIG_SCHEMA_FILE "\n"
+#define PIPELINE_FILE "pipeline-"
+
+/* A comment for the start of the file about secrets, which it does not contain. */
+static const char *note_of(const char *list)
+{
+    static const struct {
+        const char *list, *note;
+    } notes[] = {
+        {"users", "# Passwords are not here: caisson user update NAME --password sets one.\n"},
+        {"robots", "# Keys are not here: caisson robot rotate NAME makes one.\n"},
+        {"directories",
+         "# Passwords stay in the cluster; for a new directory, password_file names a file.\n"},
+        {"issuers",
+         "# Secrets stay in the cluster; for a new issuer, client_secret_file names a file.\n"},
+    };
+
+    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
+        if (strcmp(notes[i].list, list) == 0) {
+            return notes[i].note;
+        }
+    }
+    return "";
+}
+
+static int write_file(const char *folder, const char *name, const char *head,
+                      const json_t *documents)
+{
+    struct reason why = {""};
+    struct buffer text;
+    enum error error;
+
+    buffer_init(&text, FILE_SIZE_MAX);
+    buffer_append_string(&text, head);
+    documents_write(&text, documents);
+    error = buffer_status(&text) == OK
+                ? durable_write(folder, name, 0644, buffer_view(&text), &why)
+                : fail(&why, ERROR_TOO_LARGE, "%s would be larger than 16 MiB", name);
+    buffer_release(&text);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+/* key: of their names. */
+static int write_pipelines(const char *folder, const char *head, const json_t *documents,
+                           const char *key)
+{
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(documents) && code == CLI_OK; i++) {
+        json_t *one = json_pack("[O]", json_array_get(documents, i));
+        const char *name = cli_text(json_array_get(one, 0), key);
+
+        code = pipeline_name_is_valid(bytes_of_string(name))
+                   ? write_file(folder, CLI_PATH(PIPELINE_FILE "%s.yaml", name), head, one)
+                   : cli_fail(CLI_FAILED, "the server sent a pipeline without a valid name");
+        json_decref(one);
+    }
+    return code;
+}
+
+static int make_folder(const char *folder)
+{
+    struct reason why = {""};
+    enum error error = durable_make_directory(folder, &why);
+
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+int config_export_lists(const char *folder, const json_t *settings,
+                        const struct config_choice *choice)
+{
+    int code = make_folder(folder);
+    const char *key;
+    json_t *list;
+
+    json_object_foreach((json_t *)(uintptr_t)settings, key, list)
+    {
+        json_t *documents;
+
+        /* The server's names become file names, so check them. */
+        if (code != CLI_OK || !config_is_chosen(choice, key) || strlen(key) > 32 ||
+            key[strspn(key, "abcdefghijklmnopqrstuvwxyz-")] != '\0') {
+            continue;
+        }
+        if (strcmp(key, "pipelines") == 0) {
+            code = write_pipelines(folder, "", list, "pipeline");
+            continue;
+        }
+        documents = json_pack("[{s:O}]", key, list);
+        code = write_file(folder, CLI_PATH("%s.yaml", key), note_of(key), documents);
+        json_decref(documents);
+    }
+    return code;
+}
+
+/* --- documents -------------------------------------------------------------------------------- */
+
+static int remove_file(const char *folder, const char *name)
+{
+    const char *path = CLI_PATH("%s/%s", folder, name);
+
+    return unlink(path) == 0 || errno == ENOENT
+               ? CLI_OK
+               : cli_fail(CLI_FAILED, "cannot remove %s: %m", path);
+}
+
+static bool was_exported(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    char line[sizeof FOR_EDITORS];
+    bool was = file != NULL && fgets(line, sizeof line, file) != NULL &&
+               strcmp(line, FOR_EDITORS) == 0;
+
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return was;
+}
+
+/* The file of a deleted pipeline would bring it back. */
+static int remove_old_pipelines(const char *folder, const json_t *documents)
+{
+    struct dirent **items = NULL;
+    int n = scandir(folder, &items, NULL, alphasort);
+    int code = n >= 0 ? CLI_OK : cli_fail(CLI_FAILED, "cannot read %s: %m", folder);
+    json_t *current = json_object();
+
+    for (size_t i = 0; i < json_array_size(documents); i++) {
+        const char *name = cli_text(json_array_get(documents, i), "name");
+
+        json_object_set_new(current, CLI_PATH(PIPELINE_FILE "%s.yaml", name), json_true());
+    }
+    for (int i = 0; i < n; i++) {
+        const char *name = items[i]->d_name;
+
+        if (code == CLI_OK && strncmp(name, PIPELINE_FILE, strlen(PIPELINE_FILE)) == 0 &&
+            json_object_get(current, name) == NULL) {
+            if (was_exported(CLI_PATH("%s/%s", folder, name))) {
+                cli_note("%s/%s is removed: the cluster has no such pipeline", folder, name);
+                code = remove_file(folder, name);
+            }
+        }
+        free(items[i]);
+    }
+    free(items);
+    json_decref(current);
+    return code;
+}
+
+/* Files have the names of the lists, as they always had, unless these mislead. */
+static const char *file_of(const struct form_kind *kind)
+{
+    return kind->may_lack_name ? kind->noun : kind->list;
+}
+
+static int write_kind(const char *folder, const struct form_kind *kind, const json_t *settings)
+{
+    json_t *documents = documents_of(settings, kind->noun, NULL);
+    const char *name = CLI_PATH("%s.yaml", file_of(kind));
+    int code;
+
+    if (kind->fields == form_pipeline_fields) {
+        code = write_pipelines(folder, FOR_EDITORS, documents, "name");
+        code = code != CLI_OK ? code : remove_old_pipelines(folder, documents);
+    } else if (json_array_size(documents) > 0) {
+        code = write_file(folder, name, CLI_PATH(FOR_EDITORS "%s", note_of(kind->list)), documents);
+    } else {
+        code = remove_file(folder, name);
+    }
+    for (const struct form_kind *part = kind; part->noun != NULL && code == CLI_OK; part++) {
+        if (strcmp(part->noun, kind->noun) == 0 && file_of(part) != part->list) {
+            code = remove_file(folder, CLI_PATH("%s.yaml", part->list));
+        }
+    }
+    json_decref(documents);
+    return code;
+}
+
+static int write_schema(const char *folder)
+{
+    json_t *schema = config_schema();
+    struct reason why = {""};
+    struct buffer text;
+    enum error error;
+
+    buffer_init(&text, FILE_SIZE_MAX);
+    json_write(&text, schema);
+    buffer_append_byte(&text, '\n');
+    error = durable_write(folder, CONFIG_SCHEMA_FILE, 0644, buffer_view(&text), &why);
+    buffer_release(&text);
+    json_decref(schema);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+int config_export_documents(const char *folder, const json_t *settings,
+                            const struct config_choice *choice)
+{
+    int code = make_folder(folder);
+
+    code = code != CLI_OK ? code : write_schema(folder);
+    for (const struct form_kind *kind = form_kinds; kind->noun != NULL && code == CLI_OK; kind++) {
+        if (form_kind_find(kind->noun) == kind && config_is_chosen(choice, kind->noun)) {
+            code = write_kind(folder, kind, settings);
+        }
+    }
+    return code;
+}
+
+bool config_has_documents(const char *folder)
+{
+    return access(CLI_PATH("%s/" CONFIG_SCHEMA_FILE, folder), F_OK) == 0;
+}

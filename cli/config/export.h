@@ -1,0 +1,24 @@
+#ifndef CLI_CONFIG_EXPORT_H
+#define CLI_CONFIG_EXPORT_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Writes the settings of /api/v1/config into a folder, which is made if it is missing: a file for
+ * each kind and each pipeline. Functions return CLI_OK, or the exit code after a message. */
+
+struct config_choice;
+
+/* As documents with `kind`, beside their schema. Files that an earlier export of the chosen kinds
+ * wrote, in either form, are replaced or removed. */
+int config_export_documents(const char *folder, const json_t *settings,
+                            const struct config_choice *choice) MUST_USE;
+/* Has config_export_documents() written to it? */
+bool config_has_documents(const char *folder);
+/* As lists by kind in the words of the API, which released scripts read and edit. */
+int config_export_lists(const char *folder, const json_t *settings,
+                        const struct config_choice *choice) MUST_USE;
+
+#endif

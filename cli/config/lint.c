@@ -1,0 +1,195 @@
+#include "cli/config/lint.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/config/files.h"
+#include "cli/report.h"
+#include "node/api/forms/form.h"
+#include "node/api/promotion/zone_rules.h"
+#include "node/api/retention/rule_body.h"
+#include "promotion/gates/approvals.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/pipeline_parse.h"
+#include "promotion/policy/pipeline.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WARN(warnings, ...) json_array_append_new(warnings, json_sprintf(__VA_ARGS__))
+
+/* --- pipelines -------------------------------------------------------------------------------- */
+
+static bool leads_on(const struct pipeline *pipeline, const struct stage *stage)
+{
+    size_t i;
+
+    for (i = 0; i < pipeline->n_stages && pipeline->stages[i].from != stage; i++) {
+    }
+    return i < pipeline->n_stages;
+}
+
+static void warn_rules(const struct stage *stage, const struct gate *gate, json_t *warnings)
+{
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        warn_rules(stage, &gate->parts[i], warnings);
+    }
+    if (approvals_may_count_twice(gate, gate)) {
+        WARN(warnings,
+             "stage %s, gate %s: one person can count for several of its rules; set "
+             "distinct: true, or distinct: false if that is meant",
+             stage->name, gate->id);
+    }
+}
+
+/* Of the gate and those before it. */
+static void warn_shared_approvals(const struct stage *stage, const struct gate *gate,
+                                  json_t *warnings)
+{
+    for (const struct gate *other = stage->gates; other < gate; other++) {
+        if (approvals_may_count_twice(other, gate)) {
+            WARN(warnings,
+                 "stage %s, gates %s and %s: one person can count for both; put their "
+                 "rules into one gate with distinct: true, or set distinct: false if that is "
+                 "meant",
+                 stage->name, other->id, gate->id);
+            return;
+        }
+    }
+}
+
+static void warn_stage(const struct pipeline *pipeline, const struct stage *stage, json_t *warnings)
+{
+    bool has_people = false;
+    size_t i;
+
+    for (i = 0; i < stage->n_gates; i++) {
+        const struct gate *gate = &stage->gates[i];
+
+        has_people = has_people || strcmp(gate_type_name(gate), "approvals") == 0;
+        warn_rules(stage, gate, warnings);
+        warn_shared_approvals(stage, gate, warnings);
+        if (gate->mode != GATE_ENFORCE) {
+            WARN(warnings, "stage %s, gate %s: its mode stops nothing", stage->name, gate->id);
+        }
+        if (gate->is_mandatory && gate->mode != GATE_ENFORCE) {
+            WARN(warnings, "stage %s, gate %s: mandatory, but its mode stops nothing", stage->name,
+                 gate->id);
+        }
+    }
+    if (stage->from != NULL && !leads_on(pipeline, stage) && !has_people) {
+        WARN(warnings, "stage %s is the last, and needs no approval", stage->name);
+    }
+    if (stage->from != NULL && !stage->is_promotion_only) {
+        WARN(warnings, "stage %s takes pushes too, since write is open", stage->name);
+    }
+}
+
+/* Warn of each "until" and "notAfter" at any depth that has passed. */
+static void warn_times(const json_t *value, const char *place, json_t *warnings)
+{
+    size_t i;
+    json_t *member;
+    const char *key;
+    char inner[300];
+
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
+    {
+        const char *text = json_string_value(member);
+        uint64_t until;
+
+        if (text != NULL && (strcmp(key, "until") == 0 || strcmp(key, "notAfter") == 0) &&
+            clock_parse(bytes_of_string(text), &until) == OK && until <= clock_wall_ms()) {
+            WARN(warnings, "%s: \"%s\": %s is over", place, key, text);
+        }
+        snprintf(inner, sizeof inner, "%.200s%s%.64s", place, place[0] != '\0' ? "." : "", key);
+        warn_times(member, inner, warnings);
+    }
+    json_array_foreach((json_t *)(uintptr_t)value, i, member)
+    {
+        const char *name = json_member_string(member, "name");
+
+        name = name != NULL ? name : json_member_string(member, "id");
+        name = name != NULL ? name : json_member_string(member, "cve");
+        snprintf(inner, sizeof inner, "%.200s.%.64s", place, name != NULL ? name : "");
+        warn_times(member, name != NULL ? inner : place, warnings);
+    }
+}
+
+enum error config_lint_pipeline(const json_t *document, json_t *warnings, struct reason *why)
+{
+    json_t *with_zones = json_deep_copy(document);
+    struct pipeline *pipeline = NULL;
+    struct buffer text;
+    enum error error = zone_rules_add(with_zones, why);
+
+    buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
+    json_write(&text, with_zones);
+    error = error != OK ? error : pipeline_parse(buffer_view(&text), BYTES_NONE, &pipeline, why);
+    error = error != OK ? error : pipeline_check_keys(pipeline, why);
+    if (error == OK) {
+        warn_times(document, "", warnings);
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            warn_stage(pipeline, &pipeline->stages[i], warnings);
+        }
+    }
+    pipeline_release(pipeline);
+    buffer_release(&text);
+    json_decref(with_zones);
+    return error;
+}
+
+/* --- all files -------------------------------------------------------------------------------- */
+
+static enum error lint_rule(const json_t *rule, json_t *warnings, struct reason *why)
+{
+    json_t *whole = json_deep_copy(rule);
+    struct rule_body body;
+    enum error error;
+
+    (void)warnings;
+    rule_body_expand(whole);
+    error = rule_body_read(json_member_bytes(whole, "retention"), whole, &body, why);
+    rule_body_release(&body);
+    json_decref(whole);
+    return error;
+}
+
+static int lint_kind(const struct config_files *files, const char *noun,
+                     enum error (*lint)(const json_t *object, json_t *warnings, struct reason *why),
+                     json_t *warnings)
+{
+    const struct form_kind *kind = form_kind_find(noun);
+    const json_t *list = json_object_get(files->settings, kind->list);
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *name = cli_text(json_array_get(list, i), form_api_name(kind->fields));
+        json_t *own = json_array();
+        struct reason why;
+
+        if (lint(json_array_get(list, i), own, &why) != OK) {
+            form_reword(&why);
+            code = cli_fail(CLI_USAGE, "%s: %s %s: %s",
+                            cli_text(json_object_get(files->places, kind->list), name), noun, name,
+                            why.text);
+        }
+        for (size_t k = 0; k < json_array_size(own); k++) {
+            (void)fail(&why, ERROR_INVALID, "%s", json_string_value(json_array_get(own, k)));
+            form_reword(&why);
+            WARN(warnings, "warning: %s %s, %s", noun, name, why.text);
+        }
+        json_decref(own);
+    }
+    return code;
+}
+
+int config_lint(const struct config_files *files, json_t *warnings)
+{
+    int pipelines = lint_kind(files, "pipeline", config_lint_pipeline, warnings);
+    int rules = lint_kind(files, "retention", lint_rule, warnings);
+
+    return pipelines != CLI_OK ? pipelines : rules;
+}

@@ -1,0 +1,20 @@
+#ifndef CLI_CONFIG_LINT_H
+#define CLI_CONFIG_LINT_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* What can be said about settings without a server. Warnings are about valid settings that let more
+ * through than they seem to. */
+
+struct config_files;
+
+/* Parse a pipeline as the API takes it, and append sentences to warnings. ERROR_INVALID. Both are
+ * in the words of the API. */
+enum error config_lint_pipeline(const json_t *document, json_t *warnings,
+                                struct reason *why) MUST_USE;
+/* The same for all files, in the new words. CLI_OK, or CLI_USAGE after a message. */
+int config_lint(const struct config_files *files, json_t *warnings) MUST_USE;
+
+#endif
