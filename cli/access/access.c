@@ -1,9 +1,12 @@
 #include "base/json.h"
 #include "cli/access/grants.h"
+#include "cli/access/losses.h"
 #include "cli/account_argument.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/table.h"
 
 #include <string.h>
@@ -48,9 +51,10 @@ static void print_subject(const json_t *reply)
 }
 
 /* kind: the member of the request that holds the grants. */
-static int change(const struct cli_args *args, const char *kind)
+static int change_grants(const struct cli_args *args, const char *kind)
 {
-    struct cli_call call = {.method = "POST"};
+    struct cli_change change = {
+        {.method = "POST"}, args->items[0], .print = cli_is_quiet() ? NULL : print_subject};
     json_t *grants;
 
     if (cli_subject_check(args) != CLI_OK) {
@@ -60,13 +64,19 @@ static int change(const struct cli_args *args, const char *kind)
     if (grants == NULL) {
         return CLI_USAGE;
     }
-    call.path = CLI_PATH(SUBJECTS "%s", CLI_ENCODED(args->items[0]));
-    call.body = json_pack("{s:o}", kind, grants);
-    return cli_show(args->client, &call, print_subject, NULL);
+    change.call.path = CLI_PATH(SUBJECTS "%s", CLI_ENCODED(args->items[0]));
+    change.call.body = json_pack("{s:o}", kind, grants);
+    if (strcmp(kind, "grant") != 0) {
+        losses_of_gates(args, &change);
+    }
+    return cli_change(args, &change);
 }
 
 static int run_list(const struct cli_args *args)
 {
+    if (args->n == 0) {
+        return cli_get(args->client, "/api/v1/access/own", print_subject);
+    }
     if (cli_subject_check(args) != CLI_OK) {
         return CLI_USAGE;
     }
@@ -76,54 +86,57 @@ static int run_list(const struct cli_args *args)
 
 static int run_grant(const struct cli_args *args)
 {
-    return change(args, "grant");
+    return change_grants(args, "grant");
 }
 
 static int run_revoke(const struct cli_args *args)
 {
-    return change(args, "revoke");
+    return change_grants(args, "revoke");
 }
 
 static int run_deny(const struct cli_args *args)
 {
-    return change(args, "deny");
+    return change_grants(args, "deny");
 }
 
 const struct cli_command cli_access_commands[] = {
-    {"access grant", CLI_KEPT, "grant rights to a user, a group or everybody",
-     "Usage: caisson access grant SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
+    {"access list", CLI_KEPT, "list rights, and the groups that give them",
+     "Usage: caisson access list [SUBJECT]\n"
      "\n"
-     "A subject is a user or robot, group:NAME, or anonymous: everybody, also without a\n"
-     "login. Actions and patterns are those of \"caisson user add\". A grant ends a refusal of\n"
-     "the same actions and pattern.\n"
+     "A subject is a user or robot, group:NAME, or anonymous: everybody, also without\n"
+     "a login. Without one, these are your own rights.\n"
+     "\n"
+     "Example:\n"
+     "  caisson access list alice\n",
+     CLI_ACTION(run_list, {0, 1, NAME_A_SUBJECT})},
+    {"access grant", CLI_KEPT, "grant rights to a user, a group or everybody",
+     "Usage: caisson access grant SUBJECT ACTIONS:PATTERN...\n"
+     "\n"
+     "A subject is a user or robot, group:NAME, or anonymous: everybody, also without\n"
+     "a login. Actions and patterns are those of `caisson user create`. A grant ends\n"
+     "a refusal of the same actions and pattern.\n"
      "\n"
      "Examples:\n"
      "  caisson access grant alice 'add,attach:dev/**'\n"
      "  caisson access grant anonymous 'pull:public/**'\n",
-     CLI_ACTION(run_grant, SUBJECT_AND_GRANTS)},
+     CLI_ACTION(run_grant, SUBJECT_AND_GRANTS, .changes = true)},
     {"access revoke", CLI_KEPT, "take back grants or refusals",
-     "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
+     "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN...\n"
      "\n"
-     "Ends a grant of \"access grant\" with exactly this pattern, or else a refusal of \"access\n"
-     "deny\".\n"
+     "Ends a grant with exactly this pattern, or else a refusal of `access deny`.\n"
      "\n"
      "Example:\n"
      "  caisson access revoke alice 'push:dev/**'\n",
-     CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS)},
+     CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS, .changes = true)},
     {"access deny", CLI_KEPT, "refuse actions, even if a grant allows them",
-     "Usage: caisson access deny SUBJECT ACTIONS:PATTERN... [CLIENT OPTIONS]\n"
+     "Usage: caisson access deny SUBJECT ACTIONS:PATTERN...\n"
      "\n"
-     "Applies to the subject, or to all members of a group, and overrides all grants. push\n"
-     "includes all narrower actions. Refusals do not apply to administrators of the cluster.\n"
+     "Applies to the subject, or to all members of a group, and overrides all grants.\n"
+     "push includes all narrower actions. Refusals do not apply to administrators of\n"
+     "the cluster.\n"
      "\n"
      "Example:\n"
      "  caisson access deny alice 'push:dev/secret/**'\n",
-     CLI_ACTION(run_deny, SUBJECT_AND_GRANTS)},
-    {"access list", CLI_KEPT, "list a subject's rights, and the groups that give them",
-     "Usage: caisson access list SUBJECT [-o json] [CLIENT OPTIONS]\n"
-     "\n"
-     "Example:\n"
-     "  caisson access list alice\n",
-     CLI_ACTION(run_list, {1, 1, NAME_A_SUBJECT})},
+     CLI_ACTION(run_deny, SUBJECT_AND_GRANTS, .changes = true)},
     {0},
 };

@@ -8,7 +8,10 @@
 #include "cli/report.h"
 #include "cli/table.h"
 
-/* `caisson explain`: why somebody may or may not do something. */
+/* `caisson access why` and `caisson request show`: why somebody may or may not do something, now or
+ * in a past request. */
+
+#define EXPLAIN "/api/v1/access/explain"
 
 static struct {
     const char *request;
@@ -102,45 +105,75 @@ static bool is_plain(const char *text)
     return cli_is_plain(text, ":/@", 400);
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--request", given.request), {0}};
+static int show(const struct cli_args *args, const char *path)
+{
+    return cli_show(args->client, &(struct cli_call){"GET", path}, print_answer, judge);
+}
+
+static int show_request(const struct cli_args *args, const char *id)
+{
+    return is_plain(id) ? show(args, CLI_PATH(EXPLAIN "?request=%s", id)) : cli_usage(args);
+}
+
+static int run_request(const struct cli_args *args)
+{
+    return show_request(args, args->items[0]);
+}
+
+static int run_why(const struct cli_args *args)
+{
+    const char *action = args->items[args->n - 2], *repository = args->items[args->n - 1];
+    const char *path = CLI_PATH(EXPLAIN "?action=%s&repository=%s", action, repository);
+
+    if (!is_plain(action) || !is_plain(repository)) {
+        return cli_usage(args);
+    }
+    if (args->n == 2) {
+        return show(args, path);
+    }
+    return cli_subject_check(args) == CLI_OK
+               ? show(args, CLI_PATH("%s&user=%s", path, CLI_ENCODED(args->items[0])))
+               : CLI_USAGE;
+}
+
+static const struct cli_option explain_options[] = {CLI_OPTION("--request", given.request), {0}};
 
 static int run_explain(const struct cli_args *args)
 {
-    bool is_past = args->n == 0 && given.request != NULL && is_plain(given.request);
-    bool is_now = args->n == 3 && given.request == NULL && is_plain(args->items[1]) &&
-                  is_plain(args->items[2]);
-    struct cli_call call = {.method = "GET"};
-
-    if (!is_past && !is_now) {
+    if (args->n != (given.request != NULL ? 0 : 3)) {
         return cli_usage(args);
     }
-    if (is_now && cli_subject_check(args) != CLI_OK) {
-        return CLI_USAGE;
-    }
-    call.path = is_past ? CLI_PATH("/api/v1/access/explain?request=%s", given.request)
-                        : CLI_PATH("/api/v1/access/explain?user=%s&action=%s&repository=%s",
-                                   CLI_ENCODED(args->items[0]), args->items[1], args->items[2]);
-    return cli_show(args->client, &call, print_answer, judge);
+    return given.request != NULL ? show_request(args, given.request) : run_why(args);
 }
 
 const struct cli_command cli_explain_commands[] = {
-    {"explain", CLI_KEPT, "show why a user may do something, or not",
-     "Usage: caisson explain USER ACTION REPOSITORY [-o json] [CLIENT OPTIONS]\n"
-     "       caisson explain --request ID [-o json] [CLIENT OPTIONS]\n"
+    {"access why", CLI_NEW, "show why a user may do something, or not",
+     "Usage: caisson access why [USER] ACTION REPOSITORY\n"
      "\n"
-     "  --request ID  how each node handled a request; the answer to the request\n"
-     "                has the id (X-Request-Id)\n"
-     "\n"
-     "REPOSITORY may end with :TAG, for promote (may the next stage have this tag?), or with\n"
-     "@DIGEST, for delete (is the image in use?).\n"
-     "You can ask about yourself; administrators can ask about everybody.\n"
+     "REPOSITORY may end with :TAG, for promote (may the next stage have this tag?),\n"
+     "or with @DIGEST, for delete (is the image in use?). Without USER, the answer is\n"
+     "about you; only administrators may ask about others.\n"
      "\n"
      "Exit codes: 0 allowed, 2 not\n"
      "\n"
-     "Examples:\n"
-     "  caisson explain alice push prod/shop/web\n"
-     "  caisson explain --request 4c6f0a94d7e21b35\n",
-     CLI_ACTION(run_explain,
-                {0, 3, "name a user, an action and a repository, or only --request ID"}, options)},
+     "Example:\n"
+     "  caisson access why alice push prod/shop/web\n",
+     CLI_ACTION(run_why,
+                {2, 3, "name a user (or none, for yourself), an action and a repository"})},
+    {"request show", CLI_NEW, "show how each node handled a request",
+     "Usage: caisson request show ID\n"
+     "\n"
+     "The answer to a request has its id, in the header X-Request-Id.\n"
+     "\n"
+     "Exit codes: 0 it was allowed, 2 not\n"
+     "\n"
+     "Example:\n"
+     "  caisson request show 4c6f0a94d7e21b35\n",
+     CLI_ACTION(run_request, {1, 1, "name one request by its X-Request-Id"})},
+    CLI_OLD_SPELLING(
+        "explain", "access why", "Exit codes: 0 allowed, 2 not\n",
+        CLI_ACTION(run_explain,
+                   {0, 3, "name a user, an action and a repository, or only --request ID"},
+                   explain_options)),
     {0},
 };

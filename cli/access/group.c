@@ -1,77 +1,135 @@
+#include "cli/access/edit.h"
 #include "cli/access/grants.h"
+#include "cli/access/losses.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/table.h"
 
-#include <stdio.h>
-
 /* `caisson group ...`: groups of people and robots that share grants. */
 
+#define ONE_GROUP CLI_ONE_NAME("group")
+
+/* The options for a list: all of it, what to add, and what to remove. */
+struct list_options {
+    struct cli_list all, more, less;
+};
+
 static struct {
-    struct cli_list members, added, removed, grants, external;
+    struct list_options members, grants, outside;
 } given;
 
-/* --- add, remove ------------------------------------------------------------------------------ */
+/* --- the setting ------------------------------------------------------------------------------ */
 
-static const char *const add_usage =
-    "Usage: caisson group add NAME [--member USER|group:NAME]... [--grant GRANT]...\n"
-    "                         [--directory DIRECTORY:GROUP]... [--claim ISSUER:VALUE]...\n"
-    "                         [--add-member NAME]... [--remove-member NAME]... [CLIENT OPTIONS]\n"
+static int read_group(const struct setting_call *call, json_t *body)
+{
+    (void)call;
+    cli_add_list(body, "members", &given.members.all);
+    cli_add_list(body, "add_members", &given.members.more);
+    cli_add_list(body, "remove_members", &given.members.less);
+    cli_add_list(body, "outside", &given.outside.all);
+    return cli_add_grants(body, "bindings", &given.grants.all);
+}
+
+static int prepare_group(struct setting_call *call)
+{
+    json_t *body = call->change.call.body, *outside;
+    int code;
+
+    if (call->verb == SETTING_DELETE) {
+        losses_of_gates(call->args, &call->change);
+        return CLI_OK;
+    }
+    if (given.members.less.n + given.grants.less.n + given.outside.less.n == 0) {
+        call->change.question = NULL;
+    }
+    losses_of_lists(call);
+    code = cli_grants_edit(body, call->current, &given.grants.more, &given.grants.less);
+    if (code != CLI_OK || given.outside.more.n + given.outside.less.n == 0) {
+        return code;
+    }
+    outside = json_array();
+    json_array_extend(outside, json_object_get(call->current, "outside"));
+    json_object_set_new(body, "outside", outside);
+    return edit_list(outside, &given.outside.more, &given.outside.less);
+}
+
+static void print_group(const json_t *group)
+{
+    static const struct cli_column fields[] = {
+        {"Group", "name"},
+        {"Members", "members", cli_cell_list, .blank = "none"},
+        {"All of", "outside", cli_cell_list},
+        {"Grants", "bindings", cli_cell_grants, .blank = "none"},
+        {"Refusals", "deny", cli_cell_grants},
+        {0},
+    };
+
+    cli_fields_print(fields, group);
+}
+
+static const struct cli_setting group_setting = {"group", "/api/v1/groups", .read = read_group,
+                                                 .prepare = prepare_group, .print = print_group};
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson group create NAME [OPTIONS]\n"
     "\n"
-    "  --member NAME            a user or robot, or group:NAME for all of another group\n"
-    "  --add-member NAME        one more, beside those that the group has at that moment\n"
-    "  --remove-member NAME     one less\n"
-    "  --grant ACTIONS:PATTERN  what the members may do, as for \"caisson user add\"\n"
-    "  --directory NAME:GROUP   everybody in this group of a directory, by its full name there\n"
-    "  --claim ISSUER:VALUE     everybody whose token from this issuer names the group VALUE\n"
+    "  --member NAME            a user or robot, or group:NAME for all of a group\n"
+    "  --grant ACTIONS:PATTERN  what the members may do (`caisson help user create`)\n"
+    "  --directory NAME:GROUP   all of this group of a directory, by its full name\n"
+    "  --claim ISSUER:VALUE     all whose token of this issuer has the group VALUE\n"
     "\n"
-    "An existing group keeps its members unless --member is given, and its grants unless --grant\n"
-    "is given: a given list replaces the old one. The same holds for --directory and --claim,\n"
-    "which together are one list.\n"
+    "Each option may be repeated.\n"
     "\n"
     "Examples:\n"
-    "  caisson group add web --member alice --member bob --grant 'developer:dev/web/**'\n"
-    "  caisson group add web --add-member carol --remove-member bob\n"
-    "  caisson group add everybody --member group:web --grant 'pull:**'\n"
-    "  caisson group add web --directory 'corp:CN=Web,OU=Groups,DC=example,DC=com'\n";
+    "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
+    "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
 
-static const struct cli_option add_options[] = {
-    CLI_OPTION("--member", given.members),
-    CLI_OPTION("--add-member", given.added),
-    CLI_OPTION("--remove-member", given.removed),
-    CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--directory", given.external),
-    CLI_OPTION("--claim", given.external),
+#define CREATE_OPTIONS                                                                             \
+    CLI_OPTION("--member", given.members.all), CLI_OPTION("--grant", given.grants.all),            \
+        CLI_OPTION("--directory", given.outside.all), CLI_OPTION("--claim", given.outside.all)
+#define MEMBER_OPTIONS                                                                             \
+    CLI_OPTION("--add-member", given.members.more),                                                \
+        CLI_OPTION("--remove-member", given.members.less)
+
+static const struct cli_option create_options[] = {CREATE_OPTIONS, {0}};
+static const struct cli_option put_options[] = {CREATE_OPTIONS, MEMBER_OPTIONS, {0}};
+
+static const char update_usage[] =
+    "Usage: caisson group update NAME [OPTIONS]\n"
+    "\n"
+    "  --add-member NAME              a user or robot, or group:NAME\n"
+    "  --remove-member NAME           one of its direct members\n"
+    "  --add-grant ACTIONS:PATTERN    what the members may do besides\n"
+    "  --remove-grant GRANT           take these actions from this pattern's grant\n"
+    "  --add-directory NAME:GROUP     all of this group of a directory\n"
+    "  --remove-directory NAME:GROUP  no longer those\n"
+    "  --add-claim ISSUER:VALUE       all whose token has the group VALUE\n"
+    "  --remove-claim ISSUER:VALUE    no longer those\n"
+    "\n"
+    "Changes only what is named. Each option may be repeated.\n"
+    "\n"
+    "Example:\n"
+    "  caisson group update web --add-member carol --remove-member bob\n";
+
+static const struct cli_option update_options[] = {
+    MEMBER_OPTIONS,
+    CLI_OPTION("--add-grant", given.grants.more),
+    CLI_OPTION("--remove-grant", given.grants.less),
+    CLI_OPTION("--add-directory", given.outside.more),
+    CLI_OPTION("--remove-directory", given.outside.less),
+    CLI_OPTION("--add-claim", given.outside.more),
+    CLI_OPTION("--remove-claim", given.outside.less),
     {0},
 };
 
-static int run_add(const struct cli_args *args)
+static int run_update(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT", .path = CLI_PATH("/api/v1/groups/%s", args->items[0])};
-    json_t *grants = given.grants.n > 0 ? cli_grants_read(given.grants.items, given.grants.n)
-                                        : NULL;
-
-    if (given.grants.n > 0 && grants == NULL) {
-        return CLI_USAGE;
-    }
-    call.body = json_pack("{s:o*}", "bindings", grants);
-    cli_add_list(call.body, "members", &given.members);
-    cli_add_list(call.body, "add_members", &given.added);
-    cli_add_list(call.body, "remove_members", &given.removed);
-    cli_add_list(call.body, "outside", &given.external);
-    return cli_show(args->client, &call, NULL, NULL);
+    return edit_update(args, update_options);
 }
-
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/groups/%s", args->items[0])};
-
-    return cli_show(args->client, &call, NULL, NULL);
-}
-
-/* --- list, show ------------------------------------------------------------------------------- */
 
 /* Those of a directory or an issuer are known only after their logins. */
 static void members_cell(struct cli_table *table, const json_t *group)
@@ -116,54 +174,34 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, "/api/v1/groups", print_groups);
 }
 
-static void print_grants(const json_t *list, const char *heading)
-{
-    const struct cli_column columns[] = {
-        {heading, "actions", cli_cell_words}, {"WHERE", "repositories", .absent = "?"}, {0}};
-
-    cli_table_list(columns, list);
-}
-
-static void print_group(const json_t *group)
-{
-    const json_t *deny = json_object_get(group, "deny");
-    json_t *item;
-    size_t i;
-
-    printf("members:");
-    json_array_foreach(json_object_get(group, "members"), i, item)
-    {
-        printf(" %s", json_string_value(item));
-    }
-    json_array_foreach(json_object_get(group, "outside"), i, item)
-    {
-        printf("\nall of: %s", json_string_value(item));
-    }
-    printf("\n\n");
-    print_grants(json_object_get(group, "bindings"), "MAY");
-    if (deny != NULL) {
-        printf("\n");
-        print_grants(deny, "MAY NOT");
-    }
-}
-
-static int run_show(const struct cli_args *args)
-{
-    return cli_get(args->client, CLI_PATH("/api/v1/groups/%s", args->items[0]), print_group);
-}
-
 const struct cli_command cli_group_commands[] = {
-    {"group add", CLI_KEPT, "create or change a group of users", add_usage,
-     CLI_ACTION(run_add, CLI_ONE_NAME("group"), add_options)},
     {"group list", CLI_KEPT, "list groups",
-     "Usage: caisson group list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson group list\n",
+     "Usage: caisson group list\n"
+     "\n"
+     "Example:\n"
+     "  caisson group list\n",
      CLI_ACTION(run_list)},
     {"group show", CLI_KEPT, "show the members and grants of a group",
-     "Usage: caisson group show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
+     "Usage: caisson group show NAME\n"
+     "\n"
+     "Example:\n"
      "  caisson group show web\n",
-     CLI_ACTION(run_show, CLI_ONE_NAME("group"))},
-    {"group remove", CLI_KEPT, "remove a group; its members stay",
-     "Usage: caisson group remove NAME [CLIENT OPTIONS]\n\nExample:\n  caisson group remove web\n",
-     CLI_ACTION(run_remove, CLI_ONE_NAME("group"))},
+     CLI_SETTING_SHOW(group_setting, ONE_GROUP)},
+    {"group create", CLI_NEW, "create a group of users who share rights", create_usage,
+     CLI_SETTING(create, group_setting, ONE_GROUP, create_options)},
+    {"group update", CLI_NEW, "add or remove members and grants", update_usage,
+     CLI_ACTION(run_update, ONE_GROUP, update_options, .changes = true, .setting = &group_setting)},
+    {"group delete", CLI_NEW, "delete a group; its members stay",
+     "Usage: caisson group delete NAME\n"
+     "\n"
+     "Names the gates and votes that can no longer pass without the group.\n"
+     "\n"
+     "Example:\n"
+     "  caisson group delete web\n",
+     CLI_SETTING(delete, group_setting, ONE_GROUP)},
+    CLI_OLD_SPELLING("group add", "group create", "",
+                     CLI_SETTING(put, group_setting, ONE_GROUP, put_options)),
+    CLI_OLD_SPELLING("group remove", "group delete", "",
+                     CLI_SETTING(delete, group_setting, ONE_GROUP)),
     {0},
 };

@@ -1,14 +1,21 @@
 #include "base/json.h"
+#include "cli/access/edit.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
+#include <string.h>
+
 /* `caisson issuer ...`: the services that sign tokens of people and jobs. */
+
+#define ISSUERS    "/api/v1/issuers"
+#define ONE_ISSUER CLI_ONE_NAME("issuer")
 
 static struct {
     const char *url, *preset, *client_id, *secret_file, *audience, *keys_file, *ca_file;
@@ -16,88 +23,161 @@ static struct {
     const char *name_claim, *groups_claim, *recheck, *lapse;
 } given;
 
-/* --- put -------------------------------------------------------------------------------------- */
+/* The server keeps the secrets. */
+static const struct edit_field fields[] = {
+    {"url", &given.url},
+    {"preset", &given.preset},
+    {"client_id", &given.client_id},
+    {"client_auth", &given.client_auth},
+    {"device_client_id", &given.device_id},
+    {"name_claim", &given.name_claim},
+    {"groups_claim", &given.groups_claim},
+    {"recheck", &given.recheck},
+    {"lapse", &given.lapse},
+    {"audience", &given.audience},
+    {"ca"},
+    {"jwks"},
+    {"certificate_ca"},
+    {0},
+};
 
-static const char *const put_usage =
-    "Usage: caisson issuer put NAME [--url URL] [--client-id ID] [--audience A] [OPTIONS]\n"
-    "                          [CLIENT OPTIONS]\n"
-    "       caisson issuer put NAME --certificate-ca-file F [CLIENT OPTIONS]\n"
-    "\n"
-    "Accepts the tokens of an issuer (OpenID Connect) as logins of people, and of jobs in CI\n"
-    "systems and clusters, which also need a trust rule (`caisson trust add`). People need\n"
-    "--client-id, jobs --audience; tokens for other audiences are refused. The second form\n"
-    "accepts certificates of clients that connect to a node with TLS.\n"
-    "\n"
-    "  --url URL                 exactly as in its tokens (iss), including a final slash\n"
-    "  --preset NAME             github, gitlab, kubernetes, buildkite, circleci, google,\n"
-    "                            entra, okta or keycloak; by default NAME, if it is one\n"
-    "  --client-id ID            this registry's id at the issuer\n"
-    "  --client-secret-file F    the secret for this id, for people's logins\n"
-    "  --client-auth HOW         send secrets by basic or post; default: auto, which finds out\n"
-    "  --device-client-id ID     a second client, if the issuer needs one for `login --device`\n"
-    "  --device-client-secret-file F   its secret, if it has one\n"
-    "  --name-claim CLAIM        has a person's name, such as upn; default: preferred_username\n"
-    "  --groups-claim CLAIM      has their groups, such as realm_access.roles; default: groups\n"
-    "  --recheck TIME            ask for refresh tokens, and use them this often to find out\n"
-    "                            who has left, such as 15m\n"
-    "  --lapse TIME              how long access lasts unless the issuer confirms it: 30d\n"
-    "  --audience A              the audience of jobs' tokens; default: the ID\n"
-    "  --jwks-file F             the issuer's keys, if the nodes cannot reach it\n"
-    "  --issuer-ca-file F        the CA of its certificate; by default those of the nodes\n"
-    "  --certificate-ca-file F   the CA that signs clients' certificates, or several\n"
-    "\n"
-    "Examples:\n"
-    "  caisson issuer put github --audience registry.example.com\n"
-    "  caisson issuer put entra --url https://login.microsoftonline.com/TENANT/v2.0 \\\n"
-    "      --client-id 6f1c... --client-secret-file secret\n"
-    "  caisson issuer put mesh --certificate-ca-file mesh-ca.pem\n";
+/* --- the setting ------------------------------------------------------------------------------ */
 
-/* The request carries the content of these files, not their names. */
-static int set_files(json_t *body)
+static bool add_keys(json_t *body, const char *key, const char *path)
 {
-    if (given.secret_file != NULL && !cli_add_secret(body, "client_secret", given.secret_file)) {
-        return CLI_FAILED;
-    }
-    if (given.device_secret_file != NULL &&
-        !cli_add_secret(body, "device_client_secret", given.device_secret_file)) {
-        return CLI_FAILED;
-    }
-    if (given.keys_file != NULL) {
-        json_t *keys = cli_read_yaml(given.keys_file);
+    return json_object_set_new(body, key, cli_read_yaml(path)) == 0;
+}
 
-        if (keys == NULL) {
-            return CLI_FAILED;
-        }
-        json_object_set_new(body, "jwks", keys);
+static int read_issuer(const struct setting_call *call, json_t *body)
+{
+    int unreadable = call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED;
+
+    edit_add_fields(body, fields);
+    if ((given.secret_file != NULL && !cli_add_secret(body, "client_secret", given.secret_file)) ||
+        (given.device_secret_file != NULL &&
+         !cli_add_secret(body, "device_client_secret", given.device_secret_file)) ||
+        !edit_add_file(call, body, "jwks", given.keys_file, add_keys)) {
+        return unreadable;
     }
-    return (given.ca_file == NULL || cli_add_pem(body, "ca", given.ca_file)) &&
-                   (given.authority_file == NULL ||
-                    cli_add_pem(body, "certificate_ca", given.authority_file))
+    return edit_add_file(call, body, "ca", given.ca_file, cli_add_pem) &&
+                   edit_add_file(call, body, "certificate_ca", given.authority_file, cli_add_pem)
                ? CLI_OK
                : CLI_USAGE;
 }
 
-/* The issuer is stored; report whether its keys could be fetched. */
-static int report_put(const json_t *issuer)
+static void print_count(const json_t *issuer)
 {
-    const char *problem = json_member_string(issuer, "problem");
-    const char *name = json_member_string(issuer, "name");
     long long n = json_member_int(issuer, "keys", 0);
 
-    if (problem != NULL && n == 0) {
-        return cli_fail(CLI_FAILED, "the issuer %s is set, but its keys could not be fetched: %s",
-                        name != NULL ? name : "?", problem);
-    }
-    if (problem != NULL) { /* The keys of --jwks-file, or those fetched earlier, stay valid. */
-        cli_note("the issuer cannot be asked for newer keys: %s", problem);
-    }
-    cli_line("%s: %lld %s%s", name != NULL ? name : "?", n,
+    cli_line("%s: %lld %s%s", cli_text_or(issuer, "name", "?"), n,
              json_object_get(issuer, "certificate_ca") != NULL ? "certificate" : "key",
              cli_plural(n));
+}
+
+static int prepare_issuer(struct setting_call *call)
+{
+    bool moves = given.url != NULL && strcmp(given.url, cli_text(call->current, "url")) != 0;
+
+    if (call->verb == SETTING_PUT && !cli_is_quiet()) {
+        call->change.print = print_count;
+    }
+    if (call->verb != SETTING_UPDATE) {
+        return CLI_OK;
+    }
+    if (moves && given.secret_file == NULL &&
+        json_is_true(json_object_get(call->current, "has_secret"))) {
+        return cli_fail(CLI_USAGE, "a stored secret is never sent to another URL: give "
+                                   "--client-secret-file, too");
+    }
+    if (moves && given.keys_file == NULL && json_object_get(call->current, "jwks") != NULL) {
+        return cli_fail(CLI_USAGE, "the stored keys belong to the old URL: give --jwks-file, too "
+                                   "('' to fetch them)");
+    }
+    edit_keep_fields(call->change.call.body, call->current, fields);
     return CLI_OK;
 }
 
-static const struct cli_option put_options[] = {
+static void own_cell(struct cli_table *table, const json_t *value)
+{
+    cli_table_cell(table, "%s", value != NULL ? "yes" : "");
+}
+
+static void print_issuer(const json_t *issuer)
+{
+    static const struct cli_column rows[] = {
+        {"Issuer", "name"},
+        {"Url", "url"},
+        {"Preset", "preset"},
+        {"Audience", "audience"},
+        {"Client", "client_id"},
+        {"Has a secret", "has_secret", cli_cell_yes},
+        {"Client auth", "client_auth"},
+        {"Device client", "device_client_id"},
+        {"Name claim", "name_claim"},
+        {"Groups claim", "groups_claim"},
+        {"Recheck", "recheck"},
+        {"Lapse", "lapse"},
+        {"Own CA", "ca", own_cell},
+        {"Signs certificates", "certificate_ca", own_cell},
+        {"Keys", "keys", cli_cell_number},
+        {"Keys from a file", "jwks", own_cell},
+        {"Keys changed", "fetched", cli_cell_time, .absent = ""},
+        {"Problem", "problem"},
+        {0},
+    };
+
+    cli_fields_print(rows, issuer);
+}
+
+static const struct cli_setting issuer_setting = {"issuer",
+                                                  ISSUERS,
+                                                  "issuers",
+                                                  "name",
+                                                  .read = read_issuer,
+                                                  .prepare = prepare_issuer,
+                                                  .print = print_issuer};
+
+/* --- create, update --------------------------------------------------------------------------- */
+
+#define OPTIONS_HELP                                                                               \
+    "  --url URL                   exactly as in its tokens (iss), to the last slash\n"            \
+    "  --preset NAME               github, gitlab, kubernetes, buildkite, circleci,\n"             \
+    "                              google, entra, okta or keycloak; default: NAME\n"               \
+    "  --audience AUDIENCE         of the tokens of jobs; default: the client's id\n"              \
+    "  --client-id ID              this registry's id there, for logins of people\n"               \
+    "  --client-secret-file FILE   the secret for this id\n"                                       \
+    "  --client-auth HOW           send secrets by basic or post; default: auto\n"                 \
+    "  --device-client-id ID       a second client, if `login --device` needs one\n"               \
+    "  --device-client-secret-file FILE  its secret, if it has one\n"                              \
+    "  --name-claim CLAIM          has a person's name; default: preferred_username\n"             \
+    "  --groups-claim CLAIM        has their groups; default: groups\n"                            \
+    "  --recheck DURATION          ask for refresh tokens, and use them this often\n"              \
+    "                              to find out who has left, such as 15m\n"                        \
+    "  --lapse DURATION            how long access lasts unconfirmed: 30d\n"                       \
+    "  --jwks-file FILE            its keys, if the nodes cannot reach it\n"                       \
+    "  --issuer-ca-file FILE       the CA of its certificate; default: the nodes'\n"               \
+    "  --certificate-ca-file FILE  alone: the CA that signs certificates of clients\n"
+
+static const char create_usage[] =
+    "Usage: caisson issuer create NAME [OPTIONS]\n\n" OPTIONS_HELP "\n"
+    "Accepts the tokens of an issuer (OpenID Connect), or the certificates of a CA,\n"
+    "as logins. People need --client-id. Jobs of CI systems and clusters need\n"
+    "--audience, and a rule: `caisson trust create`.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson issuer create github --audience registry.example.com\n"
+    "  caisson issuer create okta --url https://example.okta.com --client-id 6f1c \\\n"
+    "      --client-secret-file secret\n"
+    "  caisson issuer create mesh --certificate-ca-file mesh-ca.pem\n";
+
+static const char update_usage[] =
+    "Usage: caisson issuer update NAME [OPTIONS]\n\n" OPTIONS_HELP "\n"
+    "Changes only what is named; the secrets stay. The value '' removes a setting.\n"
+    "\n"
+    "Example:\n"
+    "  caisson issuer update okta --recheck 15m --groups-claim ''\n";
+
+static const struct cli_option options[] = {
     CLI_OPTION("--url", given.url),
     CLI_OPTION("--preset", given.preset),
     CLI_OPTION("--client-id", given.client_id),
@@ -116,40 +196,51 @@ static const struct cli_option put_options[] = {
     {0},
 };
 
-static int run_put(const struct cli_args *args)
+/* The issuer is stored either way; fail if its keys could not be fetched. code: of the change. */
+static int check_keys(const struct cli_args *args, int code)
 {
-    struct cli_call call = {.method = "PUT",
-                            .path = CLI_PATH("/api/v1/issuers/%s", args->items[0])};
-    struct cli_reply reply;
-    int code;
+    json_t *answer, *issuer;
+    size_t i;
 
-    call.body = json_object();
-    cli_add_text(call.body, "url", given.url);
-    cli_add_text(call.body, "preset", given.preset);
-    cli_add_text(call.body, "client_id", given.client_id);
-    cli_add_text(call.body, "client_auth", given.client_auth);
-    cli_add_text(call.body, "device_client_id", given.device_id);
-    cli_add_text(call.body, "name_claim", given.name_claim);
-    cli_add_text(call.body, "groups_claim", given.groups_claim);
-    cli_add_text(call.body, "recheck", given.recheck);
-    cli_add_text(call.body, "lapse", given.lapse);
-    cli_add_text(call.body, "audience", given.audience);
-    code = set_files(call.body);
-    if (code != CLI_OK) {
-        json_decref(call.body);
+    if (code != CLI_OK || args->is_dry_run || (args->spelling != CLI_NEW && cli_wants_data())) {
         return code;
     }
-    code = cli_send(args->client, &call, &reply);
-    if (code == CLI_OK && cli_wants_data()) {
-        cli_reply_print(&reply);
-    } else if (code == CLI_OK) {
-        code = report_put(reply.body);
+    code = cli_fetch(args->client, &(struct cli_call){"GET", ISSUERS}, &answer);
+    json_array_foreach(json_object_get(answer, "issuers"), i, issuer)
+    {
+        const char *problem = json_member_string(issuer, "problem");
+
+        if (problem == NULL || strcmp(cli_text(issuer, "name"), args->items[0]) != 0) {
+            continue;
+        }
+        if (json_member_int(issuer, "keys", 0) == 0) {
+            code = cli_fail(CLI_FAILED,
+                            "the issuer %s is set, but its keys could not be fetched: %s",
+                            args->items[0], problem);
+        } else { /* The keys of --jwks-file, or those fetched earlier, stay valid. */
+            cli_note("the issuer cannot be asked for newer keys: %s", problem);
+        }
     }
-    cli_reply_release(&reply);
+    json_decref(answer);
     return code;
 }
 
-/* --- list, remove ----------------------------------------------------------------------------- */
+static int run_create(const struct cli_args *args)
+{
+    return check_keys(args, cli_setting_create(args));
+}
+
+static int run_update(const struct cli_args *args)
+{
+    return check_keys(args, edit_update(args, options));
+}
+
+static int run_put(const struct cli_args *args)
+{
+    return check_keys(args, cli_setting_put(args));
+}
+
+/* --- list ------------------------------------------------------------------------------------- */
 
 static void url_cell(struct cli_table *table, const json_t *issuer)
 {
@@ -181,26 +272,36 @@ static void print_issuers(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/issuers", print_issuers);
+    return cli_get(args->client, ISSUERS, print_issuers);
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/issuers/%s", args->items[0])};
-
-    return cli_send_and_say(args->client, &call, "removed %s", args->items[0]);
-}
+#define CHANGE(run, options)                                                                       \
+    CLI_ACTION(run, ONE_ISSUER, options, .changes = true, .setting = &issuer_setting)
 
 const struct cli_command cli_issuer_commands[] = {
-    {"issuer put", CLI_KEPT, "accept tokens or certificates of an issuer", put_usage,
-     CLI_ACTION(run_put, CLI_ONE_NAME("issuer"), put_options)},
     {"issuer list", CLI_KEPT, "list issuers, and whether they have keys",
-     "Usage: caisson issuer list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson issuer list\n",
+     "Usage: caisson issuer list\n"
+     "\n"
+     "Example:\n"
+     "  caisson issuer list\n",
      CLI_ACTION(run_list)},
-    {"issuer remove", CLI_KEPT, "remove an issuer, whose tokens are then refused",
-     "Usage: caisson issuer remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson issuer remove github\n",
-     CLI_ACTION(run_remove, CLI_ONE_NAME("issuer"))},
+    {"issuer show", CLI_NEW, "show the settings of an issuer",
+     "Usage: caisson issuer show NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson issuer show github\n",
+     CLI_SETTING_SHOW(issuer_setting, ONE_ISSUER)},
+    {"issuer create", CLI_NEW, "accept tokens or certificates of an issuer", create_usage,
+     CHANGE(run_create, options)},
+    {"issuer update", CLI_NEW, "change settings of an issuer", update_usage,
+     CHANGE(run_update, options)},
+    {"issuer delete", CLI_NEW, "delete an issuer, whose tokens are then refused",
+     "Usage: caisson issuer delete NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson issuer delete github\n",
+     CHANGE(cli_setting_delete, NULL)},
+    CLI_OLD_SPELLING("issuer put", "issuer create", "", CHANGE(run_put, options)),
+    CLI_OLD_SPELLING("issuer remove", "issuer delete", "", CHANGE(cli_setting_delete, NULL)),
     {0},
 };

@@ -1,114 +1,181 @@
+#include "cli/access/edit.h"
 #include "cli/access/grants.h"
+#include "cli/access/losses.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
+#include <stdio.h>
+
 /* `caisson robot ...`: accounts of programs, and their keys. */
 
+#define ONE_ROBOT CLI_ONE_NAME("robot")
+
 static struct {
-    struct cli_list grants;
-    const char *person, *expires, *overlap;
+    struct cli_list grants, more, less;
+    const char *person, *life, *overlap;
 } given;
 
-/* --- add -------------------------------------------------------------------------------------- */
+/* --- the setting ------------------------------------------------------------------------------ */
 
-static const char *const add_usage =
-    "Usage: caisson robot add NAME --person USER [--expires TIME]\n"
-    "                         [--grant ACTIONS:PATTERN]... [CLIENT OPTIONS]\n"
+/* Alone, so that it can go to a file. */
+static void print_key(const json_t *answer)
+{
+    cli_line("%s", cli_text(answer, "key"));
+}
+
+static int read_robot(const struct setting_call *call, json_t *body)
+{
+    (void)call;
+    cli_add_text(body, "person", given.person);
+    cli_add_text(body, "expires", given.life);
+    return cli_add_grants(body, "bindings", &given.grants);
+}
+
+static int prepare_robot(struct setting_call *call)
+{
+    struct cli_change *change = &call->change;
+
+    if (call->verb == SETTING_DELETE) {
+        losses_of_gates(call->args, change);
+        return CLI_OK;
+    }
+    change->question = given.less.n > 0 ? change->question : NULL;
+    if (call->verb == SETTING_CREATE) {
+        change->print = print_key;
+        return CLI_OK;
+    }
+    cli_path(call->path, "/api/v1/users/%s", call->name); /* The robots' route only creates. */
+    return cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
+}
+
+static void key_cell(struct cli_table *table, const json_t *key)
+{
+    cli_table_cell(table, "%s...", cli_text_or(key, "name", "?"));
+}
+
+static void print_robot(const json_t *robot)
+{
+    static const struct cli_column fields[] = {
+        {"Robot", "name"},
+        {"Person", NULL, cli_cell_person},
+        {"Grants", "bindings", cli_cell_grants, .blank = "none"},
+        {"Refusals", "deny", cli_cell_grants},
+        {"Inherited grants", "grants", cli_cell_grants, "inherited"},
+        {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
+        {0},
+    };
+    static const struct cli_column keys[] = {
+        {"KEY", NULL, key_cell},
+        {"MADE", "made", cli_cell_time},
+        {"ENDS", "expires", cli_cell_time},
+        {"VALID", NULL, cli_cell_valid},
+        {0},
+    };
+
+    cli_fields_print(fields, robot);
+    printf("\n");
+    cli_table_list(keys, json_object_get(robot, "keys"));
+}
+
+static const struct cli_setting robot_setting = {"robot", "/api/v1/robots", .read = read_robot,
+                                                 .prepare = prepare_robot, .print = print_robot};
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson robot create NAME --person USER [OPTIONS]\n"
     "\n"
-    "Creates an account for a program, and prints its key, which is shown only once. Clients log\n"
-    "in with the robot's name and this key.\n"
+    "  --person USER            the responsible user, who cannot approve images\n"
+    "                           that the robot pushed; robots never approve\n"
+    "  --grant ACTIONS:PATTERN  what it may do (`caisson help user create`)\n"
+    "  --for DURATION           how long its key is valid: 90d by default\n"
     "\n"
-    "  --person USER            the responsible user: robots cannot approve, and this user\n"
-    "                           cannot approve images that the robot pushed\n"
-    "  --expires TIME           how long the key is valid, such as 90d (the default)\n"
-    "  --grant ACTIONS:PATTERN  as for `caisson user add`, which also changes a\n"
-    "                           robot's grants\n"
+    "Prints the key, which is shown only once. Clients log in with the robot's name\n"
+    "and this key.\n"
     "\n"
     "Example:\n"
-    "  caisson robot add ci --person alice --expires 90d --grant 'pull,push:dev/**' >key\n";
+    "  caisson robot create ci --person alice --grant 'pull,push:dev/**'\n";
 
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--grant", given.grants),
+    CLI_OPTION("--person", given.person),
+    CLI_OPTION("--for", given.life),
+    {0},
+};
 static const struct cli_option add_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--person", given.person),
-    CLI_OPTION("--expires", given.expires),
+    CLI_OPTION("--expires", given.life),
     {0},
 };
 
-static int run_add(const struct cli_args *args)
+static int run_create(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT", .path = CLI_PATH("/api/v1/robots/%s", args->items[0])};
-    json_t *bindings;
-
-    if (given.person == NULL) {
-        return cli_fail(CLI_USAGE, "--person is needed: the user who is responsible for the robot");
-    }
-    bindings = cli_grants_read(given.grants.items, given.grants.n);
-    if (bindings == NULL) {
-        return CLI_USAGE;
-    }
-    call.body = json_pack("{s:o}", "bindings", bindings);
-    cli_add_text(call.body, "person", given.person);
-    cli_add_text(call.body, "expires", given.expires);
-    return cli_show_key(args->client, &call, "key");
+    return given.person != NULL
+               ? cli_setting_create(args)
+               : cli_fail(CLI_USAGE,
+                          "--person is needed: the user who is responsible for the robot");
 }
 
-/* --- rotate ----------------------------------------------------------------------------------- */
-
-static const char *const rotate_usage =
-    "Usage: caisson robot rotate NAME [--overlap TIME] [--expires TIME]\n"
-    "                            [CLIENT OPTIONS]\n"
+static const char update_usage[] =
+    "Usage: caisson robot update NAME [OPTIONS]\n"
     "\n"
-    "Prints a new key for the robot. The old one keeps working for a while, so that you have\n"
-    "time to replace it.\n"
+    "  --add-grant GRANT     ACTIONS:PATTERN, as for `caisson user create`\n"
+    "  --remove-grant GRANT  take these actions from the grant of this pattern\n"
+    "  --person USER         another responsible user\n"
     "\n"
-    "  --overlap TIME  how long the old key works; 24h by default, 0 ends it now\n"
-    "  --expires TIME  how long the new key is valid; by default, as long as the old one was\n"
+    "Changes only what is named. The keys stay; `caisson robot rotate` makes one.\n"
     "\n"
     "Example:\n"
-    "  caisson robot rotate ci --overlap 2h >key\n";
+    "  caisson robot update ci --add-grant 'pull:base/**'\n";
+
+static const struct cli_option update_options[] = {
+    CLI_OPTION("--add-grant", given.more),
+    CLI_OPTION("--remove-grant", given.less),
+    CLI_OPTION("--person", given.person),
+    {0},
+};
+
+static int run_update(const struct cli_args *args)
+{
+    return edit_update(args, update_options);
+}
+
+static const char rotate_usage[] =
+    "Usage: caisson robot rotate NAME [OPTIONS]\n"
+    "\n"
+    "  --overlap DURATION  how long the old key works: 24h by default; 0 ends it now\n"
+    "  --for DURATION      how long the new key is valid: by default as the old one\n"
+    "\n"
+    "Prints a new key for the robot. The old one keeps working for a while, so that\n"
+    "you have time to replace it.\n"
+    "\n"
+    "Example:\n"
+    "  caisson robot rotate ci --overlap 2h\n";
 
 static const struct cli_option rotate_options[] = {
     CLI_OPTION("--overlap", given.overlap),
-    CLI_OPTION("--expires", given.expires),
+    CLI_OPTION("--for", given.life),
+    CLI_OLD_OPTION("--expires", given.life),
     {0},
 };
 
 static int run_rotate(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "POST",
-                                  .path = CLI_PATH("/api/v1/robots/%s/keys", args->items[0]),
-                                  .body = json_object()};
+    const struct cli_change change = {
+        {"POST", CLI_PATH("/api/v1/robots/%s/keys", args->items[0]), json_object()},
+        args->items[0],
+        .print = print_key};
 
-    cli_add_text(call.body, "overlap", given.overlap);
-    cli_add_text(call.body, "expires", given.expires);
-    return cli_show_key(args->client, &call, "key");
+    cli_add_text(change.call.body, "overlap", given.overlap);
+    cli_add_text(change.call.body, "expires", given.life);
+    return cli_change(args, &change);
 }
-
-/* --- remove, list ----------------------------------------------------------------------------- */
-
-static const char *const remove_usage = "Usage: caisson robot remove NAME [CLIENT OPTIONS]\n"
-                                        "\n"
-                                        "Its keys stop working at once.\n"
-                                        "\n"
-                                        "Example:\n"
-                                        "  caisson robot remove ci\n";
-
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/robots/%s", args->items[0])};
-
-    return cli_fetch(args->client, &call, NULL);
-}
-
-static const char *const list_usage = "Usage: caisson robot list [-o json] [CLIENT OPTIONS]\n"
-                                      "\n"
-                                      "Example:\n"
-                                      "  caisson robot list\n";
 
 static void print_robots(const json_t *reply)
 {
@@ -125,8 +192,8 @@ static void print_robots(const json_t *reply)
             cli_table_cell(&table, "%s", cli_text_or(robot, "name", "?"));
             cli_cell_person(&table, robot);
             cli_table_cell(&table, "%s...", cli_text_or(key, "name", "?"));
-            cli_table_cell(&table, "%s", cli_text_or(key, "made", "?"));
-            cli_table_cell(&table, "%s", cli_text_or(key, "expires", "?"));
+            cli_cell_time(&table, json_object_get(key, "made"));
+            cli_cell_time(&table, json_object_get(key, "expires"));
             cli_cell_valid(&table, key);
         }
     }
@@ -138,13 +205,37 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, "/api/v1/robots", print_robots);
 }
 
+#define CHANGE(run, options)                                                                       \
+    CLI_ACTION(run, ONE_ROBOT, options, .changes = true, .setting = &robot_setting)
+
 const struct cli_command cli_robot_commands[] = {
-    {"robot add", CLI_KEPT, "create an account for a program, with a key", add_usage,
-     CLI_ACTION(run_add, CLI_ONE_NAME("robot"), add_options)},
+    {"robot list", CLI_KEPT, "list robots and their keys",
+     "Usage: caisson robot list\n"
+     "\n"
+     "Example:\n"
+     "  caisson robot list\n",
+     CLI_ACTION(run_list)},
+    {"robot show", CLI_NEW, "show the rights and keys of a robot",
+     "Usage: caisson robot show NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson robot show ci\n",
+     CLI_SETTING_SHOW(robot_setting, ONE_ROBOT)},
+    {"robot create", CLI_NEW, "create an account for a program, with a key", create_usage,
+     CHANGE(run_create, create_options)},
+    {"robot update", CLI_NEW, "change the rights or the person of a robot", update_usage,
+     CHANGE(run_update, update_options)},
+    {"robot delete", CLI_NEW, "delete a robot; its keys end at once",
+     "Usage: caisson robot delete NAME\n"
+     "\n"
+     "Names the gates that can no longer pass without the robot's reports.\n"
+     "\n"
+     "Example:\n"
+     "  caisson robot delete ci\n",
+     CHANGE(cli_setting_delete, NULL)},
     {"robot rotate", CLI_KEPT, "give a robot a new key", rotate_usage,
-     CLI_ACTION(run_rotate, CLI_ONE_NAME("robot"), rotate_options)},
-    {"robot remove", CLI_KEPT, "remove a robot", remove_usage,
-     CLI_ACTION(run_remove, CLI_ONE_NAME("robot"))},
-    {"robot list", CLI_KEPT, "list robots and their keys", list_usage, CLI_ACTION(run_list)},
+     CLI_ACTION(run_rotate, ONE_ROBOT, rotate_options, .changes = true)},
+    CLI_OLD_SPELLING("robot add", "robot create", "", CHANGE(run_create, add_options)),
+    CLI_OLD_SPELLING("robot remove", "robot delete", "", CHANGE(cli_setting_delete, NULL)),
     {0},
 };

@@ -1,9 +1,12 @@
 #include "base/bytes.h"
 #include "base/json.h"
+#include "cli/access/edit.h"
 #include "cli/access/grants.h"
+#include "cli/access/losses.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/report.h"
@@ -16,36 +19,24 @@
 
 /* `caisson trust ...`: rules for jobs that log in with their own tokens, and their rights. */
 
+#define ONE_RULE CLI_ONE_NAME("rule")
+
 static struct {
-    struct cli_list claims, grants;
-    const char *issuer, *person, *person_claim, *expires;
+    struct cli_list claims, fewer_claims, grants, more, less;
+    const char *issuer, *person, *person_claim, *life;
 } given;
 
-/* --- add -------------------------------------------------------------------------------------- */
+static const struct edit_field fields[] = {
+    {"issuer", &given.issuer},
+    {"expires", &given.life},
+    {"person", &given.person},
+    {"person_claim", &given.person_claim},
+    {"bindings"},
+    {"deny"},
+    {0},
+};
 
-static const char *const add_usage =
-    "Usage: caisson trust add NAME --issuer ISSUER --claim K=V... [--grant GRANT]...\n"
-    "                         [OPTIONS] [CLIENT OPTIONS]\n"
-    "\n"
-    "Lets jobs log in with the token of their CI system or cluster, and programs with their\n"
-    "certificate. NAME is their user name here. A rule of this name is replaced.\n"
-    "\n"
-    "  --issuer ISSUER          as in `caisson issuer list`\n"
-    "  --claim K=V              a claim that the token must have. One of them must be an id of\n"
-    "                           the owner. Only ref takes a pattern: ref=refs/tags/*\n"
-    "                           A certificate has one claim, its URI: uri=spiffe://...\n"
-    "  --grant ACTIONS:PATTERN  what the jobs may do, as for `caisson user add`\n"
-    "  --expires TIME           how long their keys are valid: 1h by default, at most 6h\n"
-    "  --person USER            the responsible user, who cannot approve their images\n"
-    "  --person-claim K         the claim with the id of the person who started the job, for the\n"
-    "                           same purpose: `caisson user link` connects ids and users\n"
-    "\n"
-    "Example:\n"
-    "  caisson trust add web-ci --issuer github --claim repository_id=456789 \\\n"
-    "      --claim repository_owner_id=123456 --claim ref=refs/heads/main \\\n"
-    "      --grant 'pull,push:dev/web'\n"
-    "  caisson trust add web --issuer mesh --claim uri=spiffe://example.org/ns/shop/sa/web \\\n"
-    "      --grant 'pull:prod/shop/**'\n";
+/* --- the setting ------------------------------------------------------------------------------ */
 
 /* The claims as an object; NULL after a message. */
 static json_t *read_claims(const struct cli_list *list)
@@ -73,44 +64,172 @@ static json_t *read_claims(const struct cli_list *list)
     return claims;
 }
 
-static const struct cli_option add_options[] = {
-    CLI_OPTION("--issuer", given.issuer),
+static int read_rule(const struct setting_call *call, json_t *body)
+{
+    (void)call;
+    edit_add_fields(body, fields);
+    return json_object_set_new(body, "claims", read_claims(&given.claims)) == 0
+               ? cli_add_grants(body, "bindings", &given.grants)
+               : CLI_USAGE;
+}
+
+static int keep_claims(json_t *body, const json_t *current)
+{
+    json_t *kept = json_deep_copy(json_object_get(current, "claims"));
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < given.fewer_claims.n && code == CLI_OK; i++) {
+        if (json_object_del(kept, given.fewer_claims.items[i]) != 0) {
+            code = cli_fail(CLI_FAILED, "cannot remove %s: the rule has no claim of this name",
+                            given.fewer_claims.items[i]);
+        }
+    }
+    json_object_update_missing(json_object_get(body, "claims"), kept);
+    json_decref(kept);
+    return code;
+}
+
+static int prepare_rule(struct setting_call *call)
+{
+    struct cli_change *change = &call->change;
+    int code;
+
+    if (call->verb == SETTING_DELETE) {
+        losses_of_gates(call->args, change);
+        return CLI_OK;
+    }
+    change->question = given.less.n > 0 ? change->question : NULL;
+    if (call->verb != SETTING_UPDATE) {
+        losses_of_lists(call);
+        return CLI_OK;
+    }
+    edit_keep_fields(change->call.body, call->current, fields);
+    code = keep_claims(change->call.body, call->current);
+    return code != CLI_OK
+               ? code
+               : cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
+}
+
+static void claims_cell(struct cli_table *table, const json_t *claims)
+{
+    struct buffer text;
+    const char *name;
+    json_t *value;
+
+    buffer_init(&text, CLI_REPLY_MAX);
+    json_object_foreach((json_t *)(uintptr_t)claims, name, value)
+    {
+        buffer_print(&text, "%s%s=%s", text.size > 0 ? " " : "", name, cli_text(claims, name));
+    }
+    cli_table_cell(table, "%s", buffer_string(&text));
+    buffer_release(&text);
+}
+
+static void print_rule(const json_t *rule)
+{
+    static const struct cli_column rows[] = {
+        {"Rule", "name"},
+        {"Issuer", "issuer"},
+        {"Claims", "claims", claims_cell},
+        {"Grants", "bindings", cli_cell_grants, .blank = "none"},
+        {"Refusals", "deny", cli_cell_grants},
+        {"Keys last", "expires"},
+        {"Person", "person"},
+        {"Person claim", "person_claim"},
+        {0},
+    };
+
+    cli_fields_print(rows, rule);
+}
+
+static const struct cli_setting trust_setting = {"trust",
+                                                 "/api/v1/trust",
+                                                 "rules",
+                                                 "name",
+                                                 .read = read_rule,
+                                                 .prepare = prepare_rule,
+                                                 .print = print_rule};
+
+/* --- create, update --------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson trust create NAME --issuer ISSUER --claim K=V... [OPTIONS]\n"
+    "\n"
+    "  --issuer ISSUER          as in `caisson issuer list`\n"
+    "  --claim K=V              a claim that the token must have; may be repeated\n"
+    "  --grant ACTIONS:PATTERN  what the jobs may do (`caisson help user create`)\n"
+    "  --for DURATION           how long their keys are valid: 1h, at most 6h\n"
+    "  --person USER            the responsible user, who cannot approve their\n"
+    "                           images\n"
+    "  --person-claim K         the same for whoever started the job: the claim\n"
+    "                           with their id (`caisson user link`)\n"
+    "\n"
+    "Lets jobs log in with the token of their CI system or cluster, and programs\n"
+    "with their certificate. NAME is their user name here. One claim must be an id\n"
+    "of the owner, and only ref takes a pattern: ref=refs/tags/*. A certificate has\n"
+    "one claim, its URI: uri=spiffe://example.org/web.\n"
+    "\n"
+    "Example:\n"
+    "  caisson trust create web-ci --issuer github --claim repository_id=456789 \\\n"
+    "      --claim ref=refs/heads/main --grant 'pull,push:dev/web'\n";
+
+#define RULE_OPTIONS                                                                               \
+    CLI_OPTION("--issuer", given.issuer), CLI_OPTION("--person", given.person),                    \
+        CLI_OPTION("--person-claim", given.person_claim)
+
+static const struct cli_option create_options[] = {
+    RULE_OPTIONS,
     CLI_OPTION("--claim", given.claims),
     CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--expires", given.expires),
-    CLI_OPTION("--person", given.person),
-    CLI_OPTION("--person-claim", given.person_claim),
+    CLI_OPTION("--for", given.life),
+    {0},
+};
+static const struct cli_option add_options[] = {
+    RULE_OPTIONS,
+    CLI_OPTION("--claim", given.claims),
+    CLI_OPTION("--grant", given.grants),
+    CLI_OPTION("--expires", given.life),
     {0},
 };
 
-static int run_add(const struct cli_args *args)
+static int run_create(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT", .path = CLI_PATH("/api/v1/trust/%s", args->items[0])};
-    json_t *claims, *grants;
-
     if (given.issuer == NULL || given.claims.n == 0) {
         return cli_fail(CLI_USAGE, "--issuer and --claim are required: they select the jobs");
     }
-    claims = read_claims(&given.claims);
-    grants = claims != NULL ? cli_grants_read(given.grants.items, given.grants.n) : NULL;
-    if (grants == NULL) {
-        json_decref(claims);
-        return CLI_USAGE;
-    }
-    call.body =
-        json_pack("{s:s, s:o, s:o}", "issuer", given.issuer, "claims", claims, "bindings", grants);
-    cli_add_text(call.body, "expires", given.expires);
-    cli_add_text(call.body, "person", given.person);
-    cli_add_text(call.body, "person_claim", given.person_claim);
-    return cli_send_and_say(args->client, &call, "matching jobs log in as %s", args->items[0]);
+    return args->spelling == CLI_NEW ? cli_setting_create(args) : cli_setting_put(args);
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/trust/%s", args->items[0])};
+static const char update_usage[] =
+    "Usage: caisson trust update NAME [OPTIONS]\n"
+    "\n"
+    "  --add-claim K=V       one more claim, or another value for one\n"
+    "  --remove-claim K      no longer ask for this claim, so that more jobs fit\n"
+    "  --add-grant GRANT     ACTIONS:PATTERN, as for `caisson user create`\n"
+    "  --remove-grant GRANT  take these actions from the grant of this pattern\n"
+    "  --issuer ISSUER       another issuer\n"
+    "  --for DURATION        how long the keys of jobs are valid\n"
+    "  --person USER         the responsible user\n"
+    "  --person-claim K      the claim with the id of whoever started the job\n"
+    "\n"
+    "Changes only what is named. The value '' removes a setting.\n"
+    "\n"
+    "Example:\n"
+    "  caisson trust update web-ci --add-claim 'ref=refs/tags/*' --person ''\n";
 
-    return cli_send_and_say(args->client, &call, "removed %s", args->items[0]);
+static const struct cli_option update_options[] = {
+    RULE_OPTIONS,
+    CLI_OPTION("--add-claim", given.claims),
+    CLI_OPTION("--remove-claim", given.fewer_claims),
+    CLI_OPTION("--add-grant", given.more),
+    CLI_OPTION("--remove-grant", given.less),
+    CLI_OPTION("--for", given.life),
+    {0},
+};
+
+static int run_update(const struct cli_args *args)
+{
+    return edit_update(args, update_options);
 }
 
 /* --- list ------------------------------------------------------------------------------------- */
@@ -144,12 +263,14 @@ static int run_list(const struct cli_args *args)
 
 /* --- test ------------------------------------------------------------------------------------- */
 
-static const char *const test_usage =
-    "Usage: caisson trust test FILE [-o json] [CLIENT OPTIONS]\n"
+static const char test_usage[] =
+    "Usage: caisson trust test FILE\n"
     "\n"
-    "Shows which rule a token or a certificate matches, and why the others do not. FILE has the\n"
-    "token, or the certificate in PEM with its intermediates; \"-\" is standard input. The exit\n"
-    "code is 2 if no job could log in with it.\n"
+    "Shows which rule a token or a certificate matches, and why the others do not.\n"
+    "FILE has the token, or the certificate in PEM with its intermediates; '-' is\n"
+    "standard input.\n"
+    "\n"
+    "Exit codes: 0 a job could log in with it, 2 not\n"
     "\n"
     "Example:\n"
     "  caisson trust test token.jwt\n";
@@ -228,18 +349,36 @@ static int run_test(const struct cli_args *args)
     return call.body != NULL ? cli_show(args->client, &call, print_trial, judge_trial) : CLI_USAGE;
 }
 
+#define CHANGE(run, options)                                                                       \
+    CLI_ACTION(run, ONE_RULE, options, .changes = true, .setting = &trust_setting)
+
 const struct cli_command cli_trust_commands[] = {
-    {"trust add", CLI_KEPT, "let jobs log in with their own tokens", add_usage,
-     CLI_ACTION(run_add, CLI_ONE_NAME("rule"), add_options)},
     {"trust list", CLI_KEPT, "list the rules for jobs",
-     "Usage: caisson trust list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson trust list\n",
+     "Usage: caisson trust list\n"
+     "\n"
+     "Example:\n"
+     "  caisson trust list\n",
      CLI_ACTION(run_list)},
+    {"trust show", CLI_NEW, "show the claims and rights of a rule",
+     "Usage: caisson trust show NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson trust show web-ci\n",
+     CLI_SETTING_SHOW(trust_setting, ONE_RULE)},
+    {"trust create", CLI_NEW, "let jobs log in with their own tokens", create_usage,
+     CHANGE(run_create, create_options)},
+    {"trust update", CLI_NEW, "change the claims or rights of a rule", update_usage,
+     CHANGE(run_update, update_options)},
+    {"trust delete", CLI_NEW, "delete a rule; the keys of its jobs end at once",
+     "Usage: caisson trust delete NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson trust delete web-ci\n",
+     CHANGE(cli_setting_delete, NULL)},
     {"trust test", CLI_KEPT, "show which rule a token or certificate matches", test_usage,
      CLI_ACTION(run_test,
                 {1, 1, "name one file with a token or certificate, or - for standard input"})},
-    {"trust remove", CLI_KEPT, "remove a rule; keys of its jobs end at once",
-     "Usage: caisson trust remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson trust remove web-ci\n",
-     CLI_ACTION(run_remove, CLI_ONE_NAME("rule"))},
+    CLI_OLD_SPELLING("trust add", "trust create", "", CHANGE(run_create, add_options)),
+    CLI_OLD_SPELLING("trust remove", "trust delete", "", CHANGE(cli_setting_delete, NULL)),
     {0},
 };

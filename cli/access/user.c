@@ -1,140 +1,305 @@
+#include "base/memory.h"
+#include "cli/access/edit.h"
 #include "cli/access/grants.h"
+#include "cli/access/losses.h"
+#include "cli/access/password.h"
 #include "cli/account_argument.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/prompt.h"
 #include "cli/report.h"
 #include "cli/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 /* `caisson user ...`: users and their grants. */
 
 #define ONE_USER {1, 1, "name one user"}
+#define USERS    "/api/v1/users"
 
 static struct {
-    struct cli_list grants;
-    const char *new_password_file, *person;
+    struct cli_list grants, more, less;
+    const char *password_file, *person;
+    bool asks_password;
 } given;
 
-static const struct cli_option options[] = {
+/* --- the setting ------------------------------------------------------------------------------ */
+
+/* Add what others say about the user: groups, their grants, directories and issuers. */
+static int add_surroundings(const struct cli_client *client, const char *name, json_t *user)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/access/subjects/%s?account=1", CLI_ENCODED(name))};
+    json_t *subject, *inherited = json_pack("{s:[], s:[]}", "grants", "deny"), *list;
+    int code = cli_fetch(client, &call, &subject);
+    const char *key;
+
+    json_object_foreach(inherited, key, list)
+    {
+        const json_t *all = json_object_get(subject, key);
+
+        for (size_t i = 0; i < json_array_size(all); i++) {
+            if (json_object_get(json_array_get(all, i), "through") != NULL) {
+                json_array_append(list, json_array_get(all, i));
+            }
+        }
+    }
+    json_object_set_new(user, "inherited", inherited);
+    json_object_update(user, json_object_get(subject, "account"));
+    json_decref(subject);
+    return code;
+}
+
+static int find_user(const struct cli_client *client, const char *name, json_t **out,
+                     uint64_t *seen)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH(USERS "/%s", CLI_ENCODED(name))};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+
+    if (code == CLI_OK && reply.status != 404) {
+        code = cli_reply_check(&reply);
+        code = code != CLI_OK ? code : add_surroundings(client, name, reply.body);
+    }
+    *out = code == CLI_OK && reply.status != 404 ? json_incref(reply.body) : NULL;
+    *seen = reply.index;
+    cli_reply_release(&reply);
+    return code;
+}
+
+static int add_password(const struct cli_args *args, json_t *body)
+{
+    const struct cli_password password = {args->items[0], "--new-password-file",
+                                          given.password_file, true};
+
+    return cli_add_password(args, body, &password);
+}
+
+static int read_user(const struct setting_call *call, json_t *body)
+{
+    int code = cli_add_grants(body, "bindings", &given.grants);
+
+    cli_add_text(body, "person", given.person);
+    if (code == CLI_OK &&
+        (call->verb == SETTING_CREATE || given.asks_password || given.password_file != NULL)) {
+        code = add_password(call->args, body);
+    }
+    return code;
+}
+
+static int prepare_user(struct setting_call *call)
+{
+    const json_t *sources = json_object_get(call->current, "sources");
+    struct cli_change *change = &call->change;
+    char names[256];
+
+    cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
+    if (call->verb != SETTING_DELETE) {
+        change->question = given.less.n > 0 ? change->question : NULL;
+        losses_of_lists(call);
+        return cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
+    }
+    if (json_array_size(sources) > 0) {
+        cli_join(sources, " or ", names, sizeof names);
+        losses_warn(change, CLI_TEXT_OF("as long as %s admits %s, the next login makes the account "
+                                        "anew: disable the person there",
+                                        names, call->name));
+    }
+    losses_of_gates(call->args, change);
+    return CLI_OK;
+}
+
+static void disabled_cell(struct cli_table *table, const json_t *is_disabled)
+{
+    cli_table_cell(table, "%s", json_is_true(is_disabled) ? "yes, by its directory or issuer" : "");
+}
+
+static void print_user(const json_t *user)
+{
+    static const struct cli_column fields[] = {
+        {"User", "name"},
+        {"Person", "person"},
+        {"Linked to", "sources", cli_cell_list},
+        {"Disabled", "disabled", disabled_cell},
+        {"Groups", "groups", cli_cell_list},
+        {"Grants", "bindings", cli_cell_grants, .blank = "none"},
+        {"Refusals", "deny", cli_cell_grants},
+        {"Inherited grants", "grants", cli_cell_grants, "inherited"},
+        {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
+        {0},
+    };
+
+    cli_fields_print(fields, user);
+}
+
+static const struct cli_setting user_setting = {"user",
+                                                USERS,
+                                                .find = find_user,
+                                                .read = read_user,
+                                                .prepare = prepare_user,
+                                                .print = print_user};
+
+/* --- a password alone ------------------------------------------------------------------------- */
+
+/* This route is open to the user, too. failure: the exit code if there is no password. */
+static int set_password(const struct cli_args *args, int failure)
+{
+    const char *name = args->items[0];
+    const struct cli_change change = {
+        {"PUT", CLI_PATH(USERS "/%s/password", CLI_ENCODED(name)), json_object()},
+        name,
+        CLI_TEXT_OF("Changed the password of %s.", name)};
+    int code = add_password(args, change.call.body);
+
+    if (code != CLI_OK) {
+        json_decref(change.call.body);
+        return code == CLI_USAGE ? failure : code;
+    }
+    return cli_change(args, &change);
+}
+
+/* `caisson login` stores a key, which cannot change its owner's password. */
+static bool needs_old_password(const struct cli_args *args)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/session", .is_quiet = true};
+    struct cli_reply reply;
+    bool needs;
+
+    if (args->client->user != NULL || isatty(STDIN_FILENO) != 1) {
+        return false;
+    }
+    needs = cli_request(args->client, &call, &reply) == CLI_OK &&
+            strcmp(cli_text(reply.body, "name"), args->items[0]) == 0;
+    cli_reply_release(&reply);
+    return needs;
+}
+
+static int update_password(const struct cli_args *args)
+{
+    struct cli_client client = *args->client;
+    struct cli_args own = *args;
+    char *old;
+    int code;
+
+    if (!needs_old_password(args)) {
+        return set_password(args, CLI_USAGE);
+    }
+    old = cli_ask("Your current password: ", true);
+    if (old == NULL) {
+        return cli_fail(CLI_FAILED, "no password was typed: nothing was changed");
+    }
+    client.user = args->items[0];
+    client.password = old;
+    own.client = &client;
+    code = set_password(&own, CLI_USAGE);
+    memory_wipe(old, strlen(old));
+    free(old);
+    return code;
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson user create NAME [OPTIONS]\n"
+    "\n"
+    "  --grant ACTIONS:PATTERN   what the user may do; may be repeated\n"
+    "  --new-password-file FILE  has the password in its first line ('-': standard\n"
+    "                            input); without it, the password is asked for\n"
+    "  --person NAME             the owner, if a person has several accounts:\n"
+    "                            approvals count people, not accounts\n"
+    "\n"
+    "Actions, joined by commas: pull, push, approve, admin, and the narrower add,\n"
+    "retag, delete, attach, promote and audit; or the roles reader, developer,\n"
+    "approver and auditor. A pattern names repositories: '*' stays within a\n"
+    "component of the path, and '**' does not.\n"
+    "\n"
+    "Example:\n"
+    "  caisson user create alice --grant 'pull,push:dev/**' --grant 'pull:**'\n";
+
+static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--new-password-file", given.new_password_file),
+    CLI_OPTION("--new-password-file", given.password_file),
     CLI_OPTION("--person", given.person),
     {0},
 };
 
-/* --- add -------------------------------------------------------------------------------------- */
-
-static const char *const add_usage =
-    "Usage: caisson user add NAME [--new-password-file F] [--grant ACTIONS:PATTERN]...\n"
-    "                        [--person NAME] [CLIENT OPTIONS]\n"
+static const char update_usage[] =
+    "Usage: caisson user update NAME [OPTIONS]\n"
     "\n"
-    "  --new-password-file F    the user's password, first line ('-': standard input)\n"
-    "  --grant ACTIONS:PATTERN  actions or roles, joined by commas, on the repositories of the\n"
-    "                           pattern ('*': within a path component, '**': across them)\n"
-    "  --person NAME            the owner, if a person has several accounts: approvals count\n"
-    "                           people, not accounts ('': no other owner)\n"
+    "  --add-grant GRANT         ACTIONS:PATTERN, as for `caisson user create`\n"
+    "  --remove-grant GRANT      take these actions from the grant of this pattern\n"
+    "  --password                ask for a new password\n"
+    "  --new-password-file FILE  take it from a file ('-': standard input)\n"
+    "  --person NAME             the owner of the account; '' for no other\n"
     "\n"
-    "An existing user keeps every setting that is not given. Actions: pull, push, approve,\n"
-    "admin, and the narrower add, retag, delete, attach, promote and audit. Roles: reader,\n"
-    "developer, approver and auditor. To add or take back single grants: caisson access.\n"
+    "Changes only what is named. Everybody may change their own password; all else\n"
+    "takes an administrator.\n"
     "\n"
     "Examples:\n"
-    "  caisson user add ci --new-password-file pw --grant 'pull,push:dev/**' --grant 'pull:**'\n"
-    "  caisson user add alice --new-password-file pw --grant 'pull,approve:prod/**'\n"
-    "  caisson user add alice-ci --person alice\n";
+    "  caisson user update alice --add-grant 'approve:prod/**'\n"
+    "  caisson user update alice --password\n";
 
-/* The body of the request; NULL after a message. */
-static json_t *add_body(void)
+static const struct cli_option update_options[] = {
+    CLI_OPTION("--add-grant", given.more),
+    CLI_OPTION("--remove-grant", given.less),
+    CLI_OPTION("--password", given.asks_password),
+    CLI_OPTION("--new-password-file", given.password_file),
+    CLI_OPTION("--person", given.person),
+    {0},
+};
+
+static int run_show(const struct cli_args *args)
 {
-    json_t *body = json_object();
-
-    if (given.grants.n > 0) {
-        json_t *bindings = cli_grants_read(given.grants.items, given.grants.n);
-
-        if (bindings == NULL) {
-            json_decref(body);
-            return NULL;
-        }
-        json_object_set_new(body, "bindings", bindings);
-    }
-    cli_add_text(body, "person", given.person);
-    if (given.new_password_file != NULL &&
-        !cli_add_secret(body, "password", given.new_password_file)) {
-        json_decref(body);
-        return NULL;
-    }
-    return body;
+    return cli_account_check(args) == CLI_OK ? cli_setting_show(args) : CLI_USAGE;
 }
 
-static int run_add(const struct cli_args *args)
+static int run_create(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT"};
+    return cli_account_check(args) == CLI_OK ? cli_setting_create(args) : CLI_USAGE;
+}
+
+static int run_put(const struct cli_args *args)
+{
+    return cli_account_check(args) == CLI_OK ? cli_setting_put(args) : CLI_USAGE;
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    return cli_account_check(args) == CLI_OK ? cli_setting_delete(args) : CLI_USAGE;
+}
+
+static int run_update(const struct cli_args *args)
+{
+    size_t n_password = (size_t)given.asks_password + (given.password_file != NULL);
 
     if (cli_account_check(args) != CLI_OK) {
         return CLI_USAGE;
     }
-    call.path = CLI_PATH("/api/v1/users/%s", CLI_ENCODED(args->items[0]));
-    call.body = add_body();
-    return call.body == NULL ? CLI_USAGE : cli_show(args->client, &call, NULL, NULL);
+    return n_password > 0 && n_password == edit_count_given(update_options)
+               ? update_password(args)
+               : edit_update(args, update_options);
 }
-
-/* --- passwd, remove, list --------------------------------------------------------------------- */
-
-static const char *const passwd_usage =
-    "Usage: caisson user passwd NAME --new-password-file F [CLIENT OPTIONS]\n"
-    "\n"
-    "Changes your own password or, for administrators, anybody's. The old one stops working on\n"
-    "this node at once, and on the others within moments.\n"
-    "\n"
-    "Example:\n"
-    "  caisson user passwd alice --user alice --password-file old --new-password-file new\n";
 
 static int run_passwd(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT"};
-
     if (cli_account_check(args) != CLI_OK) {
         return CLI_USAGE;
     }
-    if (given.new_password_file == NULL) {
-        return cli_fail(CLI_USAGE, "--new-password-file is needed");
-    }
-    call.path = CLI_PATH("/api/v1/users/%s/password", CLI_ENCODED(args->items[0]));
-    call.body = json_object();
-    if (!cli_add_secret(call.body, "password", given.new_password_file)) {
-        json_decref(call.body);
-        return CLI_FAILED;
-    }
-    return cli_show(args->client, &call, NULL, NULL);
+    return given.password_file != NULL
+               ? set_password(args, CLI_FAILED)
+               : cli_fail(CLI_USAGE,
+                          "--new-password-file is needed; `caisson user update %s "
+                          "--password` asks for the password",
+                          args->items[0]);
 }
-
-static const char *const remove_usage =
-    "Usage: caisson user remove NAME [CLIENT OPTIONS]\n"
-    "\n"
-    "Somebody whom a directory or single sign-on still admits gets a new account at the next\n"
-    "login, with the rights of their groups: disable them there first.\n"
-    "\n"
-    "Example:\n"
-    "  caisson user remove bob --user admin "
-    "--password-file pw\n";
-
-static int run_remove(const struct cli_args *args)
-{
-    struct cli_call call = {.method = "DELETE"};
-
-    if (cli_account_check(args) != CLI_OK) {
-        return CLI_USAGE;
-    }
-    call.path = CLI_PATH("/api/v1/users/%s", CLI_ENCODED(args->items[0]));
-    return cli_show(args->client, &call, NULL, NULL);
-}
-
-static const char *const list_usage = "Usage: caisson user list [-o json] [CLIENT OPTIONS]\n"
-                                      "\n"
-                                      "Example:\n"
-                                      "  caisson user list --user admin --password-file pw\n";
 
 /* A row for each grant of the list. prefix: before its actions. */
 static void grant_rows(struct cli_table *table, const json_t *user, const json_t *grants,
@@ -190,16 +355,41 @@ static void print_users(const json_t *reply)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/users", print_users);
+    return cli_get(args->client, USERS, print_users);
 }
 
+#define CHANGE(run, options)                                                                       \
+    CLI_ACTION(run, ONE_USER, options, .changes = true, .setting = &user_setting)
+
 const struct cli_command cli_user_commands[] = {
-    {"user add", CLI_KEPT, "create or change a user and their rights", add_usage,
-     CLI_ACTION(run_add, ONE_USER, options)},
-    {"user passwd", CLI_KEPT, "change a password", passwd_usage,
-     CLI_ACTION(run_passwd, ONE_USER, options)},
-    {"user remove", CLI_KEPT, "remove a user", remove_usage,
-     CLI_ACTION(run_remove, ONE_USER, options)},
-    {"user list", CLI_KEPT, "list users and their permissions", list_usage, CLI_ACTION(run_list)},
+    {"user list", CLI_KEPT, "list users and their rights",
+     "Usage: caisson user list\n"
+     "\n"
+     "Example:\n"
+     "  caisson user list\n",
+     CLI_ACTION(run_list)},
+    {"user show", CLI_NEW, "show a user's groups and rights",
+     "Usage: caisson user show NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson user show alice\n",
+     CLI_ACTION(run_show, ONE_USER, .setting = &user_setting)},
+    {"user create", CLI_NEW, "create a user with a password", create_usage,
+     CHANGE(run_create, create_options)},
+    {"user update", CLI_NEW, "change a user's rights or password", update_usage,
+     CHANGE(run_update, update_options)},
+    {"user delete", CLI_NEW, "delete a user",
+     "Usage: caisson user delete NAME\n"
+     "\n"
+     "Names the gates and votes that can no longer pass without the user. Somebody\n"
+     "whom a directory or an issuer still admits gets a new account at the next\n"
+     "login, with the rights of their groups: disable them there first.\n"
+     "\n"
+     "Example:\n"
+     "  caisson user delete bob\n",
+     CHANGE(run_delete, NULL)},
+    CLI_OLD_SPELLING("user add", "user create", "", CHANGE(run_put, create_options)),
+    CLI_OLD_SPELLING("user passwd", "user update", "", CHANGE(run_passwd, create_options)),
+    CLI_OLD_SPELLING("user remove", "user delete", "", CHANGE(run_delete, create_options)),
     {0},
 };

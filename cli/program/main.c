@@ -12,7 +12,8 @@
     X(cli_drill_commands) X(cli_drill_show_commands) X(cli_scrub_commands) X(cli_user_commands)    \
     X(cli_user_import_commands) X(cli_login_commands) X(cli_key_commands)                          \
     X(cli_provider_commands) X(cli_robot_commands) X(cli_group_commands) X(cli_issuer_commands)    \
-    X(cli_trust_commands) X(cli_directory_commands) X(cli_access_commands)                         \
+    X(cli_trust_commands) X(cli_directory_commands) \
+    X(cli_trial_commands) X(cli_user_link_commands) X(cli_access_commands)                         \
     X(cli_explain_commands) X(cli_promotion_commands) X(cli_environment_commands)                  \
     X(cli_history_commands) X(cli_controls_commands) X(cli_candidate_commands)                     \
     X(cli_pipeline_commands) \

@@ -1,0 +1,296 @@
+#include "base/json.h"
+#include "cli/access/edit.h"
+#include "cli/access/losses.h"
+#include "cli/access/password.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/setting.h"
+#include "cli/input.h"
+#include "cli/options.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <string.h>
+
+/* `caisson directory ...`: the company's directory of people. */
+
+#define ONE_DIRECTORY {1, 1, "name one directory", cli_is_name}
+
+static struct {
+    struct cli_list urls, fewer_urls;
+    const char *user, *password_file, *ca_file, *base, *group_base, *login_attribute, *user_filter;
+    const char *recheck, *offline, *tls;
+    bool asks_password;
+} given;
+
+/* The server keeps the password. */
+static const struct edit_field fields[] = {
+    {"user", &given.user},
+    {"base", &given.base},
+    {"group_base", &given.group_base},
+    {"login_attribute", &given.login_attribute},
+    {"user_filter", &given.user_filter},
+    {"recheck", &given.recheck},
+    {"offline", &given.offline},
+    {"url"},
+    {"ca"},
+    {"tls"},
+    {0},
+};
+
+/* --- the setting ------------------------------------------------------------------------------ */
+
+/* The API has the servers in one text: "ldaps://a, ldaps://b". */
+static int edit_urls(json_t *body, const json_t *current)
+{
+    json_t *urls = json_array();
+    char text[CLI_URL_MAX];
+    int code;
+
+    for (const char *at = cli_text(current, "url"); *(at += strspn(at, ", ")) != '\0';) {
+        size_t size = strcspn(at, ", ");
+
+        json_array_append_new(urls, json_stringn(at, size));
+        at += size;
+    }
+    code = edit_list(urls, &given.urls, &given.fewer_urls);
+    cli_join(urls, ", ", text, sizeof text);
+    cli_add_text(body, "url", text);
+    json_decref(urls);
+    return code;
+}
+
+/* The stored password is never sent to another server, or for another user. */
+static bool needs_password(const char *user)
+{
+    return given.asks_password || given.password_file != NULL ||
+           (user[0] != '\0' && (given.urls.n + given.fewer_urls.n > 0 || given.user != NULL ||
+                                given.ca_file != NULL || given.tls != NULL));
+}
+
+static int read_directory(const struct setting_call *call, json_t *body)
+{
+    const char *user = given.user != NULL ? given.user : cli_text(call->current, "user");
+    const struct cli_password password = {user, "--search-password-file", given.password_file,
+                                          false};
+
+    edit_add_fields(body, fields);
+    if (given.tls != NULL && strcmp(given.tls, "yes") != 0 && strcmp(given.tls, "no") != 0) {
+        return cli_fail(CLI_USAGE, "--tls is yes or no");
+    }
+    if (given.tls != NULL) {
+        json_object_set_new(body, "tls", json_boolean(strcmp(given.tls, "yes") == 0));
+    }
+    if (!edit_add_file(call, body, "ca", given.ca_file, cli_add_pem)) {
+        return CLI_USAGE;
+    }
+    if (!needs_password(user)) {
+        return CLI_OK;
+    }
+    return user[0] != '\0' ? cli_add_password(call->args, body, &password)
+                           : cli_fail(CLI_USAGE, "a password needs its --search-user");
+}
+
+static int prepare_directory(struct setting_call *call)
+{
+    static char done[CLI_URL_MAX];
+    json_t *body = call->change.call.body;
+
+    if (call->verb == SETTING_DELETE) {
+        losses_warn(&call->change, "its people keep their accounts, but cannot log in");
+        return CLI_OK;
+    }
+    call->change.done =
+        cli_path(done, "%s Try it: caisson directory test %s USER", call->change.done, call->name);
+    if (call->verb == SETTING_UPDATE) {
+        edit_keep_fields(body, call->current, fields);
+    }
+    return given.urls.n + given.fewer_urls.n > 0 ? edit_urls(body, call->current) : CLI_OK;
+}
+
+static void ca_cell(struct cli_table *table, const json_t *ca)
+{
+    cli_table_cell(table, "%s", ca != NULL ? "its own" : "those of the system");
+}
+
+static void print_directory(const json_t *directory)
+{
+    static const struct cli_column rows[] = {
+        {"Directory", "name"},
+        {"State", "state"},
+        {"Silent since", "silent_since", cli_cell_time, .absent = ""},
+        {"Servers", "url"},
+        {"Uses TLS", "tls", cli_cell_yes, .absent = "yes"},
+        {"Trusted CAs", "ca", ca_cell},
+        {"Searches as", "user", .absent = "nobody"},
+        {"Base", "base"},
+        {"Group base", "group_base"},
+        {"Login attribute", "login_attribute"},
+        {"User filter", "user_filter"},
+        {"Recheck", "recheck"},
+        {"Offline", "offline"},
+        {0},
+    };
+
+    cli_fields_print(rows, directory);
+}
+
+static const struct cli_setting directory_setting = {
+    "directory", "/api/v1/directories", .read = read_directory, .prepare = prepare_directory,
+    .print = print_directory};
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+#define OPTIONS_HELP                                                                               \
+    "  --search-user USER           the account for searches; it needs only to read\n"             \
+    "  --search-password-file FILE  its password; without it, that is asked for\n"                 \
+    "  --directory-ca-file FILE     the servers' CA, unless the system knows it\n"                 \
+    "  --base DN                    where people are, unless the server says it\n"                 \
+    "  --group-base DN              where groups are, unless below the base\n"                     \
+    "  --login-attribute NAME       in place of uid or sAMAccountName, such as mail\n"             \
+    "  --user-filter FILTER         only these have access: (employeeType=staff)\n"                \
+    "  --recheck DURATION           how often users are looked up again\n"                         \
+    "  --offline DURATION           how long passwords work while it is down\n"                    \
+    "  --tls yes|no                 with no, ldap:// sends passwords unencrypted\n"
+
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--search-user", given.user),                                                       \
+        CLI_OPTION("--search-password-file", given.password_file),                                 \
+        CLI_OPTION("--directory-ca-file", given.ca_file), CLI_OPTION("--base", given.base),        \
+        CLI_OPTION("--group-base", given.group_base),                                              \
+        CLI_OPTION("--login-attribute", given.login_attribute),                                    \
+        CLI_OPTION("--user-filter", given.user_filter), CLI_OPTION("--recheck", given.recheck),    \
+        CLI_OPTION("--offline", given.offline), CLI_OPTION("--tls", given.tls)
+
+static const char create_usage[] =
+    "Usage: caisson directory create NAME --url URL... [OPTIONS]\n"
+    "\n"
+    "  --url URL                    a server: ldaps://, or ldap:// for StartTLS\n" OPTIONS_HELP "\n"
+    "Lets users of a company's directory (LDAP, Active Directory) log in with their\n"
+    "password. If it has a private address, access_networks in the configuration of\n"
+    "the nodes must allow it. `caisson group create` gives its groups rights.\n"
+    "\n"
+    "Example:\n"
+    "  caisson directory create corp --url ldaps://dc1.example.com \\\n"
+    "      --search-user svc-caisson@example.com\n";
+
+static const struct cli_option create_options[] = {CLI_OPTION("--url", given.urls), OPTIONS, {0}};
+
+static int run_create(const struct cli_args *args)
+{
+    return given.urls.n > 0
+               ? cli_setting_create(args)
+               : cli_fail(CLI_USAGE, "--url is needed, such as ldaps://dc1.example.com");
+}
+
+static const char update_usage[] =
+    "Usage: caisson directory update NAME [OPTIONS]\n"
+    "\n"
+    "  --add-url URL                one more server\n"
+    "  --remove-url URL             one less\n"
+    "  --search-password            ask for a new password of the search user\n" OPTIONS_HELP "\n"
+    "Changes only what is named. The value '' removes a setting. The stored password\n"
+    "stays, but other servers, another CA or another user need it again.\n"
+    "\n"
+    "Example:\n"
+    "  caisson directory update corp --recheck 5m --user-filter ''\n";
+
+static const struct cli_option update_options[] = {
+    CLI_OPTION("--add-url", given.urls),
+    CLI_OPTION("--remove-url", given.fewer_urls),
+    CLI_OPTION("--search-password", given.asks_password),
+    OPTIONS,
+    {0},
+};
+
+static int run_update(const struct cli_args *args)
+{
+    return edit_update(args, update_options);
+}
+
+/* Replace the name of a file by the file's content, under another key. False: after a message. */
+static bool take_file(json_t *body, const char *from, const char *to, edit_file_adder add)
+{
+    const char *path = json_member_string(body, from);
+    bool is_added = path == NULL || add(body, to, path);
+
+    (void)json_object_del(body, from);
+    return is_added;
+}
+
+static int run_put(const struct cli_args *args)
+{
+    json_t *body = cli_read_yaml(args->items[0]);
+    const char *name = CLI_TEXT_OF("%s", cli_text(body, "directory"));
+
+    if (body == NULL) {
+        return CLI_USAGE;
+    }
+    if (!cli_is_name(name)) {
+        json_decref(body);
+        return cli_fail(CLI_USAGE,
+                        "%s: \"directory\" is its name here: letters, digits, '.', '_' "
+                        "and '-', such as corp",
+                        args->items[0]);
+    }
+    json_object_del(body, "directory");
+    if (!take_file(body, "password_file", "password", cli_add_secret) ||
+        !take_file(body, "ca_file", "ca", cli_add_pem)) {
+        json_decref(body);
+        return CLI_USAGE;
+    }
+    return cli_setting_change(args, SETTING_PUT, name, body);
+}
+
+static void print_directories(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"DIRECTORY", "name", .absent = "-"},
+        {"STATE", "state", .absent = "-"},
+        {"SERVERS", "url", .absent = "-"},
+        {"SEARCHES AS", "user", .absent = "-"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "directories"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, "/api/v1/directories", print_directories);
+}
+
+#define CHANGE(run, ...)                                                                           \
+    CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &directory_setting)
+
+const struct cli_command cli_directory_commands[] = {
+    {"directory list", CLI_KEPT, "list directories, and whether they answer",
+     "Usage: caisson directory list\n"
+     "\n"
+     "Example:\n"
+     "  caisson directory list\n",
+     CLI_ACTION(run_list)},
+    {"directory show", CLI_NEW, "show the settings and the state of a directory",
+     "Usage: caisson directory show NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson directory show corp\n",
+     CLI_SETTING_SHOW(directory_setting, ONE_DIRECTORY)},
+    {"directory create", CLI_NEW, "let users of a company's directory log in", create_usage,
+     CHANGE(run_create, ONE_DIRECTORY, create_options)},
+    {"directory update", CLI_NEW, "change settings of a directory", update_usage,
+     CHANGE(run_update, ONE_DIRECTORY, update_options)},
+    {"directory delete", CLI_NEW, "delete a directory; accounts stay, but cannot log in",
+     "Usage: caisson directory delete NAME\n"
+     "\n"
+     "Example:\n"
+     "  caisson directory delete corp\n",
+     CHANGE(cli_setting_delete, ONE_DIRECTORY)},
+    CLI_OLD_SPELLING("directory put", "directory create",
+                     "`caisson group create --directory` gives its groups rights.\n",
+                     CHANGE(run_put, {1, 1, "name one file"})),
+    CLI_OLD_SPELLING("directory remove", "directory delete", "",
+                     CHANGE(cli_setting_delete, ONE_DIRECTORY)),
+    {0},
+};

@@ -1,0 +1,251 @@
+#include "base/bytes.h"
+#include "cli/access/grants.h"
+#include "cli/account_argument.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "store/catalog/access/account_name.h"
+
+#include <string.h>
+
+/* `caisson key ...`: the user's own keys, including those of `caisson login`. A key cannot be
+ * changed, so that a copy of it never gains time or rights. */
+
+#define KEYS       "/api/v1/access/keys"
+#define ONE_PLACE  {1, 1, "name the place of one key, such as 'laptop'"}
+#define NAME_A_KEY "name one key as `caisson key list` shows it: alice@laptop"
+
+static struct {
+    const char *life;
+    struct cli_list limits;
+} given;
+
+/* --- finding ---------------------------------------------------------------------------------- */
+
+/* *keys: those that the caller may see. *own: the one of them that is called text, or is the
+ * caller's key of this place; NULL: none. */
+static int fetch_keys(const struct cli_client *client, const char *text, json_t **keys,
+                      json_t **own)
+{
+    json_t *session, *answer = NULL;
+    int code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &session);
+    const char *whole = CLI_TEXT_OF("%s@%s", cli_text(session, "name"), text);
+
+    code = code != CLI_OK ? code : cli_fetch(client, &(struct cli_call){"GET", KEYS}, &answer);
+    *keys = json_incref(json_object_get(answer, "keys"));
+    *own = NULL;
+    for (size_t i = 0; i < json_array_size(*keys); i++) {
+        const char *name = cli_text(json_array_get(*keys, i), "name");
+
+        if (strcmp(name, text) == 0 || (*own == NULL && strcmp(name, whole) == 0)) {
+            *own = json_array_get(*keys, i);
+        }
+    }
+    json_decref(session);
+    json_decref(answer);
+    return code;
+}
+
+static int pick_by_prefix(const json_t *keys, const char *prefix, json_t **out)
+{
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const char *name = cli_text(json_array_get(keys, i), "name");
+
+        if (prefix[0] == '\0' || strncmp(name, prefix, strlen(prefix)) != 0) {
+            continue;
+        }
+        if (*out != NULL) {
+            return cli_fail(CLI_USAGE, "several keys begin with %s, such as %s and %s", prefix,
+                            cli_text(*out, "name"), name);
+        }
+        *out = json_array_get(keys, i);
+    }
+    return *out != NULL
+               ? CLI_OK
+               : cli_fail(CLI_FAILED, "there is no key %s: see `caisson key list`", prefix);
+}
+
+/* The caller owns *out, which is NULL unless the result is CLI_OK. */
+static int find_key(const struct cli_args *args, json_t **out)
+{
+    json_t *keys, *key;
+    int code = fetch_keys(args->client, args->items[0], &keys, &key);
+
+    if (code == CLI_OK && key == NULL) {
+        code = pick_by_prefix(keys, args->items[0], &key);
+    }
+    *out = code == CLI_OK ? json_incref(key) : NULL;
+    json_decref(keys);
+    return code;
+}
+
+/* --- list, show ------------------------------------------------------------------------------- */
+
+#define COLUMNS                                                                                    \
+    {"KEY", "name", .absent = "?"}, {"MADE", "made", cli_cell_time},                               \
+        {"ENDS", "expires", cli_cell_time},                                                        \
+    {                                                                                              \
+        "VALID", NULL, cli_cell_valid                                                              \
+    }
+
+static void print_keys(const json_t *body)
+{
+    static const struct cli_column columns[] = {COLUMNS, {0}};
+
+    cli_table_list(columns, json_object_get(body, "keys"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, KEYS, print_keys);
+}
+
+static int run_show(const struct cli_args *args)
+{
+    static const struct cli_column fields[] = {COLUMNS, {"Limits", "limits", cli_cell_grants}, {0}};
+    json_t *key;
+    int code = find_key(args, &key);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(key);
+    } else if (code == CLI_OK) {
+        cli_fields_print(fields, key);
+    }
+    json_decref(key);
+    return code;
+}
+
+/* --- create, delete --------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson key create PLACE [OPTIONS]\n"
+    "\n"
+    "  --for DURATION           how long it is valid: 12h by default, 30d at most\n"
+    "  --limit ACTIONS:PATTERN  allow no more than that; for images only\n"
+    "\n"
+    "Prints a key: a password for your programs that expires. PLACE says where it\n"
+    "is used; a place has one valid key.\n"
+    "\n"
+    "Example:\n"
+    "  caisson key create build --for 7d --limit 'pull:dev/**'\n";
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--for", given.life), CLI_OPTION("--limit", given.limits), {0}};
+static const struct cli_option add_options[] = {
+    CLI_OPTION("--expires", given.life), CLI_OPTION("--limit", given.limits), {0}};
+
+/* Alone, so that it can go to a file. */
+static void print_secret(const json_t *answer)
+{
+    cli_line("%s", cli_text(answer, "password"));
+}
+
+static int run_put(const struct cli_args *args)
+{
+    const struct cli_change change = {
+        {"POST", KEYS, json_object()}, args->items[0], .print = print_secret};
+
+    cli_add_text(change.call.body, "name", args->items[0]);
+    cli_add_text(change.call.body, "expires", given.life);
+    if (cli_add_grants(change.call.body, "limits", &given.limits) != CLI_OK) {
+        json_decref(change.call.body);
+        return CLI_USAGE;
+    }
+    return cli_change(args, &change);
+}
+
+static int run_create(const struct cli_args *args)
+{
+    json_t *keys, *key;
+    int code = fetch_keys(args->client, args->items[0], &keys, &key);
+
+    if (code == CLI_OK && json_is_true(json_object_get(key, "valid"))) {
+        code = cli_fail(
+            CLI_CONFLICT,
+            "the key %s exists already: end it with `caisson key delete`, or name another place",
+            cli_text(key, "name"));
+    }
+    json_decref(keys);
+    return code != CLI_OK ? code : run_put(args);
+}
+
+/* OWNER@LABEL; the server says what is wrong with a single word. */
+static bool is_key_name(const char *text)
+{
+    const char *at = strrchr(text, '@');
+    size_t size = at != NULL ? (size_t)(at - text) : strlen(text);
+
+    return text[0] == '\0' || (account_name_is_valid(bytes_of(text, size)) &&
+                               (at == NULL || key_label_is_valid(bytes_of_string(at + 1))));
+}
+
+static int delete_key(const struct cli_args *args, const char *name)
+{
+    const struct cli_change change = {{"DELETE", CLI_PATH(KEYS "/%s", CLI_ENCODED(name))},
+                                      name,
+                                      CLI_TEXT_OF("The key %s is revoked.", name),
+                                      CLI_TEXT_OF("Revoke the key %s?", name)};
+
+    return cli_change(args, &change);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    json_t *key;
+    int code = find_key(args, &key);
+
+    if (code == CLI_OK) {
+        code = is_key_name(cli_text(key, "name"))
+                   ? delete_key(args, cli_text(key, "name"))
+                   : cli_fail(CLI_FAILED, "the answer has an invalid name of a key");
+    }
+    json_decref(key);
+    return code;
+}
+
+/* A script that names a key that is gone must not end another one, whose name begins so. */
+static int run_remove(const struct cli_args *args)
+{
+    return delete_key(args, args->items[0]);
+}
+
+const struct cli_command cli_key_commands[] = {
+    {"key list", CLI_KEPT, "list your keys; for administrators, all",
+     "Usage: caisson key list\n"
+     "\n"
+     "The keys of robots are in `caisson robot list`.\n"
+     "\n"
+     "Example:\n"
+     "  caisson key list\n",
+     CLI_ACTION(run_list)},
+    {"key show", CLI_NEW, "show the end and the limits of a key",
+     "Usage: caisson key show KEY\n"
+     "\n"
+     "KEY is as `caisson key list` shows it, a unique beginning of that, or the place\n"
+     "of one of your own.\n"
+     "\n"
+     "Example:\n"
+     "  caisson key show alice@laptop\n",
+     CLI_ACTION(run_show, {1, 1, NAME_A_KEY})},
+    {"key create", CLI_NEW, "create a key for your programs", create_usage,
+     CLI_ACTION(run_create, ONE_PLACE, create_options, .changes = true)},
+    {"key delete", CLI_NEW, "revoke a key",
+     "Usage: caisson key delete KEY\n"
+     "\n"
+     "Ends a key at once, on all nodes. KEY is as for `caisson key show`.\n"
+     "Administrators may end any key.\n"
+     "\n"
+     "Example:\n"
+     "  caisson key delete alice@laptop\n",
+     CLI_ACTION(run_delete, {1, 1, NAME_A_KEY}, .changes = true)},
+    CLI_OLD_SPELLING("key add", "key create", "",
+                     CLI_ACTION(run_put, ONE_PLACE, add_options, .changes = true)),
+    CLI_OLD_SPELLING("key remove", "key delete", "",
+                     CLI_ACTION(run_remove, {1, 1, NAME_A_KEY, is_key_name}, .changes = true)),
+    {0},
+};

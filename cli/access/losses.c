@@ -1,0 +1,88 @@
+#include "cli/access/losses.h"
+
+#include "cli/access/grants.h"
+#include "cli/answers.h"
+#include "cli/client.h"
+#include "cli/report.h"
+
+#include <string.h>
+
+void losses_warn(struct cli_change *change, const char *sentence)
+{
+    if (change->warnings == NULL) {
+        change->warnings = json_array();
+    }
+    json_array_append_new(change->warnings, json_string(sentence));
+}
+
+void losses_of_gates(const struct cli_args *args, struct cli_change *change)
+{
+    struct cli_call trial = change->call;
+    struct cli_reply reply;
+
+    if (args->spelling == CLI_NEW || args->is_dry_run) {
+        return;
+    }
+    trial.path = CLI_PATH("/api/v1/dry-run/%s", change->call.path + strlen("/api/v1/"));
+    trial.is_quiet = true;
+    json_incref(trial.body);
+    if (cli_request(args->client, &trial, &reply) == CLI_OK) {
+        const json_t *warnings = json_object_get(reply.body, "warnings");
+
+        for (size_t i = 0; i < json_array_size(warnings); i++) {
+            losses_warn(change, json_string_value(json_array_get(warnings, i)));
+        }
+    }
+    cli_reply_release(&reply);
+}
+
+/* The texts of before that after lacks; none if after is NULL. */
+static json_t *texts_lost(const json_t *before, const json_t *after)
+{
+    json_t *lost = json_array();
+
+    for (size_t i = 0; after != NULL && i < json_array_size(before); i++) {
+        size_t k = 0;
+
+        while (k < json_array_size(after) &&
+               !json_equal(json_array_get(before, i), json_array_get(after, k))) {
+            k++;
+        }
+        if (k == json_array_size(after)) {
+            json_array_append(lost, json_array_get(before, i));
+        }
+    }
+    return lost;
+}
+
+static bool warn_of(struct setting_call *call, const char *what, json_t *lost)
+{
+    size_t n = json_array_size(lost);
+    const char *noun = call->args->setting->noun;
+    char texts[CLI_URL_MAX / 2];
+
+    if (n > 0) {
+        cli_join(lost, " ", texts, sizeof texts);
+        losses_warn(&call->change,
+                    CLI_TEXT_OF("the %s %s loses %zu %s%s: %s (`caisson %s update` adds without "
+                                "replacing)",
+                                noun, call->name, n, what, cli_plural((int64_t)n), texts, noun));
+    }
+    json_decref(lost);
+    return n > 0;
+}
+
+void losses_of_lists(struct setting_call *call)
+{
+    const json_t *now = call->current, *body = call->change.call.body;
+    bool loses = json_object_get(body, "remove_members") != NULL;
+
+    loses |= warn_of(call, "member",
+                     texts_lost(json_object_get(now, "members"), json_object_get(body, "members")));
+    loses |= warn_of(call, "outside group",
+                     texts_lost(json_object_get(now, "outside"), json_object_get(body, "outside")));
+    loses |= warn_of(call, "grant", cli_grants_lost(now, body));
+    if (loses) {
+        losses_of_gates(call->args, &call->change);
+    }
+}

@@ -1,0 +1,230 @@
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/input.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson issuer test` and `caisson directory test`: the steps of a login, one by one. */
+
+#define TOKEN_FILE_MAX ((size_t)1024 * 1024)
+
+static struct {
+    const char *token_file;
+} given;
+
+static void time_cell(struct cli_table *table, const json_t *ms)
+{
+    cli_table_cell(table, "%.1f ms", json_number_value(ms));
+}
+
+static void print_steps(const json_t *trial)
+{
+    static const struct cli_column columns[] = {
+        {"STEP", "step"},
+        {"TIME", "ms", time_cell},
+        {"RESULT", "result"},
+        {0},
+    };
+    const json_t *group;
+    size_t i;
+
+    cli_table_list(columns, json_object_get(trial, "steps"));
+    printf("\n");
+    json_array_foreach(json_object_get(trial, "groups"), i, group)
+    {
+        cli_line("in group %s, by %s", cli_text(group, "group"), cli_text(group, "through"));
+    }
+}
+
+/* --- an issuer -------------------------------------------------------------------------------- */
+
+static int add_tokens(json_t *body, const char *path)
+{
+    struct buffer text;
+    json_t *tokens = NULL;
+    int code = cli_read_file(path, TOKEN_FILE_MAX, &text);
+
+    if (code == CLI_OK && json_parse(buffer_view(&text), TOKEN_FILE_MAX, &tokens, NULL) == OK) {
+        json_object_set(body, "id_token", json_object_get(tokens, "id_token"));
+        json_object_set(body, "access_token", json_object_get(tokens, "access_token"));
+    } else if (code == CLI_OK) {
+        const char *token = buffer_string(&text) + strspn(buffer_string(&text), " \t\r\n");
+
+        json_object_set_new(body, "id_token", json_stringn(token, strcspn(token, " \t\r\n")));
+    }
+    json_decref(tokens);
+    memory_wipe(text.data, text.size);
+    buffer_release(&text);
+    return code != CLI_OK || json_member_bytes(body, "id_token").size > 0
+               ? code
+               : cli_fail(CLI_USAGE, "%s holds no ID token", path);
+}
+
+static void print_trial(const json_t *trial)
+{
+    print_steps(trial);
+    if (json_object_get(trial, "user") != NULL) {
+        cli_line("The account here is called %s.", cli_text(trial, "user"));
+    }
+    if (json_object_get(trial, "problem") != NULL) {
+        cli_line("It does not work: %s", cli_text(trial, "problem"));
+    } else if (json_object_get(trial, "user") == NULL) {
+        cli_line("These steps work. Not tested: the claims of tokens. For that, use --token-file, "
+                 "or `caisson trust test` for a job.");
+    }
+}
+
+/* Real logins meet what a trial cannot. */
+static void print_failures(const struct cli_client *client, const char *issuer)
+{
+    const struct cli_call call = {
+        .method = "GET", .path = "/api/v1/access/failures", .is_quiet = true};
+    struct cli_reply reply;
+    const json_t *failure;
+    size_t i;
+
+    if (cli_request(client, &call, &reply) == CLI_OK) {
+        json_array_foreach(json_object_get(reply.body, "failures"), i, failure)
+        {
+            if (strcmp(cli_text(failure, "source"), issuer) == 0 &&
+                !json_is_true(json_object_get(failure, "is_over"))) {
+                cli_line("No login has succeeded since one failed at %s: %s",
+                         cli_text(failure, "time"), cli_text(failure, "reason"));
+            }
+        }
+    }
+    cli_reply_release(&reply);
+}
+
+static int judge_trial(const json_t *trial)
+{
+    return json_is_true(json_object_get(trial, "works")) ? CLI_OK : CLI_FAILED;
+}
+
+static int test_issuer(const struct cli_args *args)
+{
+    const struct cli_client *client = args->client;
+    const char *issuer = args->items[0];
+    const struct cli_call call = {.method = "POST",
+                                  .path = CLI_PATH("/api/v1/issuers/%s/test", issuer),
+                                  .body = json_object()};
+    int code = given.token_file != NULL ? add_tokens(call.body, given.token_file) : CLI_OK;
+    size_t size = strlen(client->server);
+
+    if (code != CLI_OK) {
+        json_decref(call.body);
+        return code;
+    }
+    size -= size > 0 && client->server[size - 1] == '/';
+    json_object_set_new(call.body, "callback",
+                        json_sprintf("%.*s/api/v1/access/callback", (int)size, client->server));
+    code = cli_show(client, &call, print_trial, judge_trial);
+    if ((code == CLI_OK || code == CLI_FAILED) && !cli_wants_data()) {
+        print_failures(client, issuer);
+    }
+    return code;
+}
+
+/* --- a directory ------------------------------------------------------------------------------ */
+
+static void print_test(const json_t *reply)
+{
+    const char *problem = json_member_string(reply, "problem");
+    const char *user = json_member_string(reply, "user");
+    const char *account = json_member_string(reply, "account");
+    const char *refusal = json_member_string(reply, "refusal");
+    json_t *item;
+    size_t i;
+
+    print_steps(reply);
+    if (user != NULL) {
+        cli_line("The account here is called %s. There it is: %s", user,
+                 account != NULL ? account : "?");
+    }
+    if (problem != NULL) {
+        cli_line("It does not work: %s", problem);
+    } else if (refusal != NULL) {
+        cli_line("For now, %s", refusal);
+    }
+    json_array_foreach(json_object_get(reply, "warnings"), i, item)
+    {
+        cli_line("Warning: %s", json_is_string(item) ? json_string_value(item) : "?");
+    }
+}
+
+static int judge_test(const json_t *reply)
+{
+    return json_is_true(json_object_get(reply, "works")) &&
+                   json_array_size(json_object_get(reply, "warnings")) == 0
+               ? CLI_OK
+               : CLI_FAILED;
+}
+
+static int test_directory(const struct cli_args *args)
+{
+    const struct cli_call call = {.method = "POST",
+                                  .path = CLI_PATH("/api/v1/directories/%s/test", args->items[0]),
+                                  .body = json_pack("{s:s}", "user", args->items[1])};
+
+    if (call.body == NULL) {
+        return cli_fail(CLI_USAGE, "the name is not UTF-8");
+    }
+    return cli_show(args->client, &call, print_test, judge_test);
+}
+
+static const struct cli_option test_options[] = {
+    CLI_OPTION("--token-file", given.token_file),
+    {0},
+};
+
+static int test_either(const struct cli_args *args)
+{
+    if (args->n == 1) {
+        return test_issuer(args);
+    }
+    return given.token_file == NULL ? test_directory(args) : cli_usage(args);
+}
+
+const struct cli_command cli_trial_commands[] = {
+    {"directory test", CLI_NEW, "look a user up in a directory, step by step",
+     "Usage: caisson directory test DIRECTORY USER\n"
+     "\n"
+     "Shows the time and the result of each step: the connection, the search, the\n"
+     "groups. It takes the path of a login, but needs no password of the user. It\n"
+     "also checks all mapped groups, and what the account for searches may read.\n"
+     "\n"
+     "Exit codes: 1 a step failed, the login would be refused, or there is a warning\n"
+     "\n"
+     "Example:\n"
+     "  caisson directory test corp alice\n",
+     CLI_ACTION(test_directory, {2, 2, "name a directory and a user there", cli_is_name})},
+    {"issuer test", CLI_NEW, "try a login at an issuer, step by step",
+     "Usage: caisson issuer test NAME [OPTIONS]\n"
+     "\n"
+     "  --token-file FILE  a person's ID token, or the token endpoint's whole answer:\n"
+     "                     also show their account and groups\n"
+     "\n"
+     "The steps are the issuer's keys, its document, the client's secret and its page\n"
+     "for logins. For the token of a job, there is `caisson trust test`.\n"
+     "\n"
+     "Exit codes: 1 a step failed\n"
+     "\n"
+     "Example:\n"
+     "  caisson issuer test okta\n",
+     CLI_ACTION(test_issuer, CLI_ONE_NAME("issuer"), test_options)},
+    CLI_OLD_SPELLING(
+        "access test", "directory test", "Exit code 1: a step failed, or there is a warning.\n",
+        CLI_ACTION(test_either,
+                   {1, 2, "name a directory and a user there, or an issuer", cli_is_name},
+                   test_options)),
+    {0},
+};

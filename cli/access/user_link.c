@@ -1,0 +1,107 @@
+#include "cli/account_argument.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/report.h"
+
+/* `caisson user link` and `unlink`: which person of a directory or an issuer a user is. */
+
+#define ONE_USER {1, 1, "name one user, and --directory or --issuer"}
+
+static struct {
+    const char *directory, *issuer, *id;
+} given;
+
+static const struct cli_option link_options[] = {
+    CLI_OPTION("--directory", given.directory),
+    CLI_OPTION("--issuer", given.issuer),
+    CLI_OPTION("--id", given.id),
+    {0},
+};
+static const struct cli_option unlink_options[] = {
+    CLI_OPTION("--directory", given.directory),
+    CLI_OPTION("--issuer", given.issuer),
+    CLI_OLD_OPTION("--id", given.id),
+    {0},
+};
+
+/* The directory or the issuer, with the link's path; NULL after a message. */
+static const char *read_source(const struct cli_args *args, char path[CLI_URL_MAX])
+{
+    const char *source = given.directory != NULL ? given.directory : given.issuer;
+
+    if (source == NULL || (given.directory != NULL && given.issuer != NULL) ||
+        !cli_is_name(source)) {
+        (void)cli_usage(args);
+        return NULL;
+    }
+    if (cli_account_check(args) != CLI_OK) {
+        return NULL;
+    }
+    cli_path(path, "/api/v1/users/%s/sources/%s", CLI_ENCODED(args->items[0]), source);
+    return source;
+}
+
+static int run_link(const struct cli_args *args)
+{
+    char path[CLI_URL_MAX];
+    const char *name = args->items[0], *source = read_source(args, path);
+    struct cli_change change = {{"PUT", path}, name};
+
+    if (source == NULL) {
+        return CLI_USAGE;
+    }
+    if (given.issuer != NULL && given.id == NULL) {
+        return cli_fail(CLI_USAGE, "--id is needed: what does %s call this user?", source);
+    }
+    change.call.body = given.id != NULL ? json_pack("{s:s}", "id", given.id) : json_object();
+    change.done =
+        given.id != NULL
+            ? CLI_TEXT_OF("%s is linked to %s at %s.", name, given.id, source)
+            : CLI_TEXT_OF("%s logs in with the password of the directory %s.", name, source);
+    return change.call.body != NULL ? cli_change(args, &change)
+                                    : cli_fail(CLI_USAGE, "the id is not UTF-8");
+}
+
+static int run_unlink(const struct cli_args *args)
+{
+    char path[CLI_URL_MAX];
+    const char *name = args->items[0], *source = read_source(args, path);
+
+    if (source == NULL) {
+        return CLI_USAGE;
+    }
+    return cli_change(
+        args, &(struct cli_change){{"DELETE", path},
+                                   name,
+                                   CLI_TEXT_OF("%s is no longer linked to %s.", name, source)});
+}
+
+const struct cli_command cli_user_link_commands[] = {
+    {"user link", CLI_KEPT, "link a user to a person of a directory or an issuer",
+     "Usage: caisson user link NAME [OPTIONS]\n"
+     "\n"
+     "  --directory DIRECTORY  to the person of the same name in this directory\n"
+     "  --issuer ISSUER        or to a person at this issuer\n"
+     "  --id ID                what the issuer calls them\n"
+     "\n"
+     "The user keeps all grants, and from the next login on also has the password\n"
+     "and the groups of that person. Without a link, nobody in a directory can take\n"
+     "over the name of a user here.\n"
+     "\n"
+     "Examples:\n"
+     "  caisson user link alice --directory corp\n"
+     "  caisson user link alice --issuer github --id 583231\n",
+     CLI_ACTION(run_link, ONE_USER, link_options, .changes = true)},
+    {"user unlink", CLI_KEPT, "remove such a link; the user stays",
+     "Usage: caisson user unlink NAME [OPTIONS]\n"
+     "\n"
+     "  --directory DIRECTORY  the link to this directory\n"
+     "  --issuer ISSUER        or the one to this issuer\n"
+     "\n"
+     "Example:\n"
+     "  caisson user unlink alice --directory corp\n",
+     CLI_ACTION(run_unlink, ONE_USER, unlink_options, .changes = true)},
+    {0},
+};
