@@ -139,7 +139,7 @@ static int take(const char *repository, const char *digest, struct cli_image *im
     return CLI_OK;
 }
 
-static int look_up_tag(const struct cli_client *client, struct cli_image *image)
+static int look_up_tag(const struct cli_client *client, bool may_lack, struct cli_image *image)
 {
     const struct cli_call call = {
         .method = "GET",
@@ -147,6 +147,10 @@ static int look_up_tag(const struct cli_client *client, struct cli_image *image)
     struct cli_reply reply;
     int code = cli_request(client, &call, &reply);
 
+    if (code == CLI_OK && may_lack && (reply.status == 404 || reply.status == 403)) {
+        cli_reply_release(&reply);
+        return CLI_OK;
+    }
     if (code == CLI_OK && reply.status == 404 && reply.body != NULL) {
         code = cli_fail(CLI_FAILED, "there is no image %s: see `caisson tag list %s`",
                         CLI_IMAGE_TEXT(image), image->repository);
@@ -209,7 +213,7 @@ static int look_up_digits(const struct cli_client *client, enum wish wish, struc
 static int complete(const struct cli_client *client, enum wish wish, struct cli_image *image)
 {
     if (image->digest[0] == '\0') {
-        return look_up_tag(client, image);
+        return look_up_tag(client, false, image);
     }
     return is_whole(image->digest) && (wish == WISH_DIGEST || image->repository[0] != '\0')
                ? CLI_OK
@@ -235,6 +239,17 @@ int cli_image_name(const struct cli_client *client, const char *text, struct cli
     int code = parse(client, text, out);
 
     return code != CLI_OK || out->digest[0] == '\0' ? code : complete(client, WISH_REPOSITORY, out);
+}
+
+int cli_image_try(const struct cli_client *client, const char *text, struct cli_image *out)
+{
+    int code = parse(client, text, out);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    return out->digest[0] == '\0' ? look_up_tag(client, true, out)
+                                  : complete(client, WISH_DIGEST, out);
 }
 
 int cli_image_recall(const struct cli_client *client, struct cli_image *image)

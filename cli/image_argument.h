@@ -35,6 +35,10 @@ int cli_image_locate(const struct cli_client *client, const char *text,
  * digest may be "". */
 int cli_image_name(const struct cli_client *client, const char *text,
                    struct cli_image *out) MUST_USE;
+/* Like cli_image_read(), for an image that may be yet to come: if its tag does not exist, the
+ * digest is "". */
+int cli_image_try(const struct cli_client *client, const char *text,
+                  struct cli_image *out) MUST_USE;
 
 /* Only take the text apart, without a request. It begins with a repository, which may stand alone.
  * The digest has its algorithm, but may be a prefix. */

@@ -28,7 +28,7 @@ enum error environment_of_revision(struct catalog_txn *txn, const struct pipelin
         if (revision >= 1 && revision <= last) {
             return fail(why, ERROR_NOT_FOUND,
                         "revision %llu of stage %s was cut from the history, since its images are "
-                        "gone: caisson history lists those that are left",
+                        "gone: caisson stage history lists those that are left",
                         (unsigned long long)revision, stage->name);
         }
         if (last <= 1) {

@@ -14,8 +14,9 @@
     X(cli_provider_commands) X(cli_robot_commands) X(cli_group_commands) X(cli_issuer_commands)    \
     X(cli_trust_commands) X(cli_directory_commands) \
     X(cli_trial_commands) X(cli_user_link_commands) X(cli_access_commands)                         \
-    X(cli_explain_commands) X(cli_promotion_commands) X(cli_environment_commands)                  \
-    X(cli_history_commands) X(cli_controls_commands) X(cli_candidate_commands)                     \
+    X(cli_explain_commands) X(cli_promotion_commands) X(cli_promote_commands)                     \
+    X(cli_decision_commands) X(cli_stage_commands) X(cli_lockfile_commands)                        \
+    X(cli_rollback_commands) X(cli_hold_commands) X(cli_check_commands) X(cli_candidate_commands)  \
     X(cli_pipeline_commands) \
     X(cli_pipelines_commands) X(cli_pipeline_change_commands) X(cli_digest_commands)                                                \
     X(cli_quota_commands) X(cli_list_commands) X(cli_repository_commands)                          \

@@ -1,14 +1,20 @@
+#include "base/bytes.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
+#include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_argument.h"
+#include "cli/report.h"
 #include "cli/table.h"
+#include "store/catalog/repositories/digests.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson candidates` and `candidate show`: images that move through a pipeline together, and the
+/* `caisson candidate`: images that move through a pipeline together, and the
  * stages that they have reached. */
 
 static struct {
@@ -49,11 +55,12 @@ static void print_list(const json_t *body)
         {"IMAGES", "images", cli_cell_count},
         {"FIRST", "images", first_cell},
         {"IN", "stages", stages_cell},
-        {"SINCE", "time"},
+        {"SINCE", "time", cli_cell_time},
         {"NAME", "name"},
         {0},
     };
 
+    cli_ids_shorten(json_object_get(body, "candidates"), "id", CLI_DIGEST_SHORT);
     cli_table_list(columns, json_object_get(body, "candidates"));
 }
 
@@ -76,53 +83,110 @@ static void print_one(const json_t *body)
             cli_table_cell(&table, "%s", cli_text(image, "repo"));
             cli_table_cell(&table, "%.19s", cli_text(image, "digest"));
             cli_table_cell(&table, "%s", tags[0] != '\0' ? tags : "-");
-            cli_table_cell(&table, "%s", cli_text(image, "since"));
+            cli_cell_time(&table, json_object_get(image, "since"));
         }
     }
     cli_table_print(&table);
 }
 
-static bool is_id(const char *text)
+/* The list is in the order of the ids, so those that begin with the digits come right after the
+ * lowest such digest. */
+static int get_by_digits(const struct cli_client *client, const char *pipeline, struct bytes digits,
+                         json_t **out)
 {
-    return strlen(text) <= 140 &&
-           text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789:")] == '\0';
+    const char *lowest =
+        CLI_PATH("sha256:" BYTES_FMT "%0*d", BYTES_ARG(digits), 64 - (int)digits.size, 0);
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/candidates?pipeline=%s", pipeline),
+                                  .after = lowest,
+                                  .most = 2};
+    size_t size = strlen("sha256:") + digits.size;
+    const char *first, *second;
+    const json_t *list;
+    json_t *answer;
+    int code = cli_fetch(client, &call, &answer);
+
+    list = json_object_get(answer, "candidates");
+    first = cli_text(json_array_get(list, 0), "id");
+    second = cli_text(json_array_get(list, 1), "id");
+    if (code == CLI_OK && strncmp(first, lowest, size) != 0) {
+        code = cli_fail(CLI_FAILED, "pipeline %s has no candidate with this id", pipeline);
+    } else if (code == CLI_OK && strncmp(second, lowest, size) == 0) {
+        code =
+            cli_fail(CLI_USAGE, "this fits several candidates, such as %s and %s", first, second);
+    }
+    *out = code == CLI_OK ? json_incref(json_array_get(list, 0)) : NULL;
+    json_decref(answer);
+    return code;
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {0}};
+int cli_candidate_get(const struct cli_client *client, const char *pipeline, const char *text,
+                      json_t **out)
+{
+    struct bytes digits;
+
+    *out = NULL;
+    if (digits_read(bytes_of_string(text), &digits) && digits.size < 64) {
+        return get_by_digits(client, pipeline, digits, out);
+    }
+    if (!cli_is_plain(text, ":", 140) || strchr(text, '.') != NULL) {
+        return cli_fail(CLI_USAGE, "'%.80s' is not an id of caisson candidate list", text);
+    }
+    return cli_fetch(client,
+                     &(struct cli_call){.method = "GET",
+                                        .path = CLI_PATH("/api/v1/candidates/%s%s?pipeline=%s",
+                                                         strchr(text, ':') == NULL ? "sha256:" : "",
+                                                         text, pipeline)},
+                     out);
+}
 
 static int run_list(const struct cli_args *args)
 {
-    if (!cli_is_pipeline_name(given.pipeline)) {
-        return cli_usage(args);
-    }
-    return cli_get(args->client, CLI_PATH("/api/v1/candidates?pipeline=%s", given.pipeline),
-                   print_list);
+    char pipeline[CLI_NAME_MAX];
+    int code = cli_pipeline_find(args->client, given.pipeline, NULL, pipeline);
+
+    return code != CLI_OK
+               ? code
+               : cli_get(args->client, CLI_PATH("/api/v1/candidates?pipeline=%s", pipeline),
+                         print_list);
 }
 
 static int run_show(const struct cli_args *args)
 {
-    if (!cli_is_pipeline_name(given.pipeline)) {
-        return cli_usage(args);
+    char pipeline[CLI_NAME_MAX];
+    json_t *candidate = NULL;
+    int code = cli_pipeline_find(args->client, given.pipeline, NULL, pipeline);
+
+    code = code != CLI_OK ? code
+                          : cli_candidate_get(args->client, pipeline, args->items[0], &candidate);
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(candidate);
+    } else if (code == CLI_OK && cli_is_quiet()) {
+        cli_line("%s", cli_text(candidate, "id"));
+    } else if (code == CLI_OK) {
+        print_one(candidate);
     }
-    return cli_get(args->client,
-                   CLI_PATH("/api/v1/candidates/%s?pipeline=%s", args->items[0], given.pipeline),
-                   print_one);
+    json_decref(candidate);
+    return code;
 }
 
+#define PIPELINE_HELP "\n  --pipeline NAME   needed only if there are several\n"
+
+static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {0}};
+static const struct cli_action list_action = {run_list, .options = options};
+
 const struct cli_command cli_candidate_commands[] = {
-    {"candidates", CLI_KEPT, "list the images in a pipeline, and their stages",
-     "Usage: caisson candidates --pipeline NAME\n"
-     "\n"
-     "A candidate is one image or a release set. Its id is made of its digests, so it is the\n"
-     "same in every stage. A stage in brackets has a part of it.\n"
-     "\n"
-     "Example:\n"
-     "  caisson candidates --pipeline shop\n",
-     CLI_ACTION(run_list, {0, 0, "say which: caisson candidates --pipeline NAME"}, options)},
+    {"candidate list", CLI_NEW, "list the images in a pipeline, and their stages",
+     "Usage: caisson candidate list [OPTIONS]\n" PIPELINE_HELP "\n"
+     "A candidate is one image or a release set. Its id is made of its digests, so it\n"
+     "is the same in every stage. A stage in brackets has a part of it.\n"
+     "\nExample:\n"
+     "  caisson candidate list --pipeline shop\n",
+     &list_action},
     {"candidate show", CLI_KEPT, "show where the images of a candidate are",
-     "Usage: caisson candidate show ID --pipeline NAME\n\nExample:\n"
-     "  caisson candidate show sha256:4f53... --pipeline shop\n",
-     CLI_ACTION(run_show, {1, 1, "say which: caisson candidate show ID --pipeline NAME", is_id},
-                options)},
+     "Usage: caisson candidate show ID [OPTIONS]\n" PIPELINE_HELP "\nExample:\n"
+     "  caisson candidate show 4f53cda18c2b\n",
+     CLI_ACTION(run_show, {1, 1, "name one by its id: see caisson candidate list"}, options)},
+    CLI_OLD_SPELLING("candidates", "candidate list", "", &list_action),
     {0},
 };

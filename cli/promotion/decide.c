@@ -1,21 +1,27 @@
-
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson approve`, `reject`, `override`, `promotion cancel`: decisions about a promotion. */
+/* `caisson promotion approve`, `reject`, `override` and `cancel`: decisions about a promotion. */
 
 static struct {
-    const char *comment, *plan, *reason, *ttl;
+    const char *plan, *reason, *lifetime;
     struct cli_list gates;
 } given;
+
+struct decision {
+    const char *verb;   /* As in "you.may" of a promotion. */
+    const char *route;  /* Below the promotion's. */
+    bool is_about_plan; /* It is shown first, and the decision is for exactly this one. */
+};
 
 /* Mention the user's earlier approval of this plan: a new one replaces its time and comment. */
 static void print_earlier_approval(const struct cli_client *client, const json_t *promotion)
@@ -34,131 +40,226 @@ static void print_earlier_approval(const struct cli_client *client, const json_t
     }
 }
 
-/* Show the promotion, and note its plan: the decision is for exactly this plan. */
-static int show_promotion(const struct cli_args *args, bool is_approval, char *plan, size_t size)
-{
-    char path[128];
-    struct cli_call call = {.method = "GET", .path = path};
-    struct cli_reply reply;
-    int code;
-
-    if (!cli_promotion_path(args->items[0], "", path, sizeof path)) {
-        return CLI_USAGE;
-    }
-    code = cli_send(args->client, &call, &reply);
-    if (code != CLI_OK) {
-        return code;
-    }
-    snprintf(plan, size, "%s", given.plan != NULL ? given.plan : cli_text(reply.body, "plan_hash"));
-    if (!cli_wants_data()) {
-        cli_promotion_print_items(reply.body);
-        printf("plan %s\n\n", plan);
-        if (is_approval) {
-            print_earlier_approval(args->client, reply.body);
-        }
-    }
-    cli_reply_release(&reply);
-    return CLI_OK;
-}
-
 /* The summary of a closed promotion begins with its state. */
 static void print_state(const char *id, const json_t *promotion)
 {
     const char *state = cli_text(promotion, "state");
     const char *summary = cli_text(promotion, "summary");
+    const char *waits = CLI_PROMOTION_WAITS(promotion);
     bool is_named = strncmp(summary, state, strlen(state)) == 0;
 
-    cli_line("%s is %s%s%s", id, is_named ? "" : state, is_named ? "" : ": ", summary);
+    if (waits[0] != '\0') {
+        cli_line("%s is %s; not passed: %s", id, state, waits);
+    } else {
+        cli_line("%s is %s%s%s", id, is_named ? "" : state, is_named ? "" : ": ", summary);
+    }
 }
 
-static int send_decision(const struct cli_args *args, const char *suffix, json_t *body)
+static bool may(const json_t *you, const char *verb)
 {
-    char path[128];
-    struct cli_call call = {.method = "POST", .path = path, .body = body};
-    struct cli_reply reply;
-    int code;
+    const json_t *verbs = json_object_get(you, "may");
 
-    if (!cli_promotion_path(args->items[0], suffix, path, sizeof path)) {
-        json_decref(body);
-        return CLI_USAGE;
+    for (size_t i = 0; i < json_array_size(verbs); i++) {
+        const char *one = json_string_value(json_array_get(verbs, i));
+
+        if (one != NULL && strcmp(one, verb) == 0) {
+            return true;
+        }
     }
-    code = cli_send(args->client, &call, &reply);
-    if (code != CLI_OK) {
-        return code;
+    return false;
+}
+
+/* These routes have no dry run, but a promotion says what the caller may do with it. */
+static int try_decision(const struct decision *decision, const json_t *promotion, json_t *body)
+{
+    const json_t *you = json_object_get(promotion, "you");
+    const char *id = cli_text(promotion, "id");
+    bool is_approval = strcmp(decision->verb, "approve") == 0;
+    bool finishes = is_approval && json_is_true(json_object_get(you, "approval_finishes"));
+
+    if (cli_promotion_is_closed(promotion)) {
+        return cli_fail(CLI_CONFLICT, "%s is %s already", id, cli_text(promotion, "state"));
+    }
+    if (decision->is_about_plan &&
+        strcmp(cli_text(body, "plan_hash"), cli_text(promotion, "plan_hash")) != 0) {
+        return cli_fail(CLI_CONFLICT, "the plan is %s now", cli_text(promotion, "plan_hash"));
+    }
+    if (!may(you, decision->verb)) {
+        return cli_fail(CLI_BLOCKED, "you cannot %s %s%s%s", decision->verb, id,
+                        is_approval ? ": " : "", is_approval ? cli_text(you, "why_not") : "");
     }
     if (cli_wants_data()) {
-        cli_reply_print(&reply);
+        json_t *result = json_pack("{s:[{s:s, s:s, s:s, s:{s:O}}]}", "changes", "kind", "promotion",
+                                   "name", id, "action", "change", "after", decision->verb, body);
+
+        cli_print_data(result);
+        json_decref(result);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", id);
     } else {
-        print_state(args->items[0], reply.body);
+        cli_line("You would %s %s%s.", decision->verb, id, finishes ? ", which commits it" : "");
+        cli_line("This was a dry run: nothing was changed.");
     }
-    cli_reply_release(&reply);
     return CLI_OK;
 }
 
-static int decide(const struct cli_args *args, const char *word)
+static int send_decision(const struct cli_client *client, const char *id, const char *route,
+                         json_t *body)
 {
-    char plan[160];
-    int code = show_promotion(args, strcmp(word, "approve") == 0, plan, sizeof plan);
+    const struct cli_call call = {.method = "POST",
+                                  .path = CLI_PATH("/api/v1/promotions/%s/%s", id, route),
+                                  .body = json_incref(body)};
+    json_t *promotion;
+    int code = cli_fetch(client, &call, &promotion);
 
-    if (code != CLI_OK) {
-        return code;
+    if (code == CLI_OK && (cli_wants_data() || cli_is_quiet())) {
+        cli_promotion_print(promotion);
+    } else if (code == CLI_OK) {
+        print_state(id, promotion);
     }
-    return send_decision(args, "/approvals",
-                         json_pack("{s:s, s:s, s:s}", "decision", word, "comment",
-                                   given.comment != NULL ? given.comment : "", "plan_hash", plan));
+    json_decref(promotion);
+    return code;
+}
+
+/* Show the plan, and name it in the body. */
+static int bind_plan(const struct cli_client *client, const json_t *promotion, json_t *body)
+{
+    const char *plan = given.plan != NULL ? given.plan : cli_text(promotion, "plan_hash");
+
+    if (json_object_set_new(body, "plan_hash", json_string(plan)) != 0) {
+        return cli_fail(CLI_USAGE, "--plan is the hash that a promotion shows");
+    }
+    if (!cli_wants_data() && !cli_is_quiet()) {
+        cli_promotion_print_items(promotion);
+        printf("plan %s\n\n", plan);
+        if (strcmp(cli_text(body, "decision"), "approve") == 0) {
+            print_earlier_approval(client, promotion);
+        }
+    }
+    return CLI_OK;
+}
+
+/* body: taken over. */
+static int decide(const struct cli_args *args, const struct decision *decision, json_t *body)
+{
+    json_t *promotion = NULL;
+    char id[CLI_ID_MAX];
+    int code;
+
+    if (body == NULL) {
+        return cli_fail(CLI_USAGE, "names and texts have to be UTF-8");
+    }
+    code = cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id);
+    if (code == CLI_OK && (decision->is_about_plan || args->is_dry_run)) {
+        const struct cli_call call = {.method = "GET",
+                                      .path = CLI_PATH("/api/v1/promotions/%s", id)};
+
+        code = cli_fetch(args->client, &call, &promotion);
+    }
+    if (code == CLI_OK && decision->is_about_plan) {
+        code = bind_plan(args->client, promotion, body);
+    }
+    if (code == CLI_OK) {
+        code = args->is_dry_run ? try_decision(decision, promotion, body)
+                                : send_decision(args->client, id, decision->route, body);
+    }
+    json_decref(promotion);
+    json_decref(body);
+    return code;
+}
+
+static int vote(const struct cli_args *args, const char *verb)
+{
+    return decide(args, &(struct decision){verb, "approvals", true},
+                  json_pack("{s:s, s:s}", "decision", verb, "comment",
+                            given.reason != NULL ? given.reason : ""));
 }
 
 static int run_approve(const struct cli_args *args)
 {
-    return decide(args, "approve");
+    return vote(args, "approve");
 }
 
 static int run_reject(const struct cli_args *args)
 {
-    return decide(args, "reject");
+    return vote(args, "reject");
 }
 
 static int run_override(const struct cli_args *args)
 {
-    char plan[160];
-    int code = given.gates.n > 0 && given.reason != NULL
-                   ? show_promotion(args, false, plan, sizeof plan)
-                   : cli_usage(args);
     json_t *body;
 
-    if (code != CLI_OK) {
-        return code;
+    if (given.gates.n == 0 || given.reason == NULL) {
+        return cli_usage(args);
     }
-    body =
-        json_pack("{s:s, s:s*, s:s}", "reason", given.reason, "ttl", given.ttl, "plan_hash", plan);
+    body = json_pack("{s:s, s:s*}", "reason", given.reason, "ttl", given.lifetime);
     cli_add_list(body, "gates", &given.gates);
-    return send_decision(args, "/overrides", body);
+    return decide(args, &(struct decision){"override", "overrides", true}, body);
 }
 
 static int run_cancel(const struct cli_args *args)
 {
-    return send_decision(args, "/cancel",
-                         json_pack("{s:s}", "reason", given.comment != NULL ? given.comment : ""));
+    return decide(args, &(struct decision){"cancel", "cancel", false},
+                  json_pack("{s:s}", "reason", given.reason != NULL ? given.reason : ""));
 }
 
-static const struct cli_option options[] = {
-    CLI_OPTION("--comment", given.comment),
-    CLI_OPTION("--plan", given.plan),
-    {0},
-};
+/* --- the commands ----------------------------------------------------------------------------- */
 
+#define REASON_OPTION  CLI_OPTION("--reason", given.reason)
+#define COMMENT_OPTION CLI_OLD_OPTION("--comment", given.reason)
+#define PLAN_OPTION    CLI_OPTION("--plan", given.plan)
+#define GATE_OPTION    CLI_OPTION("--gate", given.gates)
+
+static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, {0}};
+static const struct cli_option released_vote_options[] = {
+    REASON_OPTION, PLAN_OPTION, COMMENT_OPTION, {0}};
+static const struct cli_option cancel_options[] = {
+    REASON_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
 static const struct cli_option override_options[] = {
-    CLI_OPTION("--gate", given.gates),
-    CLI_OPTION("--reason", given.reason),
-    CLI_OPTION("--ttl", given.ttl),
-    CLI_OPTION("--plan", given.plan),
+    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--for", given.lifetime), {0}};
+static const struct cli_option released_override_options[] = {
+    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {0}};
+
+#define OVERRIDE_ARITY {1, 1, "name one promotion, the gates by --gate, and say why with --reason"}
+
+#define WHICH_HELP  "\nPROMOTION is an id or its start, or an image that has one open promotion.\n"
+#define REASON_HELP "  --reason TEXT    kept with the decision\n"
+#define PLAN_HELP   "  --plan HASH      only if this is still the plan (default: the one shown)\n"
+#define EXIT_CODES  "\nExit codes: 0 recorded, 2 not allowed, 4 changed meanwhile, 5 no quorum.\n"
+#define VOTE_HELP(name, reason)                                                                    \
+    "Usage: caisson " name " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP WHICH_HELP             \
+    "Shows what moves; the decision is about exactly that plan.\n" EXIT_CODES "\nExample:\n"       \
+    "  caisson " name " test/shop/web:1.4.2 --reason '" reason "'\n"
+
+const struct cli_command cli_decision_commands[] = {
+    {"promotion approve", CLI_NEW, "approve a promotion",
+     VOTE_HELP("promotion approve", "tests are green"),
+     CLI_ACTION(run_approve, ONE_PROMOTION, vote_options, .changes = true)},
+    {"approve", CLI_KEPT, "approve a promotion", VOTE_HELP("approve", "tests are green"),
+     CLI_ACTION(run_approve, ONE_PROMOTION, released_vote_options, .changes = true)},
+    {"promotion reject", CLI_NEW, "reject a promotion, for good",
+     VOTE_HELP("promotion reject", "not before Monday"),
+     CLI_ACTION(run_reject, ONE_PROMOTION, vote_options, .changes = true)},
+    {"reject", CLI_KEPT, "reject a promotion, for good", VOTE_HELP("reject", "not before Monday"),
+     CLI_ACTION(run_reject, ONE_PROMOTION, released_vote_options, .changes = true)},
+    {"promotion cancel", CLI_KEPT, "cancel a promotion",
+     "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP WHICH_HELP "\nExample:\n"
+     "  caisson promotion cancel 01KAEXAMP1E000 --reason 'wrong build'\n",
+     CLI_ACTION(run_cancel, ONE_PROMOTION, cancel_options, .changes = true)},
+    {"promotion override", CLI_NEW, "override gates, together with a second person",
+     "Usage: caisson promotion override PROMOTION --gate GATE --reason TEXT [OPTIONS]\n"
+     "\n"
+     "  --gate GATE      its id, as caisson why shows it; may be repeated\n" REASON_HELP
+     "  --for DURATION   until it expires; default: the most that the stage "
+     "allows\n" PLAN_HELP WHICH_HELP "\n"
+     "Break-glass: as many people as the stage's \"override\" demands have to run this.\n"
+     "An override is valid for the plan shown, expires, and stays on record. It never\n"
+     "overrides mandatory gates, freezes, quarantines, missing copies and moved tags.\n" EXIT_CODES
+     "\nExample:\n"
+     "  caisson promotion override 01KAEXAMP1E000 --gate soak --reason INC-1042\n",
+     CLI_ACTION(run_override, OVERRIDE_ARITY, override_options, .changes = true)},
+    CLI_OLD_SPELLING(
+        "override", "promotion override", EXIT_CODES,
+        CLI_ACTION(run_override, OVERRIDE_ARITY, released_override_options, .changes = true)),
     {0},
 };
-
-const struct cli_action cli_approve_action = {run_approve, ONE_PROMOTION, options};
-const struct cli_action cli_reject_action = {run_reject, ONE_PROMOTION, options};
-const struct cli_action cli_cancel_action = {run_cancel, ONE_PROMOTION, options};
-const struct cli_action cli_override_action = {
-    run_override,
-    {1, 1, "name one promotion by its id, the gates by --gate, and say why with --reason"},
-    override_options};

@@ -7,6 +7,7 @@
 #include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -35,18 +36,6 @@ const char *cli_utc(const char *text, char utc[CLOCK_TEXT_MAX])
     }
     clock_format(time_ms, utc);
     return utc;
-}
-
-bool cli_promotion_path(const char *id, const char *suffix, char *path, size_t size)
-{
-    size_t n = strspn(id, "0123456789ABCDEFGHJKMNPQRSTVWXYZ");
-
-    if (n != 26 || id[n] != '\0') {
-        (void)cli_fail(CLI_USAGE, "'%.64s' is not a promotion id: see caisson promotions", id);
-        return false;
-    }
-    snprintf(path, size, "/api/v1/promotions/%s%s", id, suffix);
-    return true;
 }
 
 static bool is_state(const json_t *promotion, const char *state)
@@ -81,38 +70,69 @@ static const char *short_digest(const json_t *object, const char *key, char text
     return text[0] != '\0' ? text : "absent";
 }
 
-static void print_step(struct cli_table *table, const char *step)
+/* Remedies stand below the table, which would wrap them, so that their commands can be pasted. */
+static void print_remedies(const json_t *gate)
 {
-    cli_table_cell(table, "%s", "");
-    cli_table_cell(table, "%s", "");
-    cli_table_cell(table, "-> %s", step);
+    const json_t *steps = json_object_get(gate, "fixes");
+
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const char *step = json_string_value(json_array_get(steps, i));
+
+        cli_line("-> %s: %s", cli_text(gate, "id"), step != NULL ? step : "?");
+    }
+    if (json_array_size(steps) == 0 && cli_text(gate, "fix")[0] != '\0') {
+        cli_line("-> %s: %s", cli_text(gate, "id"), cli_text(gate, "fix"));
+    }
 }
 
 void cli_promotion_print_gates(const json_t *promotion)
 {
-    static const char *const headings[] = {"GATE", "RESULT", "WHY"};
+    static const struct cli_column columns[] = {
+        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", "detail"}, {0}};
     const json_t *gates = json_object_get(promotion, "gates");
-    struct cli_table table;
-    size_t i, k;
 
     if (json_array_size(gates) == 0) {
         return;
     }
-    cli_table_init(&table, 3, headings);
-    for (i = 0; i < json_array_size(gates); i++) {
-        const json_t *gate = json_array_get(gates, i), *steps = json_object_get(gate, "fixes");
+    cli_table_list(columns, gates);
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        print_remedies(json_array_get(gates, i));
+    }
+    printf("\n");
+}
 
-        cli_table_cell(&table, "%s", cli_text(gate, "id"));
-        cli_table_cell(&table, "%s", cli_text(gate, "result"));
-        cli_table_cell(&table, "%s", cli_text(gate, "detail"));
-        for (k = 0; k < json_array_size(steps); k++) {
-            print_step(&table, json_string_value(json_array_get(steps, k)));
-        }
-        if (k == 0 && cli_text(gate, "fix")[0] != '\0') {
-            print_step(&table, cli_text(gate, "fix"));
+const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX])
+{
+    json_t *ids = json_array(), *gate;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "gates"), i, gate)
+    {
+        const char *result = cli_text(gate, "result");
+
+        if (!cli_promotion_is_closed(promotion) &&
+            (strcmp(result, "pending") == 0 || strcmp(result, "fail") == 0)) {
+            json_array_append(ids, json_object_get(gate, "id"));
         }
     }
-    cli_table_print(&table);
+    cli_join(ids, ", ", text, CLI_PROMOTION_TEXT_MAX);
+    json_decref(ids);
+    return text;
+}
+
+const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX])
+{
+    const json_t *items = json_object_get(promotion, "items"), *item = json_array_get(items, 0);
+    const char *tag = cli_text(json_array_get(json_object_get(item, "tags"), 0), "name");
+    char digest[24], more[24] = "";
+
+    if (json_array_size(items) > 1) {
+        snprintf(more, sizeof more, " +%zu", json_array_size(items) - 1);
+    }
+    snprintf(text, CLI_PROMOTION_TEXT_MAX, "%s%s%s%s", cli_text(item, "target"),
+             tag[0] != '\0' ? ":" : "@",
+             tag[0] != '\0' ? tag : short_digest(item, "digest", digest), more);
+    return text;
 }
 
 void cli_promotion_print_items(const json_t *promotion)
@@ -154,9 +174,16 @@ void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion)
 void cli_promotion_print_summary(const json_t *promotion)
 {
     const json_t *approvals = json_object_get(promotion, "approvals"), *approval;
+    const char *waits = CLI_PROMOTION_WAITS(promotion);
     struct buffer line;
     size_t i;
 
+    /* The server's summary would repeat the first of these gates. */
+    if (waits[0] != '\0') {
+        cli_line("%s %s", is_state(promotion, "blocked") ? "blocked; not passed:" : "waits for",
+                 waits);
+        return;
+    }
     buffer_init(&line, 65536);
     buffer_append_string(&line, cli_text(promotion, "summary"));
     json_array_foreach((json_t *)(uintptr_t)approvals, i, approval)
@@ -200,16 +227,28 @@ void cli_promotion_print(const json_t *promotion)
     };
     struct cli_table table;
 
+    if (cli_wants_data()) {
+        cli_print_data(promotion);
+        return;
+    }
+    if (cli_is_quiet()) {
+        if (cli_text(promotion, "id")[0] != '\0') { /* A dry run has none. */
+            cli_line("%s", cli_text(promotion, "id"));
+        }
+        return;
+    }
     cli_table_open(&table, columns);
     cli_table_row(&table, columns, promotion);
     cli_table_print(&table);
+    if (cli_text(promotion, "reason")[0] != '\0') {
+        cli_line("reason: %s", cli_text(promotion, "reason"));
+    }
     printf("\n");
     cli_promotion_print_items(promotion);
-    printf("\n");
+    printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
     cli_promotion_print_gates(promotion);
     if (is_state(promotion, "committed") && !moves_anything(promotion)) {
         printf("no tag moved: each named the same image before\n");
     }
     cli_promotion_print_summary(promotion);
-    printf("plan %s\n", cli_text(promotion, "plan_hash"));
 }

@@ -14,14 +14,26 @@
 struct cli_client;
 struct cli_table;
 
-/* Print a promotion as text. */
+#define CLI_DIGEST_SHORT 19 /* "sha256:" and twelve digits. */
+
+/* Print a promotion as text, as data, or for -q its id. */
 void cli_promotion_print(const json_t *promotion);
-/* Print the promotion's summary, and who rejected it. */
+/* Print how the promotion ended and who rejected it, or the ids of the gates that it waits for. */
 void cli_promotion_print_summary(const json_t *promotion);
 /* Print the promotion's images, with their source and target. */
 void cli_promotion_print_items(const json_t *promotion);
 /* Print the promotion's gates as a table, with a remedy for each that does not pass. */
 void cli_promotion_print_gates(const json_t *promotion);
+/* The gates that an open promotion has yet to pass: "e2e, 4eyes", or "". And its first image as the
+ * target will name it: "prod/web:1.0", "prod/web:1.0 +2". The storage lasts until the end of the
+ * enclosing block. */
+#define CLI_PROMOTION_TEXT_MAX 512
+#define CLI_PROMOTION_WAITS(promotion)                                                             \
+    cli_promotion_waits(promotion, (char[CLI_PROMOTION_TEXT_MAX]){""})
+#define CLI_PROMOTION_IMAGE(promotion)                                                             \
+    cli_promotion_image(promotion, (char[CLI_PROMOTION_TEXT_MAX]){""})
+const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
+const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
 /* Add a cell with the promotion's two stages. */
 void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion);
 /* The exit code for the promotion's state. */
@@ -32,24 +44,27 @@ bool cli_promotion_is_closed(const json_t *promotion);
  * the server to refuse; NULL stays NULL. */
 const char *cli_utc(const char *text, char utc[CLOCK_TEXT_MAX]);
 
-#define ONE_PROMOTION {1, 1, "name one promotion by its id: see caisson promotions"}
-#define ONE_DIGEST    {1, 1, "name the digest: sha256: and 64 hex digits", cli_is_digest}
+#define ONE_PROMOTION                                                                              \
+    {1, 1, "name one promotion, by its id or its image: see caisson promotion list"}
+#define ONE_STAGE  {1, 1, "name one stage: see caisson stage list", cli_is_pipeline_name}
+#define ONE_DIGEST {1, 1, "name the digest: sha256: and 64 hex digits", cli_is_digest}
 bool cli_is_digest(const char *text);
 /* Is it the name of a pipeline or a stage? NULL is none. */
 bool cli_is_pipeline_name(const char *text);
 
-/* Write "/api/v1/promotions/ID" and suffix to path. False after a message if id is invalid. */
-bool cli_promotion_path(const char *id, const char *suffix, char *path, size_t size);
+#define PROMOTION_EXIT_CODES                                                                       \
+    "\nExit codes: 0 committed, 2 blocked or rejected, 3 waiting, 4 a tag moved,\n5 no quorum.\n"
 
-/* Request a promotion and print the result; returns the exit code. Takes ownership of body. While
- * the cluster has no leader, the request is repeated for up to 15 s. key: idempotency key, NULL:
- * generate one; wait_ms: how long to wait until the promotion is closed. */
+/* The candidate whose id begins with text, in a pipeline with a valid name; the caller owns *out.
+ * CLI_OK, or an exit code after a message. */
+int cli_candidate_get(const struct cli_client *client, const char *pipeline, const char *text,
+                      json_t **out) MUST_USE;
+
+/* Request a promotion, and return the exit code. Takes ownership of body. While the cluster has no
+ * leader, the request is repeated for up to 15 s. key: idempotency key, NULL: generate one;
+ * wait_ms: how long to wait until the promotion is closed. results: a list that gets the promotion;
+ * NULL: print it. */
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
-                          uint64_t wait_ms) MUST_USE;
-
-/* The actions of other files, for the table in promotions.c. */
-extern const struct cli_action cli_promote_action;
-extern const struct cli_action cli_approve_action, cli_reject_action, cli_override_action,
-    cli_cancel_action;
+                          uint64_t wait_ms, json_t *results) MUST_USE;
 
 #endif

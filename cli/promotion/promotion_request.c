@@ -4,11 +4,11 @@
 #include "base/controls.h"
 #include "base/json.h"
 #include "base/random.h"
-#include "base/text/letters.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/promotion/ids.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -18,10 +18,9 @@
 /* Requests for a promotion. Each carries an idempotency key, so that repeating it while the cluster
  * has no leader cannot create a second promotion. */
 
-#define PROGRESS_SIZE 160
-#define RETRY_MS      15000
-#define POLL_US       500000
-#define KEY_HEX_MAX   33
+#define RETRY_MS    15000
+#define POLL_US     500000
+#define KEY_HEX_MAX 33
 
 /* Is the image still being fetched from another registry? Reports each new state once. */
 static bool is_fetching(const struct cli_reply *reply, char shown[256])
@@ -98,28 +97,20 @@ static json_t *promotion_of(const struct cli_reply *reply)
  * document. */
 static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
-    uint64_t end = clock_monotonic_ms() + wait_ms;
-    char path[128], shown[64] = "", line[4096];
-    bool is_terminal = isatty(STDERR_FILENO) == 1, has_failed = false;
+    const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
+    uint64_t began_ms = clock_monotonic_ms();
+    bool has_failed = false;
 
-    if (!cli_promotion_path(cli_text(*promotion, "id"), "", path, sizeof path)) {
+    if (!cli_is_id(cli_text(*promotion, "id"))) {
         return;
     }
-    while (!cli_promotion_is_closed(*promotion) && clock_monotonic_ms() < end) {
+    while (!cli_promotion_is_closed(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
         struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
-        const char *state = cli_text(*promotion, "state");
+        const char *waits = CLI_PROMOTION_WAITS(*promotion);
         struct cli_reply reply;
 
-        snprintf(line, sizeof line, "%s: %s", state, cli_text(*promotion, "summary"));
-        controls_hide(line);
-        if (is_terminal) {
-            line[PROGRESS_SIZE - 1] = '\0'; /* The whole summary follows when the wait ends. */
-            letters_mark_cut(line, PROGRESS_SIZE);
-            cli_progress("%s", line);
-        } else if (strcmp(shown, state) != 0) {
-            fprintf(stderr, "%s\n", line);
-            snprintf(shown, sizeof shown, "%s", state);
-        }
+        progress_wait(began_ms, "%.*s waits for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
+                      waits[0] != '\0' ? waits : "its commit");
         usleep(POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
         if (!has_failed && reply.status == 200 && reply.body != NULL) {
@@ -128,9 +119,7 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
         }
         cli_reply_release(&reply);
     }
-    if (is_terminal) {
-        cli_progress("%s", "");
-    }
+    progress_wait_end();
 }
 
 /* A key that was used before returns the old promotion, whatever its state is now. */
@@ -143,7 +132,7 @@ static void report_repeat(const json_t *promotion, const char *key)
 }
 
 static int show_end(const struct cli_client *client, const struct cli_reply *reply,
-                    uint64_t wait_ms, bool is_dry_run)
+                    uint64_t wait_ms, bool is_dry_run, json_t *results)
 {
     json_t *promotion = promotion_of(reply);
     int code;
@@ -155,9 +144,8 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     if (wait_ms > 0 && !is_dry_run) {
         wait_for(client, wait_ms, &promotion);
     }
-    if (cli_wants_data()) {
-        json_dumpf(promotion, stdout, JSON_INDENT(2));
-        printf("\n");
+    if (results != NULL) {
+        json_array_append(results, promotion);
     } else {
         cli_promotion_print(promotion);
     }
@@ -170,7 +158,7 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
 }
 
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
-                          uint64_t wait_ms)
+                          uint64_t wait_ms, json_t *results)
 {
     bool is_dry_run = json_is_true(json_object_get(body, "dry_run"));
     struct cli_reply reply = {0};
@@ -186,7 +174,7 @@ int cli_promotion_request(const struct cli_client *client, json_t *body, const c
         report_repeat(promotion_of(&reply), key);
     }
     if (code == CLI_OK) {
-        code = show_end(client, &reply, wait_ms, is_dry_run);
+        code = show_end(client, &reply, wait_ms, is_dry_run, results);
     }
     cli_reply_release(&reply);
     return code;

@@ -1,11 +1,9 @@
-/* `caisson promotions`, `promotion show` and `why`, and the list of all commands about
- * promotions. */
-
 #include "base/bytes.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
+#include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -14,63 +12,80 @@
 #include <stdio.h>
 #include <string.h>
 
-#define EXIT_CODES                                                                                 \
-    "\nExit codes: 0 committed, 2 blocked or rejected, 3 waiting, 4 a tag moved, 5 no quorum.\n"
+/* `caisson promotion list`, `show`, `why` and `receipt`. view_promotion() (promotion/view.c) writes
+ * the members that they print; docs/openapi.yaml describes them. */
 
 static struct {
     const char *pipeline, *state;
 } given;
 
-static int run_show(const struct cli_args *args)
-{
-    char path[128];
+/* --- one promotion ---------------------------------------------------------------------------- */
 
-    return cli_promotion_path(args->items[0], "", path, sizeof path)
-               ? cli_get(args->client, path, cli_promotion_print)
-               : CLI_USAGE;
+static int get(const struct cli_args *args, enum cli_pick pick, const char *suffix,
+               void (*print)(const json_t *body))
+{
+    char id[CLI_ID_MAX];
+    int code = cli_promotion_find(args->client, args->items[0], pick, id);
+
+    return code != CLI_OK
+               ? code
+               : cli_get(args->client, CLI_PATH("/api/v1/promotions/%s%s", id, suffix), print);
 }
 
-/* Print the summary. The explanation of a rejected promotion lacks the person's name, so fetch
- * it. */
-static void print_end(const struct cli_client *client, const json_t *explanation)
+static int run_show(const struct cli_args *args)
 {
-    char path[128];
-    const struct cli_call call = {.method = "GET", .path = path};
-    struct cli_reply reply;
+    return get(args, CLI_PICK_LATEST, "", cli_promotion_print);
+}
 
-    if (strcmp(cli_text(explanation, "state"), "rejected") == 0 &&
-        cli_promotion_path(cli_text(explanation, "id"), "", path, sizeof path) &&
-        cli_send(client, &call, &reply) == CLI_OK) {
-        cli_promotion_print_summary(reply.body);
-        cli_reply_release(&reply);
-    } else {
-        cli_promotion_print_summary(explanation);
+static int run_receipt(const struct cli_args *args)
+{
+    return get(args, CLI_PICK_NONE, "/receipt", cli_print_data);
+}
+
+static void print_explanation(const struct cli_client *client, const char *id,
+                              const json_t *explanation)
+{
+    const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/promotions/%s", id)};
+    const char *state = cli_text(explanation, "state");
+    json_t *promotion = NULL;
+
+    cli_line("%s is %s", id, state);
+    printf("\n");
+    cli_promotion_print_gates(explanation);
+    /* The explanation of a rejected promotion lacks the person's name. */
+    if (strcmp(state, "rejected") == 0 && cli_fetch(client, &call, &promotion) == CLI_OK) {
+        explanation = promotion;
     }
+    cli_promotion_print_summary(explanation);
+    json_decref(promotion);
 }
 
 static int run_why(const struct cli_args *args)
 {
-    char path[128];
-    const struct cli_call call = {.method = "GET", .path = path};
-    struct cli_reply reply;
-    int code = cli_promotion_path(args->items[0], "/explain", path, sizeof path)
-                   ? cli_send(args->client, &call, &reply)
-                   : CLI_USAGE;
+    struct cli_call call = {.method = "GET"};
+    char id[CLI_ID_MAX];
+    json_t *explanation;
+    int code = cli_promotion_find(args->client, args->items[0], CLI_PICK_LATEST, id);
 
     if (code != CLI_OK) {
         return code;
     }
-    if (cli_wants_data()) {
-        cli_reply_print(&reply);
-    } else {
-        printf("%s is %s\n\n", cli_text(reply.body, "id"), cli_text(reply.body, "state"));
-        cli_promotion_print_gates(reply.body);
-        print_end(args->client, reply.body);
+    call.path = CLI_PATH("/api/v1/promotions/%s/explain", id);
+    code = cli_fetch(args->client, &call, &explanation);
+    if (code != CLI_OK) {
+        return code;
     }
-    code = cli_promotion_exit(reply.body);
-    cli_reply_release(&reply);
+    if (cli_wants_data() || cli_is_quiet()) {
+        cli_promotion_print(explanation);
+    } else {
+        print_explanation(args->client, id, explanation);
+    }
+    code = cli_promotion_exit(explanation);
+    json_decref(explanation);
     return code;
 }
+
+/* --- the list --------------------------------------------------------------------------------- */
 
 /* Add a filter to the path. Only names and states are valid. */
 static bool add_filter(char *path, size_t size, const char *key, const char *value)
@@ -90,22 +105,53 @@ static bool add_filter(char *path, size_t size, const char *key, const char *val
     return true;
 }
 
-static void image_cell(struct cli_table *table, const json_t *items)
+static void image_cell(struct cli_table *table, const json_t *promotion)
+{
+    const char *kind = cli_text(promotion, "kind");
+    bool is_special = strcmp(kind, "rollback") == 0 || strcmp(kind, "sync") == 0;
+
+    cli_table_cell(table, "%s%s%s", CLI_PROMOTION_IMAGE(promotion), is_special ? " " : "",
+                   is_special ? kind : "");
+}
+
+static void waits_cell(struct cli_table *table, const json_t *promotion)
+{
+    cli_table_cell(table, "%s", CLI_PROMOTION_WAITS(promotion));
+}
+
+static void print_list(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"PROMOTION", "id"},
+        {"IMAGE", .cell = image_cell},
+        {"STATE", "state"},
+        {"AGE", "created", cli_cell_age},
+        {"WAITS FOR", .cell = waits_cell},
+        {"BY", "requester"},
+        {"REASON", "reason"},
+        {0},
+    };
+    const json_t *list = json_object_get(body, "promotions");
+
+    cli_ids_shorten(list, "id", CLI_ID_SHORT);
+    cli_table_list(columns, list);
+}
+
+static void target_cell(struct cli_table *table, const json_t *items)
 {
     cli_table_cell(table, "%s%s", cli_text(json_array_get(items, 0), "target"),
                    json_array_size(items) > 1 ? ", ..." : "");
 }
 
-/* view_promotion() (promotion/view.c) writes the members that these commands print;
- * docs/openapi.yaml describes them. */
-static void print_list(const json_t *body)
+/* Scripts count the columns of `caisson promotions`. */
+static void print_released_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"PROMOTION", "id"},
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
-        {"IMAGE", "items", image_cell},
+        {"IMAGE", "items", target_cell},
         {"ASKED BY", "requester"},
         {0},
     };
@@ -142,14 +188,15 @@ static int run_list(const struct cli_args *args)
     int code;
 
     if (given.state != NULL && !view_state_is_known(bytes_of_string(given.state))) {
-        return cli_fail(CLI_USAGE, "'%.64s' is not a state: see caisson promotions --help",
+        return cli_fail(CLI_USAGE, "'%.64s' is not a state: see caisson promotion list --help",
                         given.state);
     }
     if (!add_filter(path, sizeof path, "pipeline", given.pipeline) ||
         !add_filter(path, sizeof path, "state", given.state)) {
         return CLI_USAGE;
     }
-    code = cli_show(args->client, &call, print_list, judge_list);
+    code = cli_show(args->client, &call,
+                    args->spelling == CLI_NEW ? print_list : print_released_list, judge_list);
     if (code != NOTHING) {
         return code;
     }
@@ -158,89 +205,47 @@ static int run_list(const struct cli_args *args)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define DECIDE_OPTIONS                                                                             \
-    "\n"                                                                                           \
-    "  --comment TEXT   kept with the decision\n"                                                  \
-    "  --plan HASH      decide only if this is still the plan (default: the one shown)\n"          \
-    "\nExit codes: 0 recorded, 2 not allowed, 4 changed meanwhile, 5 no quorum.\n"
+#define WHICH_HELP                                                                                 \
+    "\nPROMOTION is an id or its start, or an image. An image stands for its open\n"               \
+    "promotion, or else for its latest.\n"
+#define WHY_HELP(name)                                                                             \
+    "Usage: caisson " name " PROMOTION\n" WHICH_HELP PROMOTION_EXIT_CODES "\nExamples:\n"          \
+    "  caisson " name " test/shop/web:1.4.2\n"                                                     \
+    "  caisson " name " 01KAEXAMP1E000\n"
+
+static const struct cli_action list_action = {
+    run_list, {0, 0, "this command takes no names"}, list_options};
+static const struct cli_action why_action = {run_why, ONE_PROMOTION};
+static const struct cli_action receipt_action = {
+    run_receipt, {1, 1, "name one promotion by its id: see caisson promotion list"}};
 
 const struct cli_command cli_promotion_commands[] = {
-    {"promote", CLI_KEPT, "request the promotion of images to the next stage",
-     "Usage: caisson promote IMAGE... --to STAGE [OPTIONS]\n"
+    {"promotion list", CLI_NEW, "list promotions, and what they wait for",
+     "Usage: caisson promotion list [OPTIONS]\n"
      "\n"
-     "IMAGE is REPOSITORY:TAG or REPOSITORY@DIGEST of the previous stage. All images move\n"
-     "together, with everything attached to them, or none does.\n"
-     "\n"
-     "  --to STAGE         the target stage\n"
-     "  --pipeline NAME    default: the pipeline that has the repository\n"
-     "  --set FILE         a release set, instead of IMAGE: YAML with \"images\", a list of\n"
-     "                     IMAGEs or of objects {repo, tag or digest, tags, channels}; pipeline,\n"
-     "                     reason\n"
-     "  --candidate ID     a candidate of caisson candidates, with its tags, instead of IMAGE\n"
-     "  --answer Q=TEXT    an answer for the stage's checklist; may be repeated\n"
-     "  --tag TAG          a tag to set in the stage (default: the tag of IMAGE); may be\n"
-     "                     repeated\n"
-     "  --reason TEXT      shown to the approvers\n"
-     "  --wait TIME        how long to wait for the result, such as 90s or 10m\n"
-     "  --evidence         only bring new attachments of images that the stage has already\n"
-     "  --dry-run          show the plan and its gates, and change nothing\n"
-     "  --key KEY          Idempotency-Key: the same key gives the same promotion\n"
-     "\n"
-     "Examples:\n"
-     "  caisson promote dev/shop/web:1.4.2 --to test --wait 1m\n"
-     "  caisson promote test/shop/web:1.4.2 test/shop/api:2.0.1 --to prod --reason CHG-1042\n"
-     "  caisson promote test/shop/web:1.4.2 --to prod --tag stable --dry-run\n"
-     "  caisson promote test/shop/web:1.4.2 --to prod --evidence\n"
-     "  caisson promote --set release.yaml --to prod --wait 10m\n" EXIT_CODES,
-     &cli_promote_action},
-    {"promotions", CLI_KEPT, "list promotions",
-     "Usage: caisson promotions [--pipeline NAME] [--state STATE]\n"
-     "\n"
-     "  --pipeline NAME    only promotions of this pipeline\n"
-     "  --state STATE      evaluating, awaiting_approval, blocked, ready, committed, rejected,\n"
-     "                     cancelled, superseded or open (any of the first four)\n"
-     "\n"
-     "Examples:\n"
-     "  caisson promotions --state open\n"
-     "  caisson promotions --pipeline shop -o json\n",
-     CLI_ACTION(run_list, {0, 0, "this command takes no names"}, list_options)},
-    {"promotion show", CLI_KEPT, "show one promotion",
-     "Usage: caisson promotion show ID\n\nExample:\n"
-     "  caisson promotion show 01KAEXAMP1E0000000000000AB\n",
-     CLI_ACTION(run_show, ONE_PROMOTION)},
-    {"promotion cancel", CLI_KEPT, "cancel a promotion",
-     "Usage: caisson promotion cancel ID [--comment TEXT]\n\nExample:\n"
-     "  caisson promotion cancel 01KAEXAMP1E0000000000000AB --comment 'wrong build'\n",
-     &cli_cancel_action},
-    {"why", CLI_KEPT, "show why a promotion has not happened, and the remedy",
-     "Usage: caisson why ID\n\nExample:\n"
-     "  caisson why 01KAEXAMP1E0000000000000AB\n" EXIT_CODES,
-     CLI_ACTION(run_why, ONE_PROMOTION)},
-    {"approve", CLI_KEPT, "approve a promotion",
-     "Usage: caisson approve ID [OPTIONS]\n"
-     "\nShows what moves, then approves exactly that plan.\n" DECIDE_OPTIONS "\nExample:\n"
-     "  caisson approve 01KAEXAMP1E0000000000000AB --comment 'tests are green'\n",
-     &cli_approve_action},
-    {"reject", CLI_KEPT, "reject a promotion, for good",
-     "Usage: caisson reject ID [OPTIONS]\n" DECIDE_OPTIONS "\nExample:\n"
-     "  caisson reject 01KAEXAMP1E0000000000000AB --comment 'not before Monday'\n",
-     &cli_reject_action},
-    {"override", CLI_KEPT, "override gates of a promotion, together with a second person",
-     "Usage: caisson override ID --gate GATE... --reason TEXT [OPTIONS]\n"
-     "\n"
-     "Break-glass, for two or more people: as many as the stage's \"override\" demands have to "
-     "run\n"
-     "this command. An override is valid for the plan shown, expires, and stays on record. It\n"
-     "never overrides mandatory gates, freezes, quarantines, missing copies and moved tags.\n"
-     "\n"
-     "  --gate GATE     id of the gate, as caisson why shows it; may be repeated\n"
-     "  --reason TEXT   kept in the audit trail\n"
-     "  --ttl TIME      time until it expires, such as 30m; default: the most that the stage\n"
-     "                  allows\n"
-     "  --plan HASH     only if this is still the plan (default: the one shown)\n"
-     "\nExit codes: 0 recorded, 2 not allowed, 4 changed meanwhile, 5 no quorum.\n"
+     "  --pipeline NAME   only promotions of this pipeline\n"
+     "  --state STATE     evaluating, awaiting_approval, blocked, ready, committed,\n"
+     "                    rejected, cancelled, superseded or open (the first four)\n"
      "\nExample:\n"
-     "  caisson override 01KAEXAMP1E0000000000000AB --gate soak --reason 'incident 1042'\n",
-     &cli_override_action},
+     "  caisson promotion list --state open\n",
+     &list_action},
+    {"promotion show", CLI_KEPT, "show a promotion with its images and gates",
+     "Usage: caisson promotion show PROMOTION\n" WHICH_HELP "\nExample:\n"
+     "  caisson promotion show 01KAEXAMP1E000\n",
+     CLI_ACTION(run_show, ONE_PROMOTION)},
+    {"promotion why", CLI_NEW, "show what a promotion waits for, and the remedy",
+     WHY_HELP("promotion why"), &why_action},
+    {"why", CLI_KEPT, "show what a promotion waits for, and the remedy", WHY_HELP("why"),
+     &why_action},
+    {"promotion receipt", CLI_NEW, "print the signed statement about a promotion",
+     "Usage: caisson promotion receipt ID\n"
+     "\n"
+     "A DSSE envelope with an in-toto statement about a committed promotion: subjects,\n"
+     "plan, approvals, results of the gates. keyid is the cluster's Ed25519 key.\n"
+     "\nExample:\n"
+     "  caisson promotion receipt 01KAEXAMP1E000 > receipt.json\n",
+     &receipt_action},
+    CLI_OLD_SPELLING("promotions", "promotion list", "", &list_action),
+    CLI_OLD_SPELLING("receipt", "promotion receipt", "", &receipt_action),
     {0},
 };

@@ -163,7 +163,7 @@ static void explain_freeze(const struct decision *decision, struct buffer *becau
         clock_format(hold.until_ms, until);
         buffer_print(way_out, "wait until %s, or as an administrator: ", until);
     }
-    buffer_print(way_out, "caisson freeze lift " BYTES_FMT, BYTES_ARG(hold.id));
+    buffer_print(way_out, "caisson hold delete " BYTES_FMT, BYTES_ARG(hold.id));
 }
 
 static void explain_immutability(const struct decision *decision, struct buffer *because,

@@ -79,7 +79,7 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
     held = cli("freeze", "prod", "--pipeline", name, "--reason", "test", "-o", "json")
     hold = json.loads(held.stdout)["id"]
     wrong = cli("quarantine", "lift", hold)
-    assert wrong.returncode == 64 and f"caisson freeze lift {hold}" in wrong.stderr, wrong
+    assert wrong.returncode == 64 and f"caisson hold delete {hold}" in wrong.stderr, wrong
     assert cli("freeze", "lift", hold).returncode == 0
 
 

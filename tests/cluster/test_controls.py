@@ -39,7 +39,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     digest = digest_at(cluster, f"dev/{name}/web", "1.0")
     waiting = ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
     missing = gate(waiting, "STATUS_MISSING")
-    assert "status-check" in missing["fix"], missing
+    assert "check create" in missing["fix"], missing
 
     done = run("status-check", digest, "--context", "e2e", "--state", "failure",
                "--url", "https://ci.example/1", env=client(cluster, 3))
@@ -104,7 +104,8 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
     assert whole in stopped.error()[1] and whole in promotion["summary"], stopped
-    assert whole in run("why", promotion["id"], env=client(cluster, 2)).stdout
+    shown = run("why", promotion["id"], env=client(cluster, 2)).stdout
+    assert shown.count(reason) == 1 and gate(stopped, "QUARANTINED")["fix"] in shown, shown
 
     done = run("quarantine", "lift", image, env=client(cluster, 2))
     assert done.returncode == 0 and done.stdout.count("is lifted") == 2, done
@@ -137,9 +138,9 @@ def test_why_names_every_image_that_misses_a_check(cluster, run, is_part):
         return [shlex.split(line.split("has to run: caisson ")[1])
                 for line in shown.splitlines() if "-> " in line]
 
-    assert [command[1] for command in commands()] == list(digests.values())
+    assert [command[2] for command in commands()] == list(digests.values())
     assert run(*commands()[1], env=client(cluster, 1)).returncode == 0
-    assert [command[1] for command in commands()] == [digests["api"], digests["web"]]
+    assert [command[2] for command in commands()] == [digests["api"], digests["web"]]
     for command in commands():
         assert run(*command, env=client(cluster, 1)).returncode == 0
     done = cluster.call(3, f"{API}/promotions/{promotion}?wait=20")

@@ -96,7 +96,8 @@ static enum error read_repository(struct api_call *call, struct environment_part
         !exchange_may_in(call->exchange, call->txn, ACTION_PULL, part->only) ||
         catalog_repository_exists(call->txn, part->only) != OK) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "stage %s has no repository " BYTES_FMT " that you may read: see caisson env",
+                    "stage %s has no repository " BYTES_FMT
+                    " that you may read: see caisson stage show",
                     part->stage->name, BYTES_ARG(named));
     }
     return OK;

@@ -166,7 +166,7 @@ static enum error freeze_post(struct api_call *call)
      * given, too, the log checks the stage. */
     if (hold.stage.size > 0 && hold.pipeline.size == 0 && !stage_exists(call->txn, hold.stage)) {
         return fail(call->why, ERROR_INVALID,
-                    "no pipeline has a stage \"" BYTES_FMT "\": see caisson pipeline list",
+                    "no pipeline has a stage \"" BYTES_FMT "\": see caisson stage list",
                     BYTES_ARG(hold.stage));
     }
     write_hold(call, hold, now_ms);

@@ -70,14 +70,14 @@ static enum error survey_then(struct survey *survey, const struct stage *stage,
         return fail(survey->call->why, ERROR_INVALID,
                     BYTES_FMT ":" BYTES_FMT " cannot go back to %.19s, which was pushed "
                               "there and never promoted: promote that image, and roll "
-                              "back other images one by one (--image)",
+                              "back other images one by one (--repository)",
                     BYTES_ARG(repository), BYTES_ARG(tag), digest);
     } else if (effect == ROLLBACK_FAILS) {
         digest_format(&interval->digest, digest);
         return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
                     BYTES_FMT ":" BYTES_FMT " cannot go back to %.19s, which the stage no "
                               "longer has (see its keepRevisions): choose a later "
-                              "revision, or roll back other images one by one (--image)",
+                              "revision, or roll back other images one by one (--repository)",
                     BYTES_ARG(repository), BYTES_ARG(tag), digest);
     }
     return OK;
@@ -108,7 +108,7 @@ static enum error survey_newer(struct survey *survey, const struct environment_p
             return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
                         BYTES_FMT ":" BYTES_FMT " cannot go back: its image of that time is gone, "
                                   "and was cut from the history: choose a later revision, or roll "
-                                  "back other images one by one (--image)",
+                                  "back other images one by one (--repository)",
                         BYTES_ARG(repository), BYTES_ARG(name));
         }
     }

@@ -35,7 +35,7 @@ const stage = {
                     rows.length > 0 ? table(['image', 'version', 'updated'], rows.map((row) => stageRow(row, next)))
                         : h('p', {}, 'None.'),
                     nextPage(place, last),
-                    isCut && h('p', {class: 'soft'}, 'There are more, which ', code('caisson env'), ' lists.')),
+                    isCut && h('p', {class: 'soft'}, 'There are more, which ', code('caisson stage show'), ' lists.')),
                 section('Changes', revisions.length > 0 ? revisionTable(place, revisions)
                     : h('p', {}, 'No promotion yet.'), olderRevisions(place, revisions))),
             me.administrator && folded('Freeze this stage', freezeForm(pipeline, name))

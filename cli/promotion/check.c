@@ -1,0 +1,116 @@
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+/* `caisson check`: results of tests, which gates of the type "status" wait for. */
+
+static struct {
+    const char *context, *state, *url, *reason, *lifetime;
+} given;
+
+static void print_list(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"CONTEXT", "context"},
+        {"STATE", "state"},
+        {"REPORTER", "reporter"},
+        {"TIME", "time", cli_cell_time},
+        {"URL", "url"},
+        {"REASON", "description"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "statuses"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    struct cli_image image;
+    int code = cli_image_read(args->client, args->items[0], &image);
+
+    return code != CLI_OK
+               ? code
+               : cli_get(args->client, CLI_PATH("/api/v1/statuses?digest=%s", image.digest),
+                         print_list);
+}
+
+static int report(const struct cli_args *args, const char *digest)
+{
+    const struct cli_change change = {
+        .call = {.method = "POST",
+                 .path = "/api/v1/statuses",
+                 .body = json_pack("{s:s, s:s, s:s, s:s*, s:s*, s:s*}", "digest", digest, "context",
+                                   given.context, "state", given.state, "url", given.url,
+                                   "description", given.reason, "ttl", given.lifetime)},
+        .name = given.context,
+        .done = CLI_TEXT_OF("%.*s: %s is %s", args->spelling == CLI_NEW ? 19 : DIGEST_TEXT_MAX,
+                            digest, given.context, given.state)};
+
+    return cli_change(args, &change);
+}
+
+static int run_create(const struct cli_args *args)
+{
+    struct cli_image image;
+    int code;
+
+    if (given.context == NULL || given.state == NULL) {
+        return cli_fail(CLI_USAGE, "a report needs both --context and --state");
+    }
+    code = cli_image_read(args->client, args->items[0], &image);
+    return code != CLI_OK ? code : report(args, image.digest);
+}
+
+static int run_list_or_create(const struct cli_args *args)
+{
+    return given.context == NULL && given.state == NULL ? run_list(args) : run_create(args);
+}
+
+#define ONE_IMAGE {1, 1, "name one image: REPOSITORY:TAG, or its digest"}
+#define REPORT_OPTIONS                                                                             \
+    CLI_OPTION("--context", given.context), CLI_OPTION("--state", given.state),                    \
+        CLI_OPTION("--url", given.url)
+
+static const struct cli_option options[] = {
+    REPORT_OPTIONS,
+    CLI_OPTION("--reason", given.reason),
+    CLI_OPTION("--for", given.lifetime),
+    {0},
+};
+
+static const struct cli_option released_options[] = {
+    REPORT_OPTIONS,
+    CLI_OPTION("--description", given.reason),
+    CLI_OPTION("--ttl", given.lifetime),
+    {0},
+};
+
+const struct cli_command cli_check_commands[] = {
+    {"check list", CLI_NEW, "list the checks that were reported for an image",
+     "Usage: caisson check list IMAGE\n"
+     "\nExample:\n"
+     "  caisson check list test/shop/web:1.4.2\n",
+     CLI_ACTION(run_list, ONE_IMAGE)},
+    {"check create", CLI_NEW, "report the result of a check for an image",
+     "Usage: caisson check create IMAGE --context NAME --state STATE [OPTIONS]\n"
+     "\n"
+     "  --context NAME   the check, such as e2e\n"
+     "  --state STATE    pending, success, failure or error\n"
+     "  --url URL        its log\n"
+     "  --reason TEXT    what it found\n"
+     "  --for DURATION   how long the report is valid, such as 24h\n"
+     "\n"
+     "You are the reporter; a gate of type status lists those that it accepts. The\n"
+     "report replaces your last one for this check. It belongs to the image's digest:\n"
+     "if the tag may have moved since the test, name the digest that was tested.\n"
+     "\nExample:\n"
+     "  caisson check create test/shop/web:1.4.2 --context e2e --state success\n",
+     CLI_ACTION(run_create, ONE_IMAGE, options, .changes = true)},
+    CLI_OLD_SPELLING("status-check", "check create", "",
+                     CLI_ACTION(run_list_or_create, ONE_IMAGE, released_options, .changes = true)),
+    {0},
+};

@@ -1,0 +1,537 @@
+#include "base/bytes.h"
+#include "base/escape.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/promotion/ids.h"
+#include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_argument.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "store/catalog/repositories/digests.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson hold`, and its two common cases: `stage freeze` and `image quarantine`. */
+
+static struct {
+    const char *stage, *pipeline, *repositories, *reason, *until, *duration;
+    bool all, blocks_pull;
+} given;
+
+static bool has(const json_t *hold, const char *key, const char *value)
+{
+    return strcmp(cli_text(hold, key), value) == 0;
+}
+
+/* Fetch the holds, and pass their list to the next step. */
+static int with_holds(const struct cli_args *args,
+                      int (*next)(const struct cli_args *args, const json_t *holds))
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/holds"};
+    json_t *answer;
+    int code = cli_fetch(args->client, &call, &answer);
+
+    code = code != CLI_OK ? code : next(args, json_object_get(answer, "holds"));
+    json_decref(answer);
+    return code;
+}
+
+/* The holds whose member begins with prefix; the caller owns the list. */
+static json_t *holds_by(const json_t *holds, const char *key, const char *prefix)
+{
+    json_t *matches = json_array(), *hold;
+    size_t i;
+
+    json_array_foreach(holds, i, hold)
+    {
+        if (strncmp(cli_text(hold, key), prefix, strlen(prefix)) == 0) {
+            json_array_append(matches, hold);
+        }
+    }
+    return matches;
+}
+
+static int refuse_several(const char *text, const json_t *matches)
+{
+    const json_t *hold;
+    size_t i;
+
+    cli_note("%s fits several holds; name one of them:", text);
+    json_array_foreach(matches, i, hold)
+    {
+        cli_note("  %s  %s: %s", cli_text(hold, "id"), cli_text(hold, "kind"),
+                 cli_text(hold, "reason"));
+    }
+    return CLI_USAGE;
+}
+
+/* CLI_OK if exactly one hold has an id with this prefix. */
+static int check_one(const char *prefix, const json_t *matches)
+{
+    if (json_array_size(matches) == 0) {
+        return cli_fail(CLI_FAILED, "there is no hold %s: see caisson hold list", prefix);
+    }
+    return json_array_size(matches) == 1 ? CLI_OK : refuse_several(prefix, matches);
+}
+
+/* --- list, show ------------------------------------------------------------------------------- */
+
+static void scope_cell(struct cli_table *table, const json_t *hold)
+{
+    static const char *const parts[] = {"digest", "pipeline", "stage", "repositories"};
+    char scope[512] = "";
+    size_t used = 0;
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0] && used < sizeof scope; i++) {
+        const char *part = cli_text(hold, parts[i]);
+
+        if (part[0] != '\0') {
+            used += (size_t)snprintf(scope + used, sizeof scope - used, "%s%s", used > 0 ? " " : "",
+                                     part);
+        }
+    }
+    cli_table_cell(table, "%s", used > 0 ? scope : "everything");
+}
+
+static void stops_cell(struct cli_table *table, const json_t *hold)
+{
+    cli_table_cell(table, "%s",
+                   has(hold, "kind", "automatic")    ? "automatic promotions"
+                   : has(hold, "mode", "block-pull") ? "promotions and pulls"
+                                                     : "promotions");
+}
+
+static void print_list(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"ID", "id"},
+        {"KIND", "kind"},
+        {"SCOPE", .cell = scope_cell},
+        {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
+        {"BY", "by"},
+        {"REASON", "reason"},
+        {0},
+    };
+    const json_t *list = json_object_get(body, "holds");
+
+    if (json_array_size(list) == 0 && !cli_is_quiet()) {
+        printf("nothing is frozen or quarantined\n");
+        return;
+    }
+    cli_ids_shorten(list, "id", CLI_ID_SHORT);
+    cli_ids_shorten(list, "digest", CLI_DIGEST_SHORT);
+    cli_table_list(columns, list);
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, "/api/v1/holds", print_list);
+}
+
+static int show(const struct cli_args *args, const json_t *holds)
+{
+    static const struct cli_column fields[] = {
+        {"ID", "id"},
+        {"KIND", "kind"},
+        {"SCOPE", .cell = scope_cell},
+        {"STOPS", .cell = stops_cell},
+        {"SINCE", "since", cli_cell_time},
+        {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
+        {"BY", "by"},
+        {"REASON", "reason"},
+        {0},
+    };
+    json_t *matches = holds_by(holds, "id", args->items[0]);
+    int code = check_one(args->items[0], matches);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(json_array_get(matches, 0));
+    } else if (code == CLI_OK) {
+        cli_fields_print(fields, json_array_get(matches, 0));
+    }
+    json_decref(matches);
+    return code;
+}
+
+static int run_show(const struct cli_args *args)
+{
+    return with_holds(args, show);
+}
+
+/* --- create, freeze, quarantine --------------------------------------------------------------- */
+
+static void print_held(const json_t *body)
+{
+    const char *id = cli_text(body, "id");
+
+    if (cli_is_quiet()) {
+        cli_line("%s", id);
+    } else {
+        cli_line("%s %s is in force", cli_text(body, "kind"), id);
+        cli_line("lift it with: caisson hold delete %s", id);
+    }
+}
+
+/* body: the scope; taken over. */
+static int create(const struct cli_args *args, const char *path, json_t *body)
+{
+    char utc[CLOCK_TEXT_MAX];
+
+    if (given.reason == NULL) {
+        json_decref(body);
+        return cli_fail(CLI_USAGE, "--reason is needed: everyone who is stopped sees it");
+    }
+    /* Without its end, a hold would last for ever. */
+    if (body == NULL ||
+        json_object_update_new(body, json_pack("{s:s, s:s*, s:s*}", "reason", given.reason, "until",
+                                               cli_utc(given.until, utc), "for", given.duration)) !=
+            0) {
+        json_decref(body);
+        return cli_fail(CLI_USAGE, "names and texts have to be UTF-8");
+    }
+    return cli_change(args,
+                      &(struct cli_change){.call = {.method = "POST", .path = path, .body = body},
+                                           .print = print_held});
+}
+
+static int freeze(const struct cli_args *args, const char *stage, const char *pipeline)
+{
+    return create(args, "/api/v1/holds",
+                  json_pack("{s:s*, s:s*, s:s*}", "stage", stage, "pipeline", pipeline,
+                            "repositories", given.repositories));
+}
+
+static int run_create(const struct cli_args *args)
+{
+    const char *stage = args->n == 1 ? args->items[0] : given.stage;
+
+    if (stage == NULL && given.pipeline == NULL && given.repositories == NULL && !given.all) {
+        return cli_usage(args);
+    }
+    return freeze(args, stage, given.pipeline);
+}
+
+static int run_freeze(const struct cli_args *args)
+{
+    char pipeline[CLI_NAME_MAX];
+    int code = cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
+
+    return code != CLI_OK ? code : freeze(args, args->items[0], pipeline);
+}
+
+static int run_quarantine(const struct cli_args *args)
+{
+    struct cli_image image;
+    int code = cli_image_read(args->client, args->items[0], &image);
+
+    return code != CLI_OK ? code
+                          : create(args, "/api/v1/quarantines",
+                                   json_pack("{s:s, s:s}", "digest", image.digest, "mode",
+                                             given.blocks_pull ? "block-pull" : "block-promotion"));
+}
+
+/* --- delete, unfreeze, unquarantine ----------------------------------------------------------- */
+
+static int lift_one(const struct cli_args *args, const char *id)
+{
+    struct cli_call call = {.method = "DELETE"};
+    json_t *answer = NULL;
+    struct buffer path;
+    int code;
+
+    buffer_init(&path, CLI_URL_MAX);
+    buffer_append_string(&path, "/api/v1/holds/");
+    escape_form(&path, bytes_of_string(id));
+    if (given.reason != NULL) {
+        buffer_append_string(&path, "?reason=");
+        escape_append(&path, bytes_of_string(given.reason));
+    }
+    call.path = buffer_string(&path);
+    code = args->is_dry_run ? cli_dry_run(args->client, &call, &answer)
+                            : cli_fetch(args->client, &call, &answer);
+    if (code == CLI_OK && !cli_wants_data()) {
+        cli_line("%s%s", id,
+                 cli_is_quiet()     ? ""
+                 : args->is_dry_run ? " would be lifted"
+                                    : " is lifted");
+    }
+    json_decref(answer);
+    buffer_release(&path);
+    return code;
+}
+
+/* Each hold takes a request of its own, but there is one result for all. */
+static int lift(const struct cli_args *args, const json_t *holds)
+{
+    json_t *changes = json_array(), *result = json_pack("{s:o}", "changes", changes);
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(holds) && code == CLI_OK; i++) {
+        json_t *hold = json_array_get(holds, i);
+
+        code = lift_one(args, cli_text(hold, "id"));
+        if (code == CLI_OK) {
+            json_array_append_new(changes, json_pack("{s:s, s:s, s:s, s:O}", "kind", "hold", "name",
+                                                     cli_text(hold, "id"), "action", "remove",
+                                                     "before", hold));
+        }
+    }
+    if (cli_wants_data() && json_array_size(changes) > 0) {
+        cli_print_data(result);
+    }
+    json_decref(result);
+    return code;
+}
+
+enum wanted { ANY_HOLD, NO_QUARANTINE, A_QUARANTINE };
+
+/* The end of a freeze must not end a quarantine, nor the other way round, since the id may be a
+ * typing error. */
+static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wanted wanted)
+{
+    const char *prefix = args->items[0];
+    json_t *matches = holds_by(holds, "id", prefix);
+    const json_t *hold = json_array_get(matches, 0);
+    int code = CLI_OK;
+
+    if (hold == NULL && strlen(prefix) == PROMOTION_ID_SIZE) {
+        /* The server tells a missing right from a missing hold. */
+        json_array_append_new(matches, json_pack("{s:s}", "id", prefix));
+    } else {
+        code = check_one(prefix, matches);
+    }
+    if (code == CLI_OK && hold != NULL && wanted != ANY_HOLD &&
+        has(hold, "kind", "quarantine") != (wanted == A_QUARANTINE)) {
+        code = cli_fail(CLI_USAGE, "this is a %s: caisson hold delete %s",
+                        wanted == A_QUARANTINE ? "freeze" : "quarantine", cli_text(hold, "id"));
+    }
+    code = code != CLI_OK ? code : lift(args, matches);
+    json_decref(matches);
+    return code;
+}
+
+static int delete_hold(const struct cli_args *args, const json_t *holds)
+{
+    return lift_by_id(args, holds, args->spelling == CLI_NEW ? ANY_HOLD : NO_QUARANTINE);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    return with_holds(args, delete_hold);
+}
+
+static bool have_one_digest(const json_t *holds)
+{
+    for (size_t i = 1; i < json_array_size(holds); i++) {
+        if (!has(json_array_get(holds, i), "digest",
+                 cli_text(json_array_get(holds, 0), "digest"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A digest may be in several quarantines, and is free only when all have ended. Its start is looked
+ * for in them, and not among images: it may be that of a layer, or of an image that is gone. */
+static int unquarantine(const struct cli_args *args, const json_t *holds)
+{
+    const char *text = args->items[0];
+    struct cli_image image;
+    struct bytes digits;
+    json_t *matches;
+    int code = CLI_OK;
+
+    if (cli_is_id(text)) {
+        return lift_by_id(args, holds, A_QUARANTINE);
+    }
+    if (digits_read(bytes_of_string(text), &digits)) {
+        snprintf(image.digest, sizeof image.digest, "sha256:" BYTES_FMT, BYTES_ARG(digits));
+    } else {
+        code = cli_image_read(args->client, text, &image);
+    }
+    if (code != CLI_OK) {
+        return code;
+    }
+    matches = holds_by(holds, "digest", image.digest);
+    if (json_array_size(matches) == 0) {
+        code = cli_fail(CLI_FAILED, "%s is not quarantined: see caisson hold list", text);
+    } else {
+        code = have_one_digest(matches) ? lift(args, matches) : refuse_several(text, matches);
+    }
+    json_decref(matches);
+    return code;
+}
+
+static int run_unquarantine(const struct cli_args *args)
+{
+    return with_holds(args, unquarantine);
+}
+
+static bool covers(const json_t *hold, const char *pipeline, const char *stage)
+{
+    return !has(hold, "kind", "quarantine") &&
+           (has(hold, "pipeline", "") || has(hold, "pipeline", pipeline)) &&
+           (has(hold, "stage", "") || has(hold, "stage", stage));
+}
+
+/* Is it a freeze of just this stage? One that names no pipeline is so only if no other has a stage
+ * of this name, which is known if the pipeline was found by it. */
+static bool is_freeze_of(const json_t *hold, const char *pipeline, const char *stage)
+{
+    return has(hold, "kind", "freeze") && has(hold, "stage", stage) &&
+           has(hold, "repositories", "") &&
+           (has(hold, "pipeline", pipeline) ||
+            (has(hold, "pipeline", "") && given.pipeline == NULL));
+}
+
+/* Name the other holds that stop promotions to the stage. True if one stops them all. */
+static bool report_others(const json_t *holds, const char *pipeline, const char *stage)
+{
+    bool is_frozen = false;
+    const json_t *hold;
+    size_t i;
+
+    json_array_foreach(holds, i, hold)
+    {
+        if (covers(hold, pipeline, stage) && !is_freeze_of(hold, pipeline, stage)) {
+            bool is_whole = has(hold, "kind", "freeze") && has(hold, "repositories", "");
+
+            cli_note("another hold %s %s: see caisson hold show %s",
+                     is_whole ? "freezes" : "may stop promotions to", stage, cli_text(hold, "id"));
+            is_frozen = is_frozen || is_whole;
+        }
+    }
+    return is_frozen;
+}
+
+static int unfreeze(const struct cli_args *args, const json_t *holds)
+{
+    const char *stage = args->items[0];
+    char pipeline[CLI_NAME_MAX];
+    json_t *matches, *hold;
+    size_t i;
+    int code = cli_pipeline_find(args->client, given.pipeline, stage, pipeline);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    matches = json_array();
+    json_array_foreach(holds, i, hold)
+    {
+        if (is_freeze_of(hold, pipeline, stage)) {
+            json_array_append(matches, hold);
+        }
+    }
+    code = json_array_size(matches) > 0
+               ? lift(args, matches)
+               : cli_fail(CLI_FAILED, "stage %s of %s has no freeze of its own", stage, pipeline);
+    json_decref(matches);
+    (void)fflush(stdout);
+    return report_others(holds, pipeline, stage) && code == CLI_OK ? CLI_BLOCKED : code;
+}
+
+static int run_unfreeze(const struct cli_args *args)
+{
+    return with_holds(args, unfreeze);
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+#define ONE_HOLD  {1, 1, "name one by its id: see caisson hold list", cli_is_id}
+#define ONE_IMAGE {1, 1, "name one image: REPOSITORY:TAG, or a digest"}
+#define NO_SCOPE  "say what to freeze: --stage, --pipeline, --repositories or --all"
+
+#define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
+#define REASON_OPTION   CLI_OPTION("--reason", given.reason)
+#define END_OPTIONS                                                                                \
+    REASON_OPTION, CLI_OPTION("--until", given.until), CLI_OPTION("--for", given.duration)
+#define END_HELP                                                                                   \
+    "  --reason TEXT        shown to everyone who is stopped\n"                                    \
+    "  --until TIME         when it ends, such as 2030-12-24T18:00:00Z\n"                          \
+    "  --for DURATION       how long it lasts, such as 4h\n"
+#define PIPELINE_HELP "  --pipeline NAME      needed only if several have a stage of this name\n"
+#define LIFT_HELP     "  --reason TEXT        kept in the audit trail\n"
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--stage", given.stage),
+    PIPELINE_OPTION,
+    CLI_OPTION("--repositories", given.repositories),
+    CLI_OPTION("--all", given.all),
+    END_OPTIONS,
+    {0},
+};
+static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {0}};
+static const struct cli_option quarantine_options[] = {
+    CLI_OPTION("--block-pull", given.blocks_pull), END_OPTIONS, {0}};
+static const struct cli_option unfreeze_options[] = {PIPELINE_OPTION, REASON_OPTION, {0}};
+static const struct cli_option lift_options[] = {REASON_OPTION, {0}};
+
+static const struct cli_action list_action = {run_list};
+static const struct cli_action delete_action = {run_delete, ONE_HOLD, lift_options,
+                                                .changes = true};
+static const struct cli_action quarantine_action = {run_quarantine, ONE_IMAGE, quarantine_options,
+                                                    .changes = true};
+static const struct cli_action unquarantine_action = {run_unquarantine, ONE_IMAGE, lift_options,
+                                                      .changes = true};
+
+const struct cli_command cli_hold_commands[] = {
+    {"hold list", CLI_NEW, "list freezes and quarantined images",
+     "Usage: caisson hold list\n\nExample:\n  caisson hold list\n", &list_action},
+    {"hold show", CLI_NEW, "show a freeze or a quarantine",
+     "Usage: caisson hold show ID\n\nExample:\n  caisson hold show 01KAEXAMP1E000\n",
+     CLI_ACTION(run_show, ONE_HOLD)},
+    {"hold create", CLI_NEW, "stop promotions of pipelines or repositories",
+     "Usage: caisson hold create --reason TEXT [OPTIONS]\n"
+     "\n"
+     "  --pipeline NAME      only in this pipeline\n"
+     "  --stage STAGE        only to the stages of this name\n"
+     "  --repositories GLOB  only these repositories, as source or target\n"
+     "  --all                everything\n" END_HELP "\n"
+     "For one stage there is caisson stage freeze, and for one image caisson image\n"
+     "quarantine.\n"
+     "\nExample:\n"
+     "  caisson hold create --pipeline shop --for 4h --reason 'incident 1042'\n",
+     CLI_ACTION(run_create, {0, 0, NO_SCOPE}, create_options, .changes = true)},
+    {"hold delete", CLI_NEW, "end a freeze or a quarantine",
+     "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP
+     "\nPromotions that it has stopped go on by themselves.\n"
+     "\nExample:\n  caisson hold delete 01KAEXAMP1E000\n",
+     &delete_action},
+    {"stage freeze", CLI_NEW, "stop promotions to a stage",
+     "Usage: caisson stage freeze STAGE --reason TEXT [OPTIONS]\n\n" END_HELP PIPELINE_HELP
+     "\nExample:\n  caisson stage freeze prod --for 4h --reason 'incident 1042'\n",
+     CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
+    {"stage unfreeze", CLI_NEW, "end the freezes of a stage",
+     "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP
+     "\nHolds with another scope stay, and are named; caisson hold delete ends them.\n"
+     "\nExit codes: 0 no longer frozen, 2 another hold still freezes it.\n"
+     "\nExample:\n  caisson stage unfreeze prod\n",
+     CLI_ACTION(run_unfreeze, ONE_STAGE, unfreeze_options, .changes = true)},
+    {"image quarantine", CLI_NEW, "block promotions of an image, or pulls, too",
+     "Usage: caisson image quarantine IMAGE --reason TEXT [OPTIONS]\n"
+     "\n"
+     "  --block-pull         refuse pulls, too\n" END_HELP "\n"
+     "It applies to the digest, in all repositories. IMAGE may also be the whole\n"
+     "digest of a config or a layer: every image that contains it is blocked.\n"
+     "\nExample:\n"
+     "  caisson image quarantine dev/shop/web:1.4.2 --reason CVE-2026-1111\n",
+     &quarantine_action},
+    {"image unquarantine", CLI_NEW, "end the quarantines of an image",
+     "Usage: caisson image unquarantine IMAGE [OPTIONS]\n\n" LIFT_HELP
+     "\nExample:\n  caisson image unquarantine dev/shop/web:1.4.2\n",
+     &unquarantine_action},
+    CLI_OLD_SPELLING("holds", "hold list", "", &list_action),
+    CLI_OLD_SPELLING("freeze", "stage freeze", "",
+                     CLI_ACTION(run_create, {0, 1, NO_SCOPE, cli_is_pipeline_name}, create_options,
+                                .changes = true)),
+    CLI_OLD_SPELLING("freeze lift", "hold delete", "", &delete_action),
+    CLI_OLD_SPELLING("quarantine", "image quarantine", "", &quarantine_action),
+    CLI_OLD_SPELLING("quarantine lift", "image unquarantine", "", &unquarantine_action),
+    {0},
+};

@@ -1,0 +1,218 @@
+#include "cli/promotion/ids.h"
+
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "cli/terminal.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PREFIX_MIN  4
+#define CHOICES_MAX 10
+
+bool cli_is_id(const char *text)
+{
+    size_t size = strspn(text, "0123456789ABCDEFGHJKMNPQRSTVWXYZ");
+
+    return text[size] == '\0' &&
+           (size == PROMOTION_ID_SIZE ||
+            (size >= PREFIX_MIN && size < PROMOTION_ID_SIZE && strspn(text, "0123456789") < size));
+}
+
+/* Does no start of this size belong to two different values? */
+static bool starts_differ(const json_t *list, const char *key, size_t size)
+{
+    json_t *seen = json_object();
+    bool differ = true;
+
+    for (size_t i = 0; i < json_array_size(list) && differ; i++) {
+        json_t *value = json_object_get(json_array_get(list, i), key);
+
+        if (json_string_length(value) >= size) {
+            const json_t *other = json_object_getn(seen, json_string_value(value), size);
+
+            differ = other == NULL || json_equal(other, value);
+            json_object_setn(seen, json_string_value(value), size, value);
+        }
+    }
+    json_decref(seen);
+    return differ;
+}
+
+void cli_ids_shorten(const json_t *list, const char *key, size_t size)
+{
+    if (terminal_columns(STDOUT_FILENO) == 0 || cli_is_quiet() || !starts_differ(list, key, size)) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *object = json_array_get(list, i);
+        const char *text = cli_text(object, key);
+
+        if (strlen(text) > size) {
+            json_object_set_new(object, key, json_stringn(text, size));
+        }
+    }
+}
+
+/* --- finding a promotion ---------------------------------------------------------------------- */
+
+/* matches: one at least. */
+static int choose(const char *text, const json_t *matches, char id[CLI_ID_MAX])
+{
+    const char *first = cli_text(json_array_get(matches, 0), "id");
+    size_t n = json_array_size(matches);
+
+    if (n == 1) {
+        snprintf(id, CLI_ID_MAX, "%s", first);
+        return cli_is_id(first) ? CLI_OK : cli_fail(CLI_FAILED, "the server's answer has no id");
+    }
+    cli_note("%s fits several promotions; name one of them:", text);
+    for (size_t i = 0; i < n && i < CHOICES_MAX; i++) {
+        const json_t *promotion = json_array_get(matches, i);
+
+        cli_note("  %s  %s  %s, by %s", cli_text(promotion, "id"), CLI_PROMOTION_IMAGE(promotion),
+                 cli_text(promotion, "state"), cli_text(promotion, "requester"));
+    }
+    if (n > CHOICES_MAX) {
+        cli_note("  and more");
+    }
+    return CLI_USAGE;
+}
+
+/* The list is in the order of the ids, so those with the prefix come right after it. */
+static int find_by_prefix(const struct cli_client *client, const char *prefix, json_t *matches)
+{
+    const struct cli_call call = {
+        .method = "GET", .path = "/api/v1/promotions", .after = prefix, .most = CHOICES_MAX + 1};
+    json_t *answer, *promotion;
+    int code = cli_fetch(client, &call, &answer);
+    size_t i;
+
+    json_array_foreach(json_object_get(answer, "promotions"), i, promotion)
+    {
+        if (strncmp(cli_text(promotion, "id"), prefix, strlen(prefix)) == 0) {
+            json_array_append(matches, promotion);
+        }
+    }
+    json_decref(answer);
+    return code == CLI_OK && json_array_size(matches) == 0
+               ? cli_fail(CLI_FAILED, "no promotion begins with %s: see caisson promotion list",
+                          prefix)
+               : code;
+}
+
+struct search {
+    struct cli_image image;
+    size_t most;
+    json_t *matches;
+};
+
+/* In its target a tag means the image that will get it, and not the one that has it now. */
+static bool is_item_of(const json_t *item, const struct cli_image *image)
+{
+    const json_t *tags = json_object_get(item, "tags");
+
+    if (image->tag[0] == '\0' || strcmp(cli_text(item, "target"), image->repository) != 0) {
+        return strcmp(cli_text(item, "digest"), image->digest) == 0;
+    }
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        if (strcmp(cli_text(json_array_get(tags, i), "name"), image->tag) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_promotion_of(const json_t *promotion, const struct cli_image *image)
+{
+    const json_t *items = json_object_get(promotion, "items");
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        if (is_item_of(json_array_get(items, i), image)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool search_page_cb(void *data, const json_t *page)
+{
+    struct search *search = data;
+    json_t *promotion;
+    size_t i;
+
+    json_array_foreach(json_object_get(page, "promotions"), i, promotion)
+    {
+        if (json_array_size(search->matches) < search->most &&
+            is_promotion_of(promotion, &search->image)) {
+            json_array_append(search->matches, promotion);
+        }
+    }
+    return json_array_size(search->matches) < search->most;
+}
+
+static int search_list(const struct cli_client *client, const char *query, struct search *search)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/promotions?%s&repository=%s", query, search->image.repository),
+        .page_cb = search_page_cb,
+        .data = search};
+
+    return cli_fetch(client, &call, NULL);
+}
+
+static int find_by_image(const struct cli_client *client, const char *text, enum cli_pick pick,
+                         json_t *matches)
+{
+    struct search search = {.most = CHOICES_MAX + 1, .matches = matches};
+    int code = cli_image_try(client, text, &search.image);
+
+    if (search.image.digest[0] != '\0' && strchr(text, '@') != NULL) {
+        search.image.tag[0] = '\0'; /* REPOSITORY:TAG@DIGEST means this digest and no other. */
+    }
+    code = code != CLI_OK ? code : search_list(client, "state=open", &search);
+    if (code == CLI_OK && json_array_size(matches) == 0 && pick == CLI_PICK_LATEST) {
+        search.most = 1;
+        code = search_list(client, "order=newest", &search);
+    }
+    return code == CLI_OK && json_array_size(matches) == 0
+               ? cli_fail(CLI_FAILED, "%s has no %spromotion: see caisson promotion list", text,
+                          pick == CLI_PICK_OPEN ? "open " : "")
+               : code;
+}
+
+int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
+                       char id[CLI_ID_MAX])
+{
+    bool is_id = cli_is_id(text);
+    json_t *matches;
+    int code;
+
+    if (is_id && strlen(text) == PROMOTION_ID_SIZE) {
+        memcpy(id, text, CLI_ID_MAX);
+        return CLI_OK;
+    }
+    if (!is_id && pick == CLI_PICK_NONE) {
+        return cli_fail(CLI_USAGE, "'%.64s' is not a promotion id: see caisson promotion list",
+                        text);
+    }
+    if (!is_id && strpbrk(text, ":@") == NULL && text[strspn(text, "0123456789abcdef")] != '\0') {
+        return cli_fail(CLI_USAGE,
+                        "'%.64s' is not a promotion id, nor an image such as test/web:1.0: see "
+                        "caisson promotion list",
+                        text);
+    }
+    matches = json_array();
+    code = is_id ? find_by_prefix(client, text, matches)
+                 : find_by_image(client, text, pick, matches);
+    code = code != CLI_OK ? code : choose(text, matches, id);
+    json_decref(matches);
+    return code;
+}

@@ -1,0 +1,360 @@
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/text/duration.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_argument.h"
+#include "cli/report.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/name.h"
+
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson stage rollback`. The server says which tags would go back; a promotion of the kind
+ * "rollback" then moves them, through the stage's gates and rules. */
+
+static struct {
+    const char *pipeline, *revision, *repository, *reason, *wait, *key;
+} given;
+
+struct rollback_request {
+    const struct cli_client *client;
+    const char *stage, *revision; /* The number to go back to. */
+    char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_revision[24];
+    uint64_t wait_ms;
+    enum cli_spelling spelling;
+    bool is_dry_run;
+};
+
+/* --- the revision before ---------------------------------------------------------------------- */
+
+/* Did it set a tag to another image? Some revisions only bring attachments, or the same again. */
+static bool moved_tag(const json_t *revision)
+{
+    size_t size = given.repository != NULL ? strlen(given.repository) : 0;
+    const char *name;
+    json_t *move;
+
+    json_object_foreach(json_object_get(revision, "moved"), name, move)
+    {
+        if ((size == 0 || (strncmp(name, given.repository, size) == 0 && name[size] == ':')) &&
+            strcmp(cli_text(move, "from"), cli_text(move, "to")) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool history_page_cb(void *data, const json_t *page)
+{
+    const json_t *revisions = json_object_get(page, "revisions");
+    int64_t *last = data;
+
+    for (size_t i = 0; i < json_array_size(revisions) && *last == 0; i++) {
+        if (moved_tag(json_array_get(revisions, i))) {
+            *last = json_member_int(json_array_get(revisions, i), "revision", 0);
+        }
+    }
+    return *last == 0;
+}
+
+/* The revision before the last one that moved a tag of the stage, or of the repository. */
+static int find_revision(struct rollback_request *request)
+{
+    const char *what = given.repository != NULL ? given.repository : request->stage;
+    int64_t last = 0;
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
+                                                   request->stage, request->pipeline),
+                                  .page_cb = history_page_cb,
+                                  .data = &last};
+    int code = cli_fetch(request->client, &call, NULL);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (last <= 1) {
+        return cli_fail(CLI_FAILED, "%s has no earlier revision: see caisson stage history %s",
+                        what, request->stage);
+    }
+    snprintf(request->found_revision, sizeof request->found_revision, "%lld", (long long)last - 1);
+    request->revision = request->found_revision;
+    cli_note("revision %lld last changed %s: going back to %s", (long long)last, what,
+             request->revision);
+    return CLI_OK;
+}
+
+/* --- the promotions --------------------------------------------------------------------------- */
+
+/* The tags that the rollback restores, by repository. The caller owns *out. Nodes of earlier
+ * versions only know "changed", and their answer has no "rollback". */
+static int get_tags(const struct rollback_request *request, json_t **out)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/environments/%s?pipeline=%s%s&changed=true&rollback=true%s%s",
+                         request->stage, request->pipeline, request->instant,
+                         given.repository != NULL ? "&repository=" : "",
+                         given.repository != NULL ? given.repository : "")};
+    int code = cli_fetch(request->client, &call, out);
+
+    if (code == CLI_OK && json_object_get(*out, "rollback") == NULL &&
+        (given.repository != NULL || !json_is_true(json_object_get(*out, "is_changed_only")))) {
+        return cli_fail(CLI_FAILED,
+                        "%s is of an earlier version that cannot plan this rollback: "
+                        "ask an upgraded node",
+                        request->client->server);
+    }
+    return code;
+}
+
+/* The item of this image, created if need be. An item has a limited number of tags, so an image can
+ * have several. open: the last item of each digest in this repository. */
+static json_t *item_for(json_t *items, json_t *open, const char *repository, const char *digest)
+{
+    json_t *item = json_object_get(open, digest);
+
+    if (json_array_size(json_object_get(item, "tags")) >= PROMOTION_TAGS_MAX || item == NULL) {
+        item = json_pack("{s:s, s:s, s:[]}", "repo", repository, "digest", digest, "tags");
+        json_array_append_new(items, item);
+        json_object_set(open, digest, item);
+    }
+    return item;
+}
+
+static json_t *items_of(const json_t *repositories)
+{
+    json_t *items = json_array();
+    const json_t *repository, *tag;
+    size_t i, k;
+
+    json_array_foreach((json_t *)(uintptr_t)repositories, i, repository)
+    {
+        const char *name = cli_text(repository, "name");
+        json_t *open = json_object();
+
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            json_t *item = item_for(items, open, name, cli_text(tag, "digest"));
+
+            json_array_append(json_object_get(item, "tags"), json_object_get(tag, "name"));
+        }
+        json_decref(open);
+    }
+    return items;
+}
+
+/* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it. */
+static void print_staying(const struct rollback_request *request, FILE *out, const json_t *sample,
+                          const char *one, const char *many)
+{
+    const json_t *tags = json_object_get(sample, "tags");
+    int64_t n = json_member_int(sample, "count", 0);
+
+    if (n == 0) {
+        return;
+    }
+    fprintf(out, "%lld tag%s %s revision %s and stay%s", (long long)n, cli_plural(n),
+            n == 1 ? one : many, request->revision, n == 1 ? "s" : "");
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const char *tag = json_string_value(json_array_get(tags, i));
+
+        fprintf(out, "%s %s", i == 0 ? ":" : ",", tag != NULL ? tag : "?");
+    }
+    fprintf(out, "%s\n", (int64_t)json_array_size(tags) < n ? ", ..." : "");
+}
+
+static bool is_same_repository(const json_t *items, size_t i, size_t k)
+{
+    return json_equal(json_object_get(json_array_get(items, i), "repo"),
+                      json_object_get(json_array_get(items, k), "repo"));
+}
+
+/* Split the items into lists that fit in a promotion, between repositories if possible. */
+static json_t *parts_of(const json_t *items)
+{
+    json_t *parts = json_array();
+
+    for (size_t from = 0, n = json_array_size(items); from < n;) {
+        size_t end = n - from > PROMOTION_ITEMS_MAX ? from + PROMOTION_ITEMS_MAX : n;
+        json_t *part = json_array();
+
+        if (!is_same_repository(items, from, end)) {
+            while (is_same_repository(items, end - 1, end)) {
+                end--;
+            }
+        }
+        for (; from < end; from++) {
+            json_array_append(part, json_array_get(items, from));
+        }
+        json_array_append_new(parts, part);
+    }
+    return parts;
+}
+
+/* after: the number of parts that follow. Unlike the number of those before, it is the same when
+ * the command is repeated after some were committed, so it tells their keys apart. */
+static int request_part(const struct rollback_request *request, json_t *items, size_t after,
+                        json_t *results)
+{
+    bool has_suffix = given.key != NULL && after > 0;
+    char key[2 * PROMOTION_KEY_MAX];
+
+    snprintf(key, sizeof key, "%s/%zu", has_suffix ? given.key : "", after);
+    return cli_promotion_request(request->client,
+                                 json_pack("{s:s, s:s, s:s, s:s, s:b, s:O}", "pipeline",
+                                           request->pipeline, "kind", "rollback", "to",
+                                           request->stage, "reason",
+                                           given.reason != NULL ? given.reason : "", "dry_run",
+                                           request->is_dry_run, "items", items),
+                                 has_suffix ? key : given.key, request->wait_ms, results);
+}
+
+static int request_rollback(const struct rollback_request *request, const json_t *items)
+{
+    json_t *parts = parts_of(items);
+    size_t n = json_array_size(parts);
+    /* The released spelling prints a document for each part. */
+    json_t *results = n > 1 && cli_wants_data() && request->spelling == CLI_NEW ? json_array()
+                                                                                : NULL;
+    int code = CLI_OK;
+
+    if (n > 1) {
+        cli_note("%zu images go back, and a promotion holds %d: this takes %zu promotions",
+                 json_array_size(items), PROMOTION_ITEMS_MAX, n);
+    }
+    for (size_t i = 0; i < n && (code == CLI_OK || code == CLI_WAITING); i++) {
+        int last = request_part(request, json_array_get(parts, i), n - 1 - i, results);
+
+        code = last != CLI_OK ? last : code;
+        if (n > 1 && last != CLI_OK && last != CLI_WAITING) {
+            cli_note("stopped at promotion %zu of %zu: the same command does the rest", i + 1, n);
+        }
+    }
+    if (results != NULL) {
+        json_t *all = json_pack("{s:o}", "promotions", results);
+
+        cli_print_data(all);
+        json_decref(all);
+    }
+    json_decref(parts);
+    return code;
+}
+
+static int roll_back(const struct rollback_request *request, const json_t *plan)
+{
+    FILE *out = cli_wants_data() || cli_is_quiet() ? stderr : stdout;
+    const json_t *survey = json_object_get(plan, "rollback");
+    const json_t *blocked = json_object_get(survey, "barred");
+    json_t *items = items_of(json_object_get(plan, "repositories"));
+    bool has_hidden = json_is_true(json_object_get(survey, "has_hidden"));
+    int code = CLI_OK;
+
+    if (json_array_size(items) > 0) {
+        code = request_rollback(request, items);
+    } else if (has_hidden || json_member_int(blocked, "count", 0) > 0) {
+        code = CLI_BLOCKED;
+    } else {
+        fprintf(out, "nothing to roll back: no tag of revision %s was moved since\n",
+                request->revision);
+        /* Who names no revision wants the last change undone, and it is not. */
+        code = given.revision != NULL ? CLI_OK : CLI_FAILED;
+    }
+    if (json_array_size(items) == 0 && cli_wants_data()) {
+        cli_print_data(plan);
+    }
+    print_staying(request, out, json_object_get(survey, "newer"), "is newer than",
+                  "are newer than");
+    print_staying(request, out, json_object_get(survey, "left"), "was removed or pushed over after",
+                  "were removed or pushed over after");
+    print_staying(request, out, blocked,
+                  "is barred by the stage's rules for tags from going back to",
+                  "are barred by the stage's rules for tags from going back to");
+    if (has_hidden) {
+        cli_note("repositories that you may not read have changed too, and are not rolled back");
+    }
+    json_decref(items);
+    return code;
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+static int read_request(const struct cli_args *args, struct rollback_request *request)
+{
+    struct reason why = {""};
+    int code;
+
+    if (given.repository != NULL && !repository_name_is_valid(bytes_of_string(given.repository))) {
+        return cli_fail(CLI_USAGE,
+                        "--repository is one of the stage, without a tag, such as prod/shop/web");
+    }
+    if (given.wait != NULL &&
+        duration_parse(bytes_of_string(given.wait), &request->wait_ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "--wait: %s", why.text);
+    }
+    code = given.repository != NULL
+               ? cli_pipeline_of(args->client, given.pipeline, given.repository, request->pipeline,
+                                 NULL)
+               : cli_pipeline_find(args->client, given.pipeline, request->stage, request->pipeline);
+    code = code != CLI_OK || request->revision != NULL ? code : find_revision(request);
+    return code != CLI_OK ? code
+                          : cli_instant_query(args, request->revision, NULL, request->instant);
+}
+
+static int run_rollback(const struct cli_args *args)
+{
+    struct rollback_request request = {.client = args->client,
+                                       .stage = args->items[0],
+                                       .revision = given.revision,
+                                       .spelling = args->spelling,
+                                       .is_dry_run = args->is_dry_run};
+    json_t *plan = NULL;
+    int code = read_request(args, &request);
+
+    code = code != CLI_OK ? code : get_tags(&request, &plan);
+    code = code != CLI_OK ? code : roll_back(&request, plan);
+    json_decref(plan);
+    return code;
+}
+
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
+        CLI_OPTION("--repository", given.repository), CLI_OPTION("--reason", given.reason),        \
+        CLI_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key)
+
+static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option released_options[] = {
+    OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {0}};
+
+#define HELP(name)                                                                                 \
+    "Usage: caisson " name " STAGE [OPTIONS]\n"                                                    \
+    "\n"                                                                                           \
+    "  --repository NAME      only this image of the stage\n"                                      \
+    "  --to-revision N        one of caisson stage history; default: the one before\n"             \
+    "                         the last change, even if that was a rollback\n"                      \
+    "  --reason TEXT          shown to the approvers\n"                                            \
+    "  --wait DURATION        how long to wait for the result, such as 90s\n"                      \
+    "  --pipeline NAME        needed only if several have a stage of this name\n"                  \
+    "  --idempotency-key KEY  the same key gives the same rollback\n"                              \
+    "\n"                                                                                           \
+    "Undoes the promotions since then, by a promotion of its own: every tag that they\n"           \
+    "moved gets its image back. Newer tags stay, and tags that retention removed stay\n"           \
+    "removed. It must pass the gates that the stage's \"rollback\" lists, or else all\n"           \
+    "gates but those about newness, such as soak and age. More than 200 images take\n"             \
+    "several promotions.\n" PROMOTION_EXIT_CODES "\nExamples:\n"                                   \
+    "  caisson " name " prod --repository prod/shop/web\n"                                         \
+    "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
+
+const struct cli_command cli_rollback_commands[] = {
+    {"stage rollback", CLI_NEW, "return a stage or an image to an earlier revision",
+     HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_STAGE, options, .changes = true)},
+    {"rollback", CLI_KEPT, "return a stage or an image to an earlier revision", HELP("rollback"),
+     CLI_ACTION(run_rollback, ONE_STAGE, released_options, .changes = true)},
+    {0},
+};

@@ -1,0 +1,328 @@
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/promotion/ids.h"
+#include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_argument.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson stage list`, `show`, `history` and `diff`: the content of stages, now and earlier. */
+
+#define HISTORY_DEFAULT 50
+#define MOVES_SHOWN_MAX 8 /* For one revision. */
+
+static struct {
+    const char *pipeline, *revision, *at, *count, *before;
+} given;
+
+/* --- list ------------------------------------------------------------------------------------- */
+
+static void add_stages(json_t *list, const json_t *pipeline)
+{
+    const json_t *stage, *gate;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(json_object_get(pipeline, "document"), "stages"), i, stage)
+    {
+        json_t *gates = json_array();
+
+        json_array_foreach(json_object_get(stage, "gates"), k, gate)
+        {
+            json_array_append_new(gates,
+                                  json_string(cli_text_or(gate, "id", cli_text(gate, "type"))));
+        }
+        json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:s?, s:o}", "name",
+                                              cli_text(stage, "name"), "pipeline",
+                                              cli_text(pipeline, "name"), "repositories",
+                                              cli_text(stage, "repos"), "from",
+                                              json_member_string(stage, "from"), "gates", gates));
+    }
+}
+
+static int run_list(const struct cli_args *args)
+{
+    static const struct cli_column columns[] = {
+        {"STAGE", "name"},
+        {"PIPELINE", "pipeline"},
+        {"REPOSITORIES", "repositories"},
+        {"FROM", "from", .absent = "-"},
+        {"GATES", "gates", cli_cell_list, .blank = "-"},
+        {0},
+    };
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/pipelines"};
+    json_t *list = json_array(), *result = json_pack("{s:o}", "stages", list), *answer, *pipeline;
+    int code = cli_fetch(args->client, &call, &answer);
+    size_t i;
+
+    json_array_foreach(json_object_get(answer, "pipelines"), i, pipeline)
+    {
+        if (given.pipeline == NULL || strcmp(cli_text(pipeline, "name"), given.pipeline) == 0) {
+            add_stages(list, pipeline);
+        }
+    }
+    if (code == CLI_OK && given.pipeline != NULL && json_array_size(list) == 0) {
+        code = cli_fail(CLI_FAILED, "there is no pipeline %.64s: see caisson pipeline list",
+                        given.pipeline);
+    } else if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(result);
+    } else if (code == CLI_OK) {
+        cli_table_list(columns, list);
+    }
+    json_decref(answer);
+    json_decref(result);
+    return code;
+}
+
+/* --- show ------------------------------------------------------------------------------------- */
+
+static void print_stage(const json_t *body)
+{
+    static const char *const headings[] = {"REPOSITORY", "TAG", "DIGEST", "SINCE"};
+    const json_t *repository, *tag;
+    struct cli_table table;
+    size_t i, k;
+
+    cli_table_init(&table, 4, headings);
+    json_array_foreach(json_object_get(body, "repositories"), i, repository)
+    {
+        cli_ids_shorten(json_object_get(repository, "tags"), "digest", CLI_DIGEST_SHORT);
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            /* -q prints the first column, which then names the image. */
+            cli_table_cell(&table, "%s%s%s", cli_text(repository, "name"),
+                           cli_is_quiet() ? ":" : "", cli_is_quiet() ? cli_text(tag, "name") : "");
+            cli_table_cell(&table, "%s", cli_text(tag, "name"));
+            cli_table_cell(&table, "%s", cli_text(tag, "digest"));
+            cli_cell_time(&table, json_object_get(tag, "since"));
+        }
+    }
+    cli_table_print(&table);
+    if (!cli_is_quiet()) {
+        cli_line("stage %s is at revision %lld now", cli_text(body, "stage"),
+                 (long long)json_member_int(body, "revision", 0));
+    }
+}
+
+static int run_show(const struct cli_args *args)
+{
+    char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX];
+    int code;
+
+    if (given.revision != NULL && given.at != NULL) {
+        return cli_fail(CLI_USAGE, "give either --revision or --at");
+    }
+    code = cli_instant_query(args, given.revision, given.at, instant);
+    code = code != CLI_OK
+               ? code
+               : cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
+    return code != CLI_OK ? code
+                          : cli_get(args->client,
+                                    CLI_PATH("/api/v1/environments/%s?pipeline=%s%s",
+                                             args->items[0], pipeline, instant),
+                                    print_stage);
+}
+
+/* --- history ---------------------------------------------------------------------------------- */
+
+/* "prod/web:1.1, prod/web:stable=1.1": the tags that a revision set, each with the version of its
+ * image, or else its digest, unless the tag is that version. */
+static void moved_cell(struct cli_table *table, const json_t *revision)
+{
+    json_t *moved = json_object_get(revision, "moved"), *move;
+    struct buffer text;
+    const char *name;
+    size_t n = 0;
+
+    buffer_init(&text, 65536);
+    json_object_foreach(moved, name, move)
+    {
+        const char *version = json_member_string(move, "version"), *tag = strrchr(name, ':');
+
+        if (n++ == MOVES_SHOWN_MAX) {
+            buffer_print(&text, ", and %zu more", json_object_size(moved) - MOVES_SHOWN_MAX);
+            break;
+        }
+        buffer_print(&text, "%s%s", n > 1 ? ", " : "", name);
+        if (version == NULL) {
+            buffer_print(&text, "@%.*s", CLI_DIGEST_SHORT, cli_text(move, "to"));
+        } else if (tag == NULL || strcmp(tag + 1, version) != 0) {
+            buffer_print(&text, "=%s", version);
+        }
+    }
+    cli_table_cell(table, "%s", buffer_string(&text));
+    buffer_release(&text);
+}
+
+static void print_revisions(const struct cli_column *columns, const json_t *body)
+{
+    const char *cut_until = json_member_string(body, "cut_until");
+
+    cli_ids_shorten(json_object_get(body, "revisions"), "promotion", CLI_ID_SHORT);
+    cli_table_list(columns, json_object_get(body, "revisions"));
+    if (json_is_integer(json_object_get(body, "last"))) {
+        fflush(stdout);
+        cli_note("older revisions: --before %lld, or a larger -n",
+                 (long long)json_member_int(body, "last", 0));
+    }
+    if (cut_until != NULL) {
+        fflush(stdout);
+        cli_note("until %s, promotions whose images are gone were cut from the history", cut_until);
+    }
+}
+
+static void print_history(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"REVISION", "revision", cli_cell_number},
+        {"TIME", "time", cli_cell_time},
+        {"KIND", "kind"},
+        {"IMAGES", .cell = moved_cell},
+        {"BY", "requester"},
+        {"PROMOTION", "promotion"},
+        {"REASON", "reason"},
+        {0},
+    };
+
+    print_revisions(columns, body);
+}
+
+/* Scripts count the columns of `caisson history`. */
+static void print_released_history(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"REVISION", "revision", cli_cell_number},
+        {"TIME", "time"},
+        {"KIND", "kind"},
+        {"ASKED BY", "requester"},
+        {"PROMOTION", "promotion"},
+        {"REASON", "reason"},
+        {0},
+    };
+
+    print_revisions(columns, body);
+}
+
+static int run_history(const struct cli_args *args)
+{
+    struct cli_call call = {.method = "GET", .after = given.before};
+    char pipeline[CLI_NAME_MAX];
+    uint64_t most = HISTORY_DEFAULT;
+    int code;
+
+    if (given.before != NULL && !cli_is_plain(given.before, "", 64)) {
+        return cli_fail(CLI_USAGE, "--before is the number of a revision");
+    }
+    if (given.count != NULL &&
+        (bytes_to_uint(bytes_of_string(given.count), &most) != OK || most == 0)) {
+        return cli_fail(CLI_USAGE, "-n is the number of revisions to list, from 1 on");
+    }
+    code = cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
+    if (code != CLI_OK) {
+        return code;
+    }
+    call.path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s", args->items[0], pipeline);
+    call.most = (size_t)most;
+    return cli_show(args->client, &call,
+                    args->spelling == CLI_NEW ? print_history : print_released_history, NULL);
+}
+
+/* --- diff ------------------------------------------------------------------------------------- */
+
+static void side_cell(struct cli_table *table, const json_t *side)
+{
+    cli_cell_short(table, json_object_get(side, "digest"));
+}
+
+static void print_difference(const json_t *body)
+{
+    const char *from = cli_text(body, "from"), *to = cli_text(body, "to");
+    const struct cli_column columns[] = {
+        {"REPOSITORY", "to"},
+        {"TAG", "tag"},
+        {from, "left", side_cell, .absent = "-"},
+        {to, "right", side_cell, .absent = "-"},
+        {0},
+    };
+    const json_t *list = json_object_get(body, "differences");
+
+    if (json_array_size(list) == 0 && !cli_is_quiet()) {
+        printf("%s and %s have the same tags\n", from, to);
+    } else {
+        cli_table_list(columns, list);
+    }
+}
+
+static int run_diff(const struct cli_args *args)
+{
+    char pipeline[CLI_NAME_MAX];
+    int code;
+
+    if (!cli_is_pipeline_name(args->items[1])) {
+        return cli_usage(args);
+    }
+    code = cli_pipeline_find(args->client, given.pipeline, args->items[1], pipeline);
+    return code != CLI_OK ? code
+                          : cli_get(args->client,
+                                    CLI_PATH("/api/v1/diff?pipeline=%s&from=%s&to=%s", pipeline,
+                                             args->items[0], args->items[1]),
+                                    print_difference);
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+#define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
+#define PIPELINE_HELP   "  --pipeline NAME     needed only if several have a stage of this name\n"
+
+static const struct cli_option options[] = {PIPELINE_OPTION, {0}};
+static const struct cli_option show_options[] = {
+    PIPELINE_OPTION, CLI_OPTION("--revision", given.revision), CLI_OPTION("--at", given.at), {0}};
+static const struct cli_option history_options[] = {
+    PIPELINE_OPTION, CLI_OPTION("-n", given.count), CLI_OPTION("--before", given.before), {0}};
+
+static const struct cli_action show_action = {run_show, ONE_STAGE, show_options};
+static const struct cli_action history_action = {run_history, ONE_STAGE, history_options};
+static const struct cli_action diff_action = {
+    run_diff, {2, 2, "name two stages: see caisson stage list", cli_is_pipeline_name}, options};
+
+const struct cli_command cli_stage_commands[] = {
+    {"stage list", CLI_NEW, "list the stages of pipelines, with their gates",
+     "Usage: caisson stage list [OPTIONS]\n"
+     "\n  --pipeline NAME   only those of this pipeline\n"
+     "\nExample:\n  caisson stage list\n",
+     CLI_ACTION(run_list, .options = options)},
+    {"stage show", CLI_NEW, "show the images of a stage, now or earlier",
+     "Usage: caisson stage show STAGE [OPTIONS]\n"
+     "\n"
+     "  --revision N        the images at that revision\n"
+     "  --at TIME           the images at that time, or so long ago, such as 2h\n" PIPELINE_HELP
+     "\nExamples:\n"
+     "  caisson stage show prod\n"
+     "  caisson stage show prod --at 2026-11-23T18:00:00Z\n",
+     &show_action},
+    {"stage history", CLI_NEW, "list the revisions of a stage, with their images",
+     "Usage: caisson stage history STAGE [OPTIONS]\n"
+     "\n"
+     "  -n N                how many; default: 50\n"
+     "  --before REVISION   only older ones than this\n" PIPELINE_HELP "\n"
+     "Each promotion into the stage is a revision; the newest comes first. In its\n"
+     "images, web:stable=1.1 says that the tag stable got version 1.1.\n"
+     "\nExample:\n  caisson stage history prod -n 10\n",
+     &history_action},
+    {"stage diff", CLI_NEW, "show how the tags of two stages differ",
+     "Usage: caisson stage diff STAGE STAGE [OPTIONS]\n\n" PIPELINE_HELP
+     "\nExample:\n  caisson stage diff test prod\n",
+     &diff_action},
+    CLI_OLD_SPELLING("env", "stage show", "", &show_action),
+    CLI_OLD_SPELLING("history", "stage history", "", &history_action),
+    CLI_OLD_SPELLING("diff", "stage diff", "", &diff_action),
+    {0},
+};

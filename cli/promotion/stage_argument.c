@@ -1,0 +1,241 @@
+#include "cli/promotion/stage_argument.h"
+
+#include "base/bytes.h"
+#include "base/text/instant.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "promotion/policy/repository_map.h"
+#include "store/catalog/name.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define CHOICES_TEXT_MAX 1024
+
+static int get_pipelines(const struct cli_client *client, json_t **out)
+{
+    return cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/pipelines"}, out);
+}
+
+static const json_t *stages_of(const json_t *pipeline)
+{
+    return json_object_get(json_object_get(pipeline, "document"), "stages");
+}
+
+/* Names become parts of requests, so those from the server are checked, too. */
+static int take_name(const char *name, char out[CLI_NAME_MAX])
+{
+    if (!cli_is_pipeline_name(name)) {
+        return cli_fail(CLI_USAGE, "'%.80s' is not the name of a pipeline or a stage", name);
+    }
+    snprintf(out, CLI_NAME_MAX, "%s", name);
+    return CLI_OK;
+}
+
+/* names: one at least. */
+static int take_only(const json_t *names, const char *option, char out[CLI_NAME_MAX])
+{
+    char choices[CHOICES_TEXT_MAX];
+
+    cli_join(names, ", ", choices, sizeof choices);
+    return json_array_size(names) == 1
+               ? take_name(choices, out)
+               : cli_fail(CLI_USAGE, "say which by %s: %s", option, choices);
+}
+
+/* --- by a stage ------------------------------------------------------------------------------- */
+
+static bool has_stage(const json_t *pipeline, const char *name)
+{
+    const json_t *stages = stages_of(pipeline);
+
+    for (size_t i = 0; i < json_array_size(stages); i++) {
+        if (strcmp(cli_text(json_array_get(stages, i), "name"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int cli_pipeline_find(const struct cli_client *client, const char *named, const char *stage,
+                      char pipeline[CLI_NAME_MAX])
+{
+    json_t *answer, *names, *one;
+    size_t i;
+    int code;
+
+    if (named != NULL) {
+        return take_name(named, pipeline);
+    }
+    code = get_pipelines(client, &answer);
+    if (code != CLI_OK) {
+        return code;
+    }
+    names = json_array();
+    json_array_foreach(json_object_get(answer, "pipelines"), i, one)
+    {
+        if (stage == NULL || has_stage(one, stage)) {
+            json_array_append(names, json_object_get(one, "name"));
+        }
+    }
+    if (json_array_size(names) > 0) {
+        code = take_only(names, "--pipeline", pipeline);
+    } else if (stage != NULL) {
+        code =
+            cli_fail(CLI_FAILED, "no pipeline has a stage \"%s\": see caisson stage list", stage);
+    } else {
+        code = cli_fail(CLI_FAILED, "there is no pipeline yet: caisson apply -f FILE makes one");
+    }
+    json_decref(names);
+    json_decref(answer);
+    return code;
+}
+
+/* --- by a repository -------------------------------------------------------------------------- */
+
+static bool matches(const json_t *stage, const char *repository)
+{
+    struct repository_pattern pattern;
+    struct bytes capture;
+
+    return repository_pattern_parse(bytes_of_string(cli_text(stage, "repos")), &pattern, NULL) ==
+               OK &&
+           repository_pattern_match(&pattern, bytes_of_string(repository), &capture);
+}
+
+/* In remotes, "hub/nginx" may be short for "hub/library/nginx"; the cluster resolves that. */
+static bool has_repository(const json_t *stage, const char *repository)
+{
+    int first = (int)strcspn(repository, "/");
+
+    return matches(stage, repository) ||
+           (strcmp(cli_text(stage, "write"), "remote") == 0 &&
+            matches(stage, CLI_PATH("%.*s/library%s", first, repository, repository + first)));
+}
+
+struct place {
+    const json_t *pipeline, *stage; /* Borrowed; NULL: none has the repository. */
+};
+
+static struct place place_of(const json_t *answer, const char *named, const char *repository)
+{
+    const json_t *pipeline, *stage;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(answer, "pipelines"), i, pipeline)
+    {
+        json_array_foreach(stages_of(pipeline), k, stage)
+        {
+            if ((named == NULL || strcmp(cli_text(pipeline, "name"), named) == 0) &&
+                has_repository(stage, repository)) {
+                return (struct place){pipeline, stage};
+            }
+        }
+    }
+    return (struct place){NULL, NULL};
+}
+
+/* The same for the repository that a virtual or an old name stands for. */
+static struct place place_behind(const struct cli_client *client, const json_t *answer,
+                                 const char *named, const char *repository)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/access/explain?action=pull&repository=%s", repository)};
+    struct place place = {NULL, NULL};
+    struct cli_reply reply;
+
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        place = place_of(answer, named, cli_text(reply.body, "repository"));
+    }
+    cli_reply_release(&reply);
+    return place;
+}
+
+static int take_next(const struct place *place, char to[CLI_NAME_MAX])
+{
+    const char *from = cli_text(place->stage, "name");
+    json_t *names = json_array(), *stage;
+    size_t i;
+    int code;
+
+    json_array_foreach(stages_of(place->pipeline), i, stage)
+    {
+        if (strcmp(cli_text(stage, "from"), from) == 0) {
+            json_array_append(names, json_object_get(stage, "name"));
+        }
+    }
+    code = json_array_size(names) > 0
+               ? take_only(names, "--to", to)
+               : cli_fail(CLI_USAGE, "no stage follows %s: name the image in the stage it leaves",
+                          from);
+    json_decref(names);
+    return code;
+}
+
+int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
+                    char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX])
+{
+    struct place place;
+    json_t *answer;
+    int code;
+
+    if (named != NULL && to == NULL) {
+        return take_name(named, pipeline);
+    }
+    code = get_pipelines(client, &answer);
+    if (code != CLI_OK) {
+        return code;
+    }
+    place = place_of(answer, named, repository);
+    if (place.stage == NULL && repository_name_is_valid(bytes_of_string(repository))) {
+        place = place_behind(client, answer, named, repository);
+    }
+    if (place.stage == NULL) {
+        code = cli_fail(CLI_FAILED, "no pipeline %s%shas the repository %s: see caisson stage list",
+                        named != NULL ? named : "", named != NULL ? " " : "", repository);
+    } else {
+        code = take_name(cli_text(place.pipeline, "name"), pipeline);
+        code = code != CLI_OK || to == NULL ? code : take_next(&place, to);
+    }
+    json_decref(answer);
+    return code;
+}
+
+/* --- the past --------------------------------------------------------------------------------- */
+
+/* Released spellings left it to the server to refuse a word, and so exit with CLI_FAILED. */
+static enum cli_exit exit_of_invalid(const struct cli_args *args, const char *text)
+{
+    return args->spelling != CLI_NEW && cli_is_plain(text, ":", 64) ? CLI_FAILED : CLI_USAGE;
+}
+
+int cli_instant_query(const struct cli_args *args, const char *revision, const char *at,
+                      char query[CLI_INSTANT_MAX])
+{
+    struct reason why = {""};
+    char utc[CLOCK_TEXT_MAX];
+    uint64_t number;
+
+    query[0] = '\0';
+    if (revision != NULL) {
+        if (bytes_to_uint(bytes_of_string(revision), &number) != OK) {
+            return cli_fail(exit_of_invalid(args, revision),
+                            "'%.64s' is not the number of a revision: see caisson stage history",
+                            revision);
+        }
+        snprintf(query, CLI_INSTANT_MAX, "&revision=%" PRIu64, number);
+    } else if (at != NULL) {
+        if (instant_parse(bytes_of_string(at), clock_wall_ms(), &number, &why) != OK) {
+            return cli_fail(exit_of_invalid(args, at), "--at: %s", why.text);
+        }
+        clock_format(number, utc);
+        snprintf(query, CLI_INSTANT_MAX, "&at=%s", utc);
+    }
+    return CLI_OK;
+}

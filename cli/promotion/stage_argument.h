@@ -1,0 +1,31 @@
+#ifndef CLI_PROMOTION_STAGE_ARGUMENT_H
+#define CLI_PROMOTION_STAGE_ARGUMENT_H
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/text/name.h"
+
+/* Pipelines, stages and their past as arguments: --pipeline and --to are needed only where there is
+ * a choice. All functions return CLI_OK, or an exit code after a message: CLI_USAGE if there are
+ * several choices, which it lists. What was named needs no request. */
+
+struct cli_args;
+struct cli_client;
+
+#define CLI_NAME_MAX (PIPELINE_NAME_MAX + 1)
+
+/* The pipeline that was named, or else the one that has the stage (NULL: the only one). */
+int cli_pipeline_find(const struct cli_client *client, const char *named, const char *stage,
+                      char pipeline[CLI_NAME_MAX]) MUST_USE;
+/* The pipeline that was named, or else the one that has the repository. to: NULL, or gets the stage
+ * that follows the repository's. */
+int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
+                    char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX]) MUST_USE;
+
+#define CLI_INSTANT_MAX (sizeof "&revision=" + 20 + CLOCK_TEXT_MAX)
+
+/* --revision or --at, each of which may be NULL, as the end of a query: "&revision=7", or "". */
+int cli_instant_query(const struct cli_args *args, const char *revision, const char *at,
+                      char query[CLI_INSTANT_MAX]) MUST_USE;
+
+#endif

@@ -1,0 +1,172 @@
+"""Promotions, stages, holds and checks at the command line: it takes the names that it prints, and asks for
+--pipeline and --to only where there is a choice."""
+import json
+import os
+import re
+import uuid
+
+import pytest
+
+from terminal import Terminal
+from test_promotion import new_user, put_json
+
+
+class Shop:
+    """A pipeline whose stages have names that no other has."""
+
+    def __init__(self, cluster, run, gates=(), more=()):
+        self.cluster, self.run, self.name = cluster, run, "p" + uuid.uuid4().hex[:6]
+        self.dev, self.prod = "dev" + self.name, "prod" + self.name
+        self.env = {**os.environ, "CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0],
+                    "CAISSON_PASSWORD": cluster.admin[1]}
+        stages = [{"name": self.dev, "repos": f"{self.dev}/*", "write": "open"}]
+        stages += [{"name": name, "repos": f"{name}/*", "write": "promotion-only", "from": self.dev,
+                    "gates": list(gates)} for name in (self.prod, *(one + self.name for one in more))]
+        answer = put_json(cluster, 1, f"/api/v1/pipelines/{self.name}", {"pipeline": self.name, "stages": stages})
+        assert answer.status == 200, answer
+
+    def __call__(self, *words, code=0, user=None):
+        login = {"CAISSON_USER": user[0], "CAISSON_PASSWORD": user[1]} if user else {}
+        done = self.run(*words, env={**self.env, **login})
+        assert done.returncode == code, done
+        return done
+
+    def json(self, *words, **how):
+        return json.loads(self(*words, "-o", "json", **how).stdout)
+
+    def push(self, image, tag):
+        return self.cluster.push_image(1, f"{self.dev}/{image}", tag, self.name + image + tag)
+
+    def release(self, image, tag):
+        digest = self.push(image, tag)
+        self("promote", f"{self.dev}/{image}:{tag}", "--tag", tag, "--tag", "stable", "--wait", "5m")
+        return digest
+
+    def stable(self):
+        return {one["repository"].split("/")[1]: one["digest"]
+                for one in self.json("stage", "lockfile", self.prod, "--tag", "stable")["images"]}
+
+    def at_terminal(self, *words):
+        """The lines that a terminal of 80 columns shows."""
+        with Terminal(*words, env=self.env) as terminal:
+            return terminal.wait().splitlines()
+
+
+@pytest.fixture
+def new_shop(cluster, run):
+    return lambda **how: Shop(cluster, run, **how)
+
+
+def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
+    shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
+                           {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    ann = new_user(cluster, "ann" + shop.name, f"*{shop.name}/**")
+    digest, image = shop.push("web", "1.0"), f"{shop.dev}/web:1.0"
+    assert "no open promotion" in shop("approve", image, code=1, user=ann).stderr
+    asked = shop("promotion", "create", image, "--tag", "stable", "-q", code=3).stdout.strip()
+    assert re.fullmatch("[0-9A-Z]{26}", asked)
+    for name in (image, f"{shop.prod}/web:stable", digest[7:19], asked[:14]):
+        shown = shop("why", name, code=3).stdout
+        assert asked in shown and shown.count("was not reported yet") == 1, shown
+        assert shown.endswith("waits for e2e, 4eyes\n"), shown
+
+    lines = shop.at_terminal("promotion", "list", "--pipeline", shop.name)
+    assert max(map(len, lines)) <= 80 and asked[:14] in " ".join(lines).split(), lines
+    row = shop("promotion", "list", "--pipeline", shop.name).stdout.splitlines()[1]
+    assert re.match(rf"{asked} +{shop.prod}/web:stable +\w+ +.* e2e, 4eyes", row), row
+
+    with Terminal("promote", image, "--tag", "other", "--wait", "5m", env=shop.env, columns=40) as terminal:
+        terminal.expect("waits for")
+        shop("promotion", "cancel", f"{shop.prod}/web:other")
+        assert "waits for" not in terminal.wait(2) and max(map(len, terminal.progress)) <= 40, terminal.text
+
+    report = ("check", "create", image, "--context", "e2e", "--state", "success")
+    shop(*report, "--dry-run")
+    assert shop("check", "list", image, "-q").stdout == ""
+    shop(*report, "--for", "1h")
+    assert shop("check", "list", digest[:19], "-q").stdout == "e2e\n"
+    shop("approve", image, "--dry-run", code=2)
+    assert "which commits it" in shop("promotion", "approve", image, "--dry-run", user=ann).stdout
+    assert shop.json("promotion", "show", image)["approvals"] == []
+    shop("promotion", "approve", image, "--reason", "read it", user=ann)
+    assert cluster.call(1, f"/api/v1/promotions/{asked}?wait=60").json()["approvals"][0]["comment"] == "read it"
+    assert "committed as revision 1" in shop("why", f"{shop.prod}/web:stable").stdout
+    assert "cancelled" in shop("why", image, code=2).stdout
+    assert "payload" in shop.json("promotion", "receipt", asked[:14])
+
+
+def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):
+    shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}], more=["edge"])
+    shop.push("web", "1.0")
+    image, edge = f"{shop.dev}/web:1.0", "edge" + shop.name
+    assert f"--to: {shop.prod}, {edge}" in shop("promote", image, code=64).stderr
+    ids = [shop("promote", image, "--to", to, "-q", code=3).stdout.strip() for to in (shop.prod, edge)]
+    several = shop("promotion", "cancel", image, code=64).stderr
+    assert all(one in several for one in ids), several
+    assert "several promotions" in shop("why", os.path.commonprefix(ids), code=64).stderr
+    # A prefix counts only among those that the caller may see.
+    edgar = new_user(cluster, "edgar" + shop.name, f"{edge}/**")
+    assert "no promotion begins" in shop("why", ids[0][:14], code=1, user=edgar).stderr
+    for one in ids:
+        assert shop("promotion", "cancel", one[:14], "-q").stdout == one + "\n"
+
+    twin = {"pipeline": "twin" + shop.name, "stages": [
+        {"name": shop.dev, "repos": f"twin{shop.dev}/*", "write": "open"},
+        {"name": shop.prod, "repos": f"twin{shop.prod}/*", "write": "promotion-only", "from": shop.dev}]}
+    assert put_json(cluster, 1, f"/api/v1/pipelines/{twin['pipeline']}", twin).status == 200
+    for verb in ("show", "history", "lockfile", "rollback", "unfreeze"):
+        assert f"--pipeline: {shop.name}, twin{shop.name}" in shop("stage", verb, shop.prod, code=64).stderr
+    shop("stage", "show", edge)
+    shop("stage", "show", "no" + shop.name, code=1)
+    assert shop("stage", "list", "--pipeline", shop.name, "-q").stdout.split() == [shop.dev, shop.prod, edge]
+
+
+def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
+    shop = new_shop()
+    web = shop.release("web", "1.0")
+    assert "no earlier revision" in shop("stage", "rollback", shop.prod, code=1).stderr
+    api, _, newest = (shop.release(*one) for one in (("web-api", "2.0"), ("web", "1.1"), ("web-api", "2.1")))
+    assert f"{shop.prod}/web:stable=1.1" in shop("stage", "history", shop.prod).stdout.splitlines()[2]
+    before = shop.stable()
+    back = ("stage", "rollback", shop.prod, "--wait", "5m")
+    shop(*back, "--dry-run")
+    assert shop.stable() == before
+    assert "going back to 2" in shop(*back, "--repository", f"{shop.prod}/web").stderr
+    assert shop.stable() == {"web": web, "web-api": newest}
+    assert shop.json(*back, "--to-revision", 2)["state"] == "committed"
+    assert shop.stable() == {"web": web, "web-api": api}
+    assert shop.json(*back, "--to-revision", 2)["repositories"] == []
+
+    assert shop("stage", "show", shop.prod, "--at", "30d", "-q").stdout == ""
+    assert f"{shop.prod}/web:stable" in shop("stage", "show", shop.prod, "-q").stdout.split()
+    shop("stage", "show", shop.prod, "--at", "tuesday", code=64)
+    shop("env", shop.prod, "--at", "tuesday", code=1)
+    listed = re.search(r"sha256:\w{12}\b", " ".join(shop.at_terminal("candidate", "list", "--pipeline", shop.name)))[0]
+    assert shop.json("candidate", "show", listed, "--pipeline", shop.name)["id"].startswith(listed)
+
+
+def test_holds_end_by_the_names_that_made_them(new_shop):
+    shop = new_shop()
+    digest, image = shop.push("web", "1.0"), f"{shop.dev}/web:1.0"
+    promote = ("promote", image, "--dry-run")
+    freeze = ("stage", "freeze", shop.prod, "--reason", "incident")
+    shop(*freeze, "--dry-run")
+    shop(*freeze, "--until", "tuesday", code=64)
+    shop("stage", "unfreeze", shop.prod, code=1)
+    own = shop(*freeze, "-q").stdout.strip()
+    shop("freeze", shop.prod, "--reason", "by the old spelling")
+    wide = shop.json("hold", "create", "--pipeline", shop.name, "--reason", "holidays")["id"]
+    assert shop.json("hold", "show", own[:14])["pipeline"] == shop.name
+    assert "several holds" in shop("hold", "delete", os.path.commonprefix([own, wide]), code=64).stderr
+    shop("stage", "unfreeze", shop.prod, "--dry-run", code=2)
+    done = shop("stage", "unfreeze", shop.prod, "-o", "json", code=2)
+    assert len(json.loads(done.stdout)["changes"]) == 2 and wide in done.stderr, done
+    assert f"caisson hold delete {wide}" in shop(*promote, code=2).stdout
+    shop("hold", "delete", wide[:14], "--reason", "over & done")
+    shop(*promote)
+
+    for name in (image, digest[7:19]):
+        shop("image", "quarantine", name, "--block-pull", "--reason", "CVE-2026-1111")
+        shop(*promote, code=2)
+        shop("image", "unquarantine", name)
+    shop(*promote)
