@@ -81,6 +81,23 @@ int cli_dry_run(const struct cli_client *client, const struct cli_call *call, js
     return try_call(client, call, NULL, out);
 }
 
+json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_call *call)
+{
+    struct cli_call trial = *call;
+    struct cli_reply reply;
+    json_t *warnings = NULL;
+
+    PRE(strncmp(call->path, API, strlen(API)) == 0);
+    trial.path = CLI_PATH(API "dry-run/%s", call->path + strlen(API));
+    trial.is_quiet = true;
+    json_incref(trial.body);
+    if (cli_request(client, &trial, &reply) == CLI_OK) {
+        warnings = json_incref(json_object_get(reply.body, "warnings"));
+    }
+    cli_reply_release(&reply);
+    return warnings;
+}
+
 /* --- showing ---------------------------------------------------------------------------------- */
 
 static void print_difference(FILE *to, const json_t *trial)
@@ -195,14 +212,19 @@ int cli_change(const struct cli_args *args, const struct cli_change *change)
     int code = args->spelling == CLI_NEW || args->is_dry_run
                    ? try_call(args->client, &change->call, change->is_stale, &trial)
                    : CLI_OK;
+    struct cli_change warned = *change;
 
+    if (json_object_get(trial, "warnings") != NULL) {
+        warned.warnings = warned.warnings != NULL ? warned.warnings : json_array();
+        json_array_extend(warned.warnings, json_object_get(trial, "warnings"));
+    }
     if (code == CLI_OK && args->is_dry_run) {
-        show_dry_run(change, trial);
+        show_dry_run(&warned, trial);
     } else if (code == CLI_OK) {
-        code = make(args, change, trial);
+        code = make(args, &warned, trial);
     }
     json_decref(trial);
     json_decref(change->call.body);
-    json_decref(change->warnings);
+    json_decref(warned.warnings);
     return code;
 }

@@ -52,5 +52,8 @@ int cli_confirm(const struct cli_args *args, const char *question) MUST_USE;
  * for cli_fetch(). */
 int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
                 json_t **out) MUST_USE;
+/* Only the warnings of that dry run, which name the gates and votes that could no longer pass. The
+ * caller owns the list. NULL, without a message: there are none, or the server has no dry run. */
+json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_call *call);
 
 #endif

@@ -59,26 +59,55 @@ json_t *shortfalls_find(struct catalog_txn *txn)
     return list;
 }
 
+/* --- dry runs --------------------------------------------------------------------------------- */
+
+void shortfalls_note(struct catalog_txn *after, json_t *difference)
+{
+    static const char *const kinds[] = {"user", "group", "robot", "trust", "directory", "issuer"};
+    const json_t *changes = json_object_get(difference, "changes");
+
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
+            if (bytes_equal_string(json_member_bytes(json_array_get(changes, i), "kind"),
+                                   kinds[k])) {
+                json_object_set_new(difference, "shortfalls", shortfalls_find(after));
+                return;
+            }
+        }
+    }
+}
+
 static json_t *place_of(const json_t *shortfall)
 {
     return json_sprintf("in pipeline %s, %s", json_member_string(shortfall, "pipeline"),
                         json_member_string(shortfall, "what"));
 }
 
-json_t *shortfalls_warn(const json_t *before, const json_t *after)
+/* {PLACE: PLACE} */
+static json_t *find_places(struct catalog_txn *txn)
 {
-    json_t *known = json_object(), *warnings = json_array();
+    json_t *list = shortfalls_find(txn), *places = json_object();
 
-    for (size_t i = 0; i < json_array_size(before); i++) {
-        json_t *place = place_of(json_array_get(before, i));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *place = place_of(json_array_get(list, i));
 
-        json_object_set_new(known, json_string_value(place), place);
+        json_object_set_new(places, json_string_value(place), place);
     }
+    json_decref(list);
+    return places;
+}
+
+json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference)
+{
+    const json_t *after = json_object_get(difference, "shortfalls");
+    json_t *known = json_array_size(after) > 0 ? find_places(before) : NULL, *warnings = NULL;
+
     for (size_t i = 0; i < json_array_size(after); i++) {
         const json_t *shortfall = json_array_get(after, i);
         json_t *place = place_of(shortfall);
 
         if (json_object_get(known, json_string_value(place)) == NULL) {
+            warnings = warnings != NULL ? warnings : json_array();
             json_array_append_new(warnings, json_sprintf("%s can no longer pass: %s",
                                                          json_string_value(place),
                                                          json_member_string(shortfall, "because")));

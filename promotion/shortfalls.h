@@ -10,8 +10,12 @@ struct catalog_txn;
 
 /* [{"pipeline", "what": "the gate 4eyes of stage prod", "because"}]. The caller owns the list. */
 json_t *shortfalls_find(struct catalog_txn *txn);
-/* A sentence for each shortfall of `after` that `before` does not have. The caller owns the list.
- */
-json_t *shortfalls_warn(const json_t *before, const json_t *after);
+
+/* For catalog_try(): if the command changes accounts or rights, keep the shortfalls of the state
+ * after it in the difference. */
+void shortfalls_note(struct catalog_txn *after, json_t *difference);
+/* A sentence for each of those that the state before does not have; NULL: there is none. The caller
+ * owns the list. */
+json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference);
 
 #endif

@@ -5,8 +5,6 @@
 #include "cli/client.h"
 #include "cli/report.h"
 
-#include <string.h>
-
 void losses_warn(struct cli_change *change, const char *sentence)
 {
     if (change->warnings == NULL) {
@@ -17,23 +15,14 @@ void losses_warn(struct cli_change *change, const char *sentence)
 
 void losses_of_gates(const struct cli_args *args, struct cli_change *change)
 {
-    struct cli_call trial = change->call;
-    struct cli_reply reply;
+    json_t *warnings = args->spelling != CLI_NEW && !args->is_dry_run
+                           ? cli_foresee_warnings(args->client, &change->call)
+                           : NULL;
 
-    if (args->spelling == CLI_NEW || args->is_dry_run) {
-        return;
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        losses_warn(change, json_string_value(json_array_get(warnings, i)));
     }
-    trial.path = CLI_PATH("/api/v1/dry-run/%s", change->call.path + strlen("/api/v1/"));
-    trial.is_quiet = true;
-    json_incref(trial.body);
-    if (cli_request(args->client, &trial, &reply) == CLI_OK) {
-        const json_t *warnings = json_object_get(reply.body, "warnings");
-
-        for (size_t i = 0; i < json_array_size(warnings); i++) {
-            losses_warn(change, json_string_value(json_array_get(warnings, i)));
-        }
-    }
-    cli_reply_release(&reply);
+    json_decref(warnings);
 }
 
 /* The texts of before that after lacks; none if after is NULL. */

@@ -1,4 +1,4 @@
-/* `caisson audit`: who changed what, from where, and what it was before. */
+/* `caisson audit ...`: who changed what, from where, and what it was before. */
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -6,9 +6,11 @@
 #include "base/escape.h"
 #include "base/json.h"
 #include "base/text/instant.h"
+#include "base/text/letters.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -22,6 +24,8 @@
 #define PATH_MAX_SIZE 4096
 #define POLL_US       (500 * 1000)
 #define COLUMNS       6
+#define ENTRIES       "/api/v1/audit/entries"
+#define SUMMARY_MAX   160 /* Bytes of a change in a table. */
 
 enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
 
@@ -36,6 +40,8 @@ struct request {
     struct cli_client client;
     struct buffer path; /* With the filters. */
     int64_t after;      /* Number of the last entry read. */
+    const struct cli_column *columns;
+    json_t *all; /* Gathers the entries for one document; NULL: each is printed when it comes. */
     bool has_headings;
     bool is_cut; /* The trail no longer has the beginning of what was asked for. */
 };
@@ -100,53 +106,146 @@ static void print_json(const json_t *entry)
     json_decref(line);
 }
 
-static void add_document(struct buffer *text, const char *before, const json_t *document)
+/* Any value as words. */
+static void add_value(struct buffer *text, const json_t *value)
 {
-    if (json_object_size(document) > 0) {
-        buffer_append_string(text, text->size > 0 ? before : "");
-        json_write(text, document);
+    const char *key, *comma = "";
+    json_t *member;
+
+    if (json_is_string(value)) {
+        buffer_append_string(text, json_string_value(value));
+    } else if (json_is_boolean(value)) {
+        buffer_append_string(text, json_is_true(value) ? "yes" : "no");
+    } else if (json_is_number(value)) {
+        buffer_print(text, "%.16g", json_number_value(value));
     }
-}
-
-static void add_row(struct cli_table *table, const json_t *entry)
-{
-    struct buffer change;
-
-    buffer_init(&change, CLI_REPLY_MAX);
-    add_document(&change, "", json_object_get(entry, "before"));
-    add_document(&change, " -> ", json_object_get(entry, "after"));
-    add_document(&change, " ", json_object_get(entry, "details"));
-    cli_table_cell(table, "%s", cli_text(entry, "time"));
-    cli_table_cell(table, "%s", cli_text(entry, "actor"));
-    cli_table_cell(table, "%s", cli_text(entry, "from"));
-    cli_table_cell(table, "%s", cli_text(entry, "action"));
-    cli_table_cell(table, "%s", cli_text(entry, "object"));
-    cli_table_cell(table, "%s", buffer_string(&change));
-    buffer_release(&change);
-}
-
-static void print_page(struct request *request, const json_t *entries)
-{
-    static const char *const headings[COLUMNS] = {"TIME",   "BY",     "FROM",
-                                                  "ACTION", "OBJECT", "BEFORE -> AFTER"};
-    bool is_json = cli_wants_data();
-    struct cli_table table = {0};
-    const json_t *entry;
-    size_t i;
-
-    if (!is_json) {
-        cli_table_init(&table, COLUMNS, request->has_headings ? NULL : headings);
-        request->has_headings = true;
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        buffer_append_string(text, i > 0 ? " " : "");
+        add_value(text, json_array_get(value, i));
     }
-    json_array_foreach((json_t *)(uintptr_t)entries, i, entry)
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
     {
-        if (is_json) {
-            print_json(entry);
-        } else {
-            add_row(&table, entry);
+        buffer_print(text, "%s%s=", comma, key);
+        add_value(text, member);
+        comma = " ";
+    }
+}
+
+/* The items of a list that the other one lacks, each after the sign. */
+static void add_items(struct buffer *text, const char *sign, const json_t *list,
+                      const json_t *other)
+{
+    for (size_t i = 0; i < json_array_size(list) && text->size <= SUMMARY_MAX; i++) {
+        size_t k = 0;
+
+        while (k < json_array_size(other) &&
+               !json_equal(json_array_get(list, i), json_array_get(other, k))) {
+            k++;
+        }
+        if (k == json_array_size(other)) {
+            buffer_print(text, " %s", sign);
+            add_value(text, json_array_get(list, i));
         }
     }
-    if (!is_json) {
+}
+
+/* "members: +ann -bob", "person: ann -> bob"; nothing if both are the same. */
+static void add_member(struct buffer *text, const char *key, const json_t *before,
+                       const json_t *after)
+{
+    size_t start = text->size, empty;
+
+    if (json_equal(before, after)) {
+        return;
+    }
+    buffer_print(text, "%s%s:", start > 0 ? "; " : "", key);
+    empty = text->size;
+    if (json_is_array(before) || json_is_array(after)) {
+        add_items(text, before != NULL ? "+" : "", after, before);
+        add_items(text, after != NULL ? "-" : "", before, after);
+    } else {
+        buffer_append_string(text, " ");
+        empty++;
+        add_value(text, before);
+        buffer_append_string(text, before != NULL && after != NULL ? " -> " : "");
+        add_value(text, after);
+    }
+    text->size = text->size > empty ? text->size : start;
+}
+
+static void add_members(struct buffer *text, const json_t *before, const json_t *after)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach((json_t *)(uintptr_t)after, key, value)
+    {
+        add_member(text, key, json_object_get(before, key), value);
+    }
+    json_object_foreach((json_t *)(uintptr_t)before, key, value)
+    {
+        if (json_object_get(after, key) == NULL) {
+            add_member(text,
+                       after != NULL && !json_is_null(after) ? CLI_PATH("no longer %s", key) : key,
+                       value, NULL);
+        }
+    }
+}
+
+static void change_cell(struct cli_table *table, const json_t *entry)
+{
+    char summary[SUMMARY_MAX];
+    struct buffer text;
+
+    buffer_init(&text, CLI_REPLY_MAX);
+    add_members(&text, json_object_get(entry, "before"), json_object_get(entry, "after"));
+    add_members(&text, NULL, json_object_get(entry, "details"));
+    snprintf(summary, sizeof summary, "%s", buffer_string(&text));
+    letters_mark_cut(summary, sizeof summary);
+    cli_table_cell(table, "%s", summary);
+    buffer_release(&text);
+}
+
+static const struct cli_column list_columns[] = {
+    {"ENTRY", "number", cli_cell_number},
+    {"TIME", "time", cli_cell_time},
+    {"BY", "actor"},
+    {"ACTION", "action"},
+    {"OBJECT", "object"},
+    {"CHANGE", NULL, change_cell},
+    {0},
+};
+
+static const struct cli_column released_columns[] = {
+    {"TIME", "time"},
+    {"BY", "actor"},
+    {"FROM", "from"},
+    {"ACTION", "action"},
+    {"OBJECT", "object"},
+    {"CHANGE", NULL, change_cell},
+    {0},
+};
+
+static void print_page(struct request *request, json_t *entries)
+{
+    struct cli_table table;
+
+    if (request->all != NULL) {
+        json_array_extend(request->all, entries);
+    } else if (cli_wants_data()) {
+        for (size_t i = 0; i < json_array_size(entries); i++) {
+            print_json(json_array_get(entries, i));
+        }
+    } else {
+        if (request->has_headings) {
+            cli_table_init(&table, COLUMNS, NULL);
+        } else {
+            cli_table_open(&table, request->columns);
+        }
+        request->has_headings = true;
+        for (size_t i = 0; i < json_array_size(entries); i++) {
+            cli_table_row(&table, request->columns, json_array_get(entries, i));
+        }
         cli_table_print(&table);
     }
     fflush(stdout);
@@ -157,12 +256,12 @@ static void print_page(struct request *request, const json_t *entries)
 static bool page_cb(void *data, const json_t *page)
 {
     struct request *request = data;
-    const json_t *entries = json_object_get(page, "entries");
+    json_t *entries = json_object_get(page, "entries");
     const json_t *cut = json_object_get(page, "cut");
 
     if (cut != NULL) {
         request->is_cut = true;
-        cli_note("the entries until %s were cut from the audit trail (see caisson gc settings)",
+        cli_note("the entries until %s were cut from the audit trail (see caisson gc show)",
                  cli_text(cut, "time"));
     }
     if (json_array_size(entries) > 0) {
@@ -213,13 +312,22 @@ static const struct cli_option options[] = {
     {0},
 };
 
-static int run_audit(const struct cli_args *args)
+static int run_list(const struct cli_args *args)
 {
-    struct request request = {.client = *args->client};
+    bool is_new = args->spelling == CLI_NEW;
+    struct request request = {.client = *args->client,
+                              .columns = is_new ? list_columns : released_columns};
     int code = check_actor(given.filters[ACTOR]);
 
+    if (given.follows && cli_wants_yaml()) {
+        return cli_fail(CLI_USAGE,
+                        "--follow prints a table, or with -o json an object in each line");
+    }
+    if (cli_wants_yaml() || (is_new && cli_wants_data() && !given.follows)) {
+        request.all = json_array();
+    }
     buffer_init(&request.path, PATH_MAX_SIZE);
-    buffer_append_string(&request.path, "/api/v1/audit/entries");
+    buffer_append_string(&request.path, ENTRIES);
     for (size_t i = 0; i < FILTERS; i++) {
         if (given.filters[i] != NULL) {
             add_query(&request.path, filter_names[i], given.filters[i]);
@@ -234,29 +342,97 @@ static int run_audit(const struct cli_args *args)
     if (code == CLI_OK) {
         code = print_all(&request);
     }
+    if (request.all != NULL && (code == CLI_OK || request.is_cut)) {
+        json_t *document = json_pack("{s:O}", "entries", request.all);
+
+        cli_print_data(document);
+        json_decref(document);
+    } else if (code == CLI_OK && is_new && !request.has_headings) {
+        cli_table_list(request.columns, NULL);
+    }
+    json_decref(request.all);
     buffer_release(&request.path);
     return code;
 }
 
+/* --- one entry -------------------------------------------------------------------------------- */
+
+static void words_cell(struct cli_table *table, const json_t *value)
+{
+    struct buffer text;
+
+    buffer_init(&text, CLI_REPLY_MAX);
+    add_members(&text, NULL, value);
+    cli_table_cell(table, "%s", buffer_string(&text));
+    buffer_release(&text);
+}
+
+static int run_show(const struct cli_args *args)
+{
+    static const struct cli_column fields[] = {
+        {"Entry", "number", cli_cell_number},
+        {"Time", "time"},
+        {"By", "actor"},
+        {"From", "from"},
+        {"Job", "origin", words_cell},
+        {"Action", "action"},
+        {"Object", "object"},
+        {"Before", "before", words_cell},
+        {"After", "after", words_cell},
+        {"Details", "details", words_cell},
+        {0},
+    };
+    const json_t *entry;
+    json_t *page;
+    uint64_t number;
+    int code;
+
+    if (bytes_to_uint(bytes_of_string(args->items[0]), &number) != OK || number == 0) {
+        return cli_usage(args);
+    }
+    code = cli_fetch(
+        args->client,
+        &(struct cli_call){"GET", ENTRIES, .after = CLI_PATH("%" PRIu64, number - 1), .most = 1},
+        &page);
+    entry = json_array_get(json_object_get(page, "entries"), 0);
+    if (code == CLI_OK && (uint64_t)json_member_int(entry, "number", 0) != number) {
+        code = cli_fail(CLI_FAILED, "there is no entry %" PRIu64 " that you may see", number);
+    } else if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(entry);
+    } else if (code == CLI_OK) {
+        cli_fields_print(fields, entry);
+    }
+    json_decref(page);
+    return code;
+}
+
+static const struct cli_action list_action = {
+    run_list, {0, 0, "this command takes no names: see caisson audit list --help"}, options};
+
 const struct cli_command cli_audit_commands[] = {
-    {"audit", CLI_KEPT, "show who changed what, from where, and what it was before",
-     "Usage: caisson audit [--follow] [--since TIME] [OPTIONS]\n"
+    {"audit list", CLI_NEW, "show who changed what, and what it was before",
+     "Usage: caisson audit list [OPTIONS]\n"
      "\n"
-     "Prints the audit trail, oldest entries first. With -o json each line is an object with "
-     "time,\n"
-     "actor, from, action, object, before and after.\n"
-     "\n"
-     "  --follow         keep printing new entries, until the command is stopped\n"
-     "  --since TIME     only the last 90s, 1h or 7d, or from 2026-11-23T18:00:00Z on\n"
+     "  --since TIME     only the last 90s, 1h or 7d, or from 2026-11-23 on\n"
      "  --actor NAME     only actions of this user\n"
      "  --from ADDRESS   only requests from this IP address\n"
      "  --action ACTION  such as user.changed, tag.removed or promotion.committed\n"
      "  --object NAME    such as alice, dev/web:1.0 or the id of a promotion\n"
+     "  --follow         keep printing new entries; as JSON, one object in each line\n"
+     "\n"
+     "Prints the audit trail, oldest entries first. Long changes are cut here, and\n"
+     "whole in `caisson audit show`.\n"
      "\n"
      "Examples:\n"
-     "  caisson audit --since 1h\n"
-     "  caisson audit --follow -o json --action user.changed\n",
-     CLI_ACTION(run_audit, {0, 0, "this command takes no names: see caisson audit --help"},
-                options)},
+     "  caisson audit list --since 1h\n"
+     "  caisson audit list --follow --action user.changed\n",
+     &list_action},
+    {"audit show", CLI_NEW, "show all of one entry of the audit trail",
+     "Usage: caisson audit show ENTRY\n"
+     "\n"
+     "Example:\n"
+     "  caisson audit show 42\n",
+     CLI_ACTION(run_show, {1, 1, "name one entry by its number in `caisson audit list`"})},
+    CLI_OLD_SPELLING("audit", "audit list", "", &list_action),
     {0},
 };

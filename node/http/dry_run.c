@@ -6,6 +6,7 @@
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
+#include "promotion/shortfalls.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
@@ -50,7 +51,7 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
 void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
                     json_t *waits_taken)
 {
-    json_t *changes = json_array(), *change;
+    json_t *changes = json_array(), *change, *warnings;
     struct catalog_txn txn;
     size_t i;
 
@@ -67,8 +68,12 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
         (void)json_object_del(change, "is_own");
         json_array_append_new(changes, change);
     }
+    warnings = exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)
+                   ? shortfalls_warn(&txn, difference)
+                   : NULL;
     catalog_read_end(&txn);
     exchange_answer_json(exchange, 200,
-                         json_pack("{s:o, s:o*, s:o*}", "changes", changes, "more",
-                                   more ? json_true() : NULL, "waits", waits_taken));
+                         json_pack("{s:o, s:o*, s:o*, s:o*}", "changes", changes, "warnings",
+                                   warnings, "more", more ? json_true() : NULL, "waits",
+                                   waits_taken));
 }

@@ -22,6 +22,7 @@
 #include "node/core/control/leader_space.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "promotion/shortfalls.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -239,7 +240,8 @@ static void try_command(struct control *control, struct control_propose *request
 
     buffer_init(&request->bytes, command.limit);
     request->difference = catalog_try(control->catalog, buffer_view(&command),
-                                      agreed_time_ms(request->worker), &request->bytes);
+                                      agreed_time_ms(request->worker), shortfalls_note,
+                                      &request->bytes);
     buffer_release(&command);
     propose_post_back(request, buffer_status(&request->bytes));
 }

@@ -514,7 +514,7 @@ void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
 
 /* The transaction is aborted; what a command leaves in memory is put back here. */
 static json_t *try_and_abort(struct catalog *catalog, const struct envelope *envelope,
-                             uint64_t time_ms, struct outcome *outcome)
+                             uint64_t time_ms, catalog_inspect inspect, struct outcome *outcome)
 {
     const struct catalog_entry entry = {.index = catalog->applied_index + 1, .time_ms = time_ms};
     const struct apply_state state = catalog->state;
@@ -525,6 +525,9 @@ static json_t *try_and_abort(struct catalog *catalog, const struct envelope *env
     table_file_begin(catalog->current, true, &txn);
     context = try_row(&txn, envelope, &entry, outcome);
     difference = outcome->error == OK ? difference_of_command(&context, envelope->kind) : NULL;
+    if (difference != NULL) {
+        inspect(&txn, difference);
+    }
     table_file_abort(&txn);
     undo_keep(&catalog->undo);
     quota_forget(catalog);
@@ -534,7 +537,7 @@ static json_t *try_and_abort(struct catalog *catalog, const struct envelope *env
 }
 
 json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time_ms,
-                    struct buffer *result)
+                    catalog_inspect inspect, struct buffer *result)
 {
     struct outcome outcome = {.error = OK};
     struct envelope envelope;
@@ -548,7 +551,7 @@ json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time
     } else if (!catalog_has_room(catalog)) { /* LMDB may write pages before the commit. */
         (void)outcome_fail(&outcome, ERROR_FULL, "this node's disk is full: ask another node");
     } else {
-        difference = try_and_abort(catalog, &envelope, time_ms, &outcome);
+        difference = try_and_abort(catalog, &envelope, time_ms, inspect, &outcome);
     }
     result_write(&outcome, catalog->applied_index, result);
     buffer_release(&outcome.body);

@@ -14,6 +14,7 @@
 struct buffer;
 struct bytes;
 struct catalog;
+struct catalog_txn;
 struct json_t;
 
 /* rows: all command kinds of the program (borrowed). ERROR_IO, ERROR_FULL; ERROR_UNSUPPORTED: this
@@ -50,9 +51,11 @@ void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
                    struct buffer *results);
 /* A dry run: apply one command as if it were the next entry, at this time, and leave no trace.
  * Appends its result, which has the applied index. Returns its difference_of_command(), which the
- * caller owns; NULL if it failed. On the thread that applies. */
+ * caller owns; NULL if it failed. inspect sees the state after a success, and may add to the
+ * difference. On the thread that applies. */
+typedef void (*catalog_inspect)(struct catalog_txn *txn, struct json_t *difference);
 struct json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time_ms,
-                           struct buffer *result);
+                           catalog_inspect inspect, struct buffer *result);
 
 struct catalog_view; /* A frozen view for a snapshot. */
 
