@@ -125,7 +125,7 @@ static enum error check_signature(const json_t *signature, const char *type, str
                     : fail(why, ERROR_DENIED,
                            "the list of images was signed with the key %.64s, which is not known "
                            "here: get the public key from the cluster that it comes from (`caisson "
-                           "signing-key`), and name the file by --trust",
+                           "signing-key show`), and name the file by --trust",
                            key_id != NULL ? key_id : "of nobody");
 }
 

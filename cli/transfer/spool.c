@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/options.h"
+#include "cli/progress.h"
 #include "cli/transfer/tar.h"
 
 #include <errno.h>
@@ -28,7 +29,8 @@ struct spool {
     int input, output;
     const char *directory; /* Of output. */
     uint64_t n_read, n_written, room;
-    size_t n; /* Bytes in `in`; 0: the input has ended. */
+    struct progress progress; /* Of the input. */
+    size_t n;                 /* Bytes in `in`; 0: the input has ended. */
     uint8_t in[PIECE_SIZE], out[PIECE_SIZE];
 };
 
@@ -47,6 +49,7 @@ static enum error refill(struct spool *spool, struct reason *why)
         spool->n += n > 0 ? (size_t)n : 0;
     }
     spool->n_read += spool->n;
+    (void)progress_add(&spool->progress, spool->n);
     return OK;
 }
 
@@ -233,7 +236,7 @@ static enum error make_output(struct spool *spool, struct reason *why)
     if (format != NULL && format->copy == NULL) {
         return fail(why, ERROR_UNSUPPORTED,
                     "it is compressed with %s, not with gzip or zstd: use `%s -dc FILE | caisson "
-                    "import -`",
+                    "image import -`",
                     format->name, format->name);
     }
     if (format == NULL && fstat(spool->input, &status) == 0 && S_ISREG(status.st_mode)) {
@@ -250,6 +253,7 @@ static enum error make_output(struct spool *spool, struct reason *why)
 enum error spool_archive(int input, int *out, struct reason *why)
 {
     struct spool *spool;
+    struct stat status;
     enum error error;
 
     if (isatty(input)) {
@@ -258,10 +262,14 @@ enum error spool_archive(int input, int *out, struct reason *why)
     spool = memory_zero(sizeof *spool);
     spool->input = input;
     spool->output = -1;
+    progress_begin(&spool->progress, "Reading",
+                   fstat(input, &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size
+                                                                         : 0);
     error = refill(spool, why);
     if (error == OK) {
         error = make_output(spool, why);
     }
+    progress_end(&spool->progress);
     if (error == OK) {
         *out = spool->output;
     } else if (spool->output >= 0) {

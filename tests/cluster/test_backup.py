@@ -545,7 +545,7 @@ def test_refusals_say_what_helps(cluster, at, run, tmp_path):
     (tmp_path / "other").mkdir()
     (tmp_path / "other" / "letter.txt").write_text("x")
     assert "other files" in at(cluster, "backup", "create", "--to", tmp_path / "other", code=1)
-    for arguments, words in ((("create",), "--to"), (("restore", tmp_path), "--data-dir"),
+    for arguments, words in ((("create",), "one place"), (("restore", tmp_path), "--data-dir"),
                              (("create", "--to", "rclone:x"), "REMOTE"),
                              (("restore", tmp_path, "--data-dir", "x", "--repository", "y"), "either"),
                              (("restore", tmp_path, "--data-dir", "x", "--into", "y"), "--repository"),

@@ -1,48 +1,32 @@
 """At a terminal, `caisson serve` prints instructions for people; otherwise it writes JSON."""
 import contextlib
 import json
-import os
-import pty
 import re
-import select
 import shlex
 import signal
 import socket
 import subprocess
-import time
 
 import pytest
 
 import caisson
 import clients
+from terminal import Terminal
 
 
 @contextlib.contextmanager
 def at_terminal(command, directory):
     """Runs it in a pseudo terminal; returns read(mark), which returns the text up to a mark."""
-    process, terminal = pty.fork()
-    if process == 0:
-        os.chdir(directory)
-        os.execvp(command[0], command)
-    text = ""
+    terminal = Terminal(*command[1:], program=command[0], cwd=directory)
 
     def read(mark):
-        nonlocal text
-        end = time.monotonic() + 60
-        while mark not in text:
-            ready, _, _ = select.select([terminal], [], [], max(0, end - time.monotonic()))
-            assert ready, f"no {mark!r} in {text!r}"
-            text += os.read(terminal, 65536).decode().replace("\r\n", "\n")
-        return text
+        if mark not in terminal.text:
+            terminal.expect(mark)
+        return terminal.text
     try:
         yield read
     finally:
-        os.kill(process, signal.SIGTERM)
-        with contextlib.suppress(OSError):  # Read to the end, so that the program never waits for a reader.
-            while os.read(terminal, 65536):
-                pass
-        os.waitpid(process, 0)
-        os.close(terminal)
+        terminal.close(signal.SIGTERM)
 
 
 @pytest.fixture

@@ -153,9 +153,9 @@ static void test_duration__a_bare_number_counts_the_unit_of_its_setting(void **s
 
 static void test_instant__is_a_time_or_so_long_ago(void **state)
 {
-    static const char *const same[] = {"2026-12-24T17:00:00Z", "2026-12-24T18:00:00+01:00",
+    static const char *const same[] = {"2026-12-24T17:00:00Z",      "2026-12-24T18:00:00+01:00",
                                        "2026-12-24T18:00:00 01:00", "2026-12-24 18:00:00 0100",
-                                       "1d2h"};
+                                       "2026-12-24 17:00",          "1d2h"};
     uint64_t then_ms = 0, ms = 0;
 
     (void)state;
@@ -165,6 +165,9 @@ static void test_instant__is_a_time_or_so_long_ago(void **state)
                          OK);
         assert_int_equal(ms, then_ms);
     }
+    assert_int_equal(instant_parse(BYTES_LITERAL("2026-12-24"), then_ms, &ms, NULL), OK);
+    assert_int_equal(ms, then_ms - 17 * HOUR_MS);
+    assert_int_equal(instant_parse(BYTES_LITERAL("2026-02-30"), then_ms, &ms, NULL), ERROR_INVALID);
     assert_int_equal(instant_parse(BYTES_LITERAL("36500d"), then_ms, &ms, NULL), OK);
     assert_int_equal(ms, 0);
     assert_int_equal(instant_parse(BYTES_LITERAL("yesterday"), then_ms, &ms, NULL), ERROR_INVALID);

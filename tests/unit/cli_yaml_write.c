@@ -11,7 +11,7 @@
 
 static struct buffer written(const char *json)
 {
-    json_t *value = json_loads(json, 0, NULL);
+    json_t *value = json_loads(json, JSON_DECODE_ANY, NULL);
     struct buffer text;
 
     assert_non_null(value);
@@ -99,12 +99,32 @@ static void test_yaml_write__is_for_people(void **state)
     buffer_release(&text);
 }
 
+static void test_yaml_write__takes_any_value(void **state)
+{
+    static const char *const pairs[][2] = {
+        {"{}", "{}\n"},
+        {"[]", "[]\n"},
+        {"null", "null\n"},
+        {"\"a\\nb\"", "\"a\\u000ab\"\n"},
+        {"[{\"a\": 1, \"b\": 2}, [3], \"x\"]", "- a: 1\n  b: 2\n-\n  - 3\n- x\n"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        struct buffer text = written(pairs[i][0]);
+
+        assert_string_equal(buffer_string(&text), pairs[i][1]);
+        buffer_release(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_yaml_write__is_read_as_it_was),
         cmocka_unit_test(test_yaml_write__keeps_every_character),
         cmocka_unit_test(test_yaml_write__is_for_people),
+        cmocka_unit_test(test_yaml_write__takes_any_value),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -65,46 +65,63 @@ function withLinks(text) {
 
 /* --- times, sizes, names --------------------------------------------------------------------------------------- */
 
-const UNITS = [[86400, 'd'], [3600, 'h'], [60, 'min'], [1, 's']];
+/* These are the forms of the command line (cli/quantity.h). */
 
-function duration(seconds) {
-    const [size, unit] = UNITS.find(([size]) => seconds >= size) ?? [1, 's'];
+const UNITS = [[86400, 'd'], [3600, 'h'], [60, 'm'], [1, 's']];
 
-    return `${Math.floor(seconds / size)} ${unit}`;
+/* "1h30m": the largest unit, and the next one unless that is zero. */
+function duration(seconds, most = 2) {
+    const first = UNITS.findIndex(([size]) => seconds >= size);
+    const parts = (first < 0 ? [] : UNITS.slice(first, first + most)).map(([size, unit]) => {
+        const n = Math.floor(seconds / size);
+
+        seconds %= size;
+        return n > 0 ? `${n}${unit}` : '';
+    });
+
+    return parts.join('') || '0s';
 }
 
 function timeSince(time) {
-    return duration(Math.max(0, (Date.now() - Date.parse(time)) / 1000));
+    return duration((Date.now() - Date.parse(time)) / 1000, 1);
 }
 
-/* "3 h", with the full time as title. main.js keeps it up to date. */
+/* "2026-12-26 05:11 UTC". */
+function minute(time) {
+    const date = new Date(time);
+
+    return isNaN(date) ? '-' : `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/* The title has the reader's own time. */
+function timeAs(text, time, more) {
+    return h('time', {...more, datetime: time, title: new Date(time).toLocaleString()}, text);
+}
+
+/* "3h". main.js keeps it up to date. */
 function ago(time) {
-    return h('time', {class: 'ago', datetime: time, title: new Date(time).toLocaleString()}, timeSince(time));
+    return timeAs(timeSince(time), time, {class: 'ago'});
 }
 
 function moment(time) {
-    const date = new Date(time);
-
-    return h('time', {datetime: time, title: date.toLocaleString()},
-        date.toLocaleString(undefined, {dateStyle: 'medium', timeStyle: 'short'}));
+    return timeAs(minute(time), time);
 }
 
 function day(time) {
-    const date = new Date(time);
-
-    return h('time', {datetime: time, title: date.toLocaleString()},
-        date.toLocaleDateString(undefined, {dateStyle: 'medium'}));
+    return timeAs(minute(time).slice(0, 10), time);
 }
 
+/* "9.6 GiB", rounded down. */
 function bytes(n) {
-    const names = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+    const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
     let step = 0;
+    let rest = 0;
 
-    while (n >= 999.5 && step < names.length - 1) {
-        n /= 1000;
-        step++;
+    for (n = Math.floor(n); n >= 1024 && step < names.length - 1; step++) {
+        rest = n % 1024;
+        n = Math.floor(n / 1024);
     }
-    return `${n.toFixed(step > 0 && n < 99.95 ? 1 : 0)} ${names[step]}`;
+    return step === 0 ? `${n} B` : `${n}.${Math.floor(rest * 10 / 1024)} ${names[step]}`;
 }
 
 function count(n, one, many = one + 's') {

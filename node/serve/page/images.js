@@ -259,7 +259,7 @@ function stayButton(repositoryName, tag) {
             const {stays: isKept, why, until} = await get('retention-why', {repository: repositoryName, tag});
 
             say(`${tag} ${isKept ? 'stays' : 'will be removed'}: ${why}` +
-                (until ? `, until ${new Date(until).toLocaleString()}` : ''));
+                (until ? `, until ${minute(until)}` : ''));
         } catch (error) {
             sayWhyNot(error);
         }

@@ -58,7 +58,7 @@ function scanSection(scan) {
         h('ul', {class: 'after soft'}, scan.reports.map(reportLine)));
 }
 
-/* "trivy@0.50 about linux/arm64, signed by ci, 3 h ago" */
+/* "trivy@0.50 about linux/arm64, signed by ci, 3h ago" */
 function reportLine({scanner, platform, signer, time, is_deleted: isDeleted}) {
     return h('li', {}, scanner ? lastName(scanner) : 'A report', platform && ` about ${platform}`,
         `, signed by ${signer}`, time && [', ', ago(time), ' ago'], isDeleted && ' (deleted, but the newest)');

@@ -1,0 +1,168 @@
+/* The forms of output: tables at a width, ages, and the progress line. */
+
+#include "base/bytes.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
+#include "cli/table_layout.h"
+#include "cli/width.h"
+#include "tests/lib/test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define N(array) (sizeof(array) / sizeof(array)[0])
+#define MIB      (UINT64_C(1) << 20)
+
+/* The caller frees the text. */
+static char *laid_out(const char *const *cells, size_t n, size_t columns, size_t width)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+
+    assert_non_null(out);
+    table_layout_print(out, (char *const *)(uintptr_t)cells, n / columns, columns, width);
+    assert_int_equal(fclose(out), 0);
+    return text;
+}
+
+static void check_table(const char *const *cells, size_t n, size_t columns, size_t width,
+                        const char *expected)
+{
+    char *text = laid_out(cells, n, columns, width);
+
+    assert_string_equal(text, expected);
+    free(text);
+}
+
+static const char *const holds[] = {
+    "ID",
+    "SINCE",
+    "REASON",
+    "BY",
+    "01JFX3Q9ZK",
+    "2026-12-26 05:11",
+    "a leak in the parser of tokens,see CVE-1",
+    "ann",
+};
+
+static void test_table__is_whole_in_a_pipe(void **state)
+{
+    (void)state;
+    check_table(holds, N(holds), 4, 0,
+                "ID          SINCE             REASON                                    BY\n"
+                "01JFX3Q9ZK  2026-12-26 05:11  a leak in the parser of tokens,see CVE-1  ann\n");
+}
+
+static void test_table__wraps_the_widest_column(void **state)
+{
+    (void)state;
+    check_table(holds, N(holds), 4, 52,
+                "ID          SINCE             REASON             BY\n"
+                "01JFX3Q9ZK  2026-12-26 05:11  a leak in the      ann\n"
+                "                              parser of tokens,\n"
+                "                              see CVE-1\n");
+}
+
+static void test_table__continues_below_if_it_must(void **state)
+{
+    (void)state;
+    check_table(holds, N(holds), 4, 40,
+                "ID          SINCE\n"
+                "    REASON                           BY\n"
+                "01JFX3Q9ZK  2026-12-26 05:11\n"
+                "    a leak in the parser of tokens,  ann\n"
+                "    see CVE-1\n");
+}
+
+static void test_table__fits_and_keeps_every_word(void **state)
+{
+    static const char *const words[] = {
+        "01JFX3Q9ZK", "2026-12-26 05:11", "leak", "parser", "tokens,", "CVE-1", "ann"};
+
+    (void)state;
+    for (size_t width = 1; width < 90; width++) {
+        char *text = laid_out(holds, N(holds), 4, width);
+
+        for (size_t i = 0; i < N(words); i++) {
+            assert_non_null(strstr(text, words[i]));
+        }
+        for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1) {
+            assert_true(strcspn(line, "\n") <= (width > 20 ? width : 20));
+        }
+        free(text);
+    }
+}
+
+static void test_table__counts_columns_not_bytes(void **state)
+{
+    static const char *const cells[] = {"J\u00fcrgen", "a", "\u674e\u660e", "b", "Zoe\u0308", "c"};
+
+    (void)state;
+    check_table(cells, N(cells), 2, 80, "J\u00fcrgen  a\n\u674e\u660e    b\nZoe\u0308     c\n");
+    assert_int_equal(width_cut(BYTES_LITERAL("\u674e\u660e"), 3), 3);
+    assert_int_equal(width_of(BYTES_LITERAL("a\xff\xe6")), 3);
+}
+
+static void test_age__has_one_unit(void **state)
+{
+    static const struct {
+        int64_t seconds; /* From now. */
+        const char *text;
+    } rows[] = {{0, "0s ago"},     {-59, "59s ago"},           {-60, "1m ago"},
+                {-7199, "1h ago"}, {-400 * 86400, "400d ago"}, {30, "in 30s"},
+                {3599, "in 1h"},   {3 * 86400 - 2, "in 3d"},   {2 * 86400 + 43200, "in 2d"}};
+    const int64_t now_ms = INT64_C(1798000000000);
+    char text[QUANTITY_TEXT_MAX];
+
+    (void)state;
+    for (size_t i = 0; i < N(rows); i++) {
+        uint64_t then_ms = (uint64_t)(now_ms + rows[i].seconds * 1000);
+
+        assert_string_equal(quantity_age_at(then_ms, (uint64_t)now_ms, text), rows[i].text);
+    }
+    assert_string_equal(CLI_AGE(0), "-");
+}
+
+static void check_line(const struct progress *progress, uint64_t rate, const char *expected)
+{
+    char text[PROGRESS_TEXT_MAX];
+
+    progress_format(progress, rate, text);
+    assert_string_equal(text, expected);
+}
+
+static void test_progress__tells_total_rate_and_time_left(void **state)
+{
+    struct progress progress;
+    struct progress_item item = {.progress = &progress};
+
+    (void)state;
+    progress_begin(&progress, "Copying", 1000 * MIB);
+    progress_item_add(&item, 300 * MIB);
+    progress_item_seek(&item, 100 * MIB); /* The transfer was cut. */
+    check_line(&progress, 10 * MIB,
+               "Copying  100.0 MiB of 1000.0 MiB  10%  10.0 MiB/s  1m30s left");
+    check_line(&progress, 0, "Copying  100.0 MiB of 1000.0 MiB  10%");
+    progress_item_seek(&item, 500 * MIB);
+    progress_expect(&progress, 24 * MIB);
+    check_line(&progress, 0, "Copying  500.0 MiB of 1.0 GiB so far");
+    assert_int_equal(progress_add(&progress, 0), 300 * MIB);
+    progress_end(&progress);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_table__is_whole_in_a_pipe),
+        cmocka_unit_test(test_table__wraps_the_widest_column),
+        cmocka_unit_test(test_table__continues_below_if_it_must),
+        cmocka_unit_test(test_table__fits_and_keeps_every_word),
+        cmocka_unit_test(test_table__counts_columns_not_bytes),
+        cmocka_unit_test(test_age__has_one_unit),
+        cmocka_unit_test(test_progress__tells_total_rate_and_time_left),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
