@@ -340,7 +340,7 @@ void directories_find(const json_t *answer, struct findings *out)
         if (problem != NULL || (state != NULL && strcmp(state, "answers") != 0)) {
             findings_add(out, FINDING_BAD, "directory", "the directory %s: %s", name_of(directory),
                          problem != NULL ? problem : "it does not answer");
-            findings_fix(out, "caisson access test %s USER shows the failing step.",
+            findings_fix(out, "caisson directory test %s USER shows the failing step.",
                          name_of(directory));
         } else if (json_array_size(warnings) == 0) {
             findings_add(out, FINDING_GOOD, "directory", "%s answers", name_of(directory));
@@ -371,7 +371,7 @@ void failures_find(const json_t *answer, struct findings *out)
                      BYTES_ARG(json_member_bytes(failure, "time")),
                      BYTES_ARG(json_member_bytes(failure, "reason")));
         if (!is_person) {
-            findings_fix(out, "caisson access test " BYTES_FMT " tries it again, step by step.",
+            findings_fix(out, "caisson issuer test " BYTES_FMT " tries it again, step by step.",
                          BYTES_ARG(json_member_bytes(failure, "source")));
         }
     }
@@ -438,7 +438,7 @@ void robots_find(const json_t *answer, struct findings *out)
         findings_add(out, FINDING_SOON, "robots",
                      "%zu robot%s whose person was removed, such as " BYTES_FMT, n,
                      n == 1 ? "" : "s", BYTES_ARG(json_member_bytes(first, "name")));
-        findings_fix(out, "caisson robot list marks them. Hand each over with caisson user add "
-                          "ROBOT --person NAME, or end it with caisson robot remove ROBOT.");
+        findings_fix(out, "caisson robot list marks them. Hand each over with caisson robot update "
+                          "ROBOT --person NAME, or end it with caisson robot delete ROBOT.");
     }
 }

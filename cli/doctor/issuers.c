@@ -25,7 +25,7 @@ static void find_trial(const json_t *issuer, const json_t *trial, struct finding
     } else {
         findings_add(out, can_wait ? FINDING_SOON : FINDING_BAD, "issuer", "%s: %s", name,
                      cli_text(trial, "problem"));
-        findings_fix(out, "caisson access test %s shows the failing step.", name);
+        findings_fix(out, "caisson issuer test %s shows the failing step.", name);
     }
 }
 

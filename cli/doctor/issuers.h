@@ -4,7 +4,7 @@
 struct cli_client;
 struct findings;
 
-/* Try each issuer as `caisson access test` does, except for its page: that depends on the address
+/* Try each issuer as `caisson issuer test` does, except for its page: that depends on the address
  * by which people reach the registry. */
 void issuers_ask(const struct cli_client *client, struct findings *out);
 

@@ -56,6 +56,6 @@ void person_keys_find(const json_t *answer, struct findings *out)
         findings_add(out, FINDING_SOON, "keys", "%zu personal key%s soon, first %s on %s", ending.n,
                      ending.n == 1 ? " ends" : "s end", ending.name, ending.expires);
         findings_fix(out, "caisson key list marks them. Their owners get new ones with caisson "
-                          "login or caisson key add.");
+                          "login or caisson key create.");
     }
 }

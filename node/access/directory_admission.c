@@ -20,7 +20,7 @@ static enum admission admit_newcomer(struct catalog_txn *txn, const struct direc
     if (is_free && lookup->groups.n_mapped == 0) {
         (void)fail(why, ERROR_DENIED,
                    "the directory %s knows you, but none of your groups there counts here: "
-                   "an administrator maps one with \"caisson group add\"",
+                   "an administrator maps one with \"caisson group create\"",
                    lookup->provider);
         return ADMISSION_NO_GROUP;
     }

@@ -5,7 +5,7 @@
 #include "store/catalog/command.h"
 
 /* What becomes of a person whom a directory has found, if their password is right. A login acts on
- * it, and `caisson access test` shows it. */
+ * it, and `caisson directory test` shows it. */
 
 struct catalog_txn;
 struct directory_lookup;

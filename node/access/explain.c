@@ -209,7 +209,7 @@ static void explain_account(const struct decision *decision, struct buffer *beca
         return;
     }
     buffer_print(because, "there is no user %s", identity->name);
-    buffer_print(way_out, "caisson user add %s", identity->name);
+    buffer_print(way_out, "caisson user create %s", identity->name);
 }
 
 /* Append the reason for the refusal, and a remedy. */

@@ -321,7 +321,7 @@ static enum error ask_person(struct session *session, struct directory_lookup *l
     error = ask_groups(session, lookup, &lookup->person, &lookup->groups);
     if (error == OK && session->groups.n == 0) {
         step_end(lookup, STEP_GROUPS, since_ns,
-                 "not asked for: none counts here yet (caisson group add --directory)");
+                 "not asked for: none counts here yet (caisson group create --directory)");
         return OK;
     }
     if (error == OK) {

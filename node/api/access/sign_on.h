@@ -32,7 +32,7 @@
  * (node/api/access/sealed_note.h). */
 extern const struct route routes_sign_on[];        /* For browsers. */
 extern const struct route routes_sign_on_device[]; /* For terminals. */
-extern const struct route routes_sign_on_trial[];  /* For `caisson access test`. */
+extern const struct route routes_sign_on_trial[];  /* For `caisson issuer test`. */
 
 /* --- for both kinds of sign-on ---------------------------------------------------------------- */
 
@@ -88,7 +88,7 @@ bool sign_on_is_scope_refused(struct bytes error, bool is_plain);
  * NULL: a login on another device has none. */
 void sign_on_accept(struct sign_on *login, const json_t *tokens, const char *nonce,
                     void (*next)(struct sign_on *login));
-/* --- steps of the two flows, which `caisson access test` takes, too -----------------------------
+/* --- steps of the two flows, which `caisson issuer test` takes, too -----------------------------
  */
 
 /* Add the random texts of a new login to its note, which must also get "callback", our URL. */

@@ -104,10 +104,10 @@ static void try_access(struct trial *trial)
     if (trial->is_for_people && trial->n_mappings == 0 && !trial->has_people &&
         trial->n_rules == 0) {
         end_trial(trial, "nobody gets an account, since no group here takes members from this "
-                         "issuer: caisson group add NAME --claim ISSUER:GROUP");
+                         "issuer: caisson group create NAME --claim ISSUER:GROUP");
     } else if (!trial->is_for_people && trial->n_rules == 0) {
-        end_trial(trial, "nobody can log in: jobs need a rule (caisson trust add), people a "
-                         "client's id and secret (caisson issuer put)");
+        end_trial(trial, "nobody can log in: jobs need a rule (caisson trust create), people a "
+                         "client's id and secret (caisson issuer update)");
     } else {
         end_step(trial, "mapped groups: %zu, trust rules: %zu", trial->n_mappings, trial->n_rules);
         end_trial(trial, NULL);

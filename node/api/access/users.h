@@ -26,7 +26,7 @@ extern const struct route routes_users[];
 struct api_call;
 struct catalog_txn;
 
-/* Files have no passwords: a new user gets one by `caisson user passwd`. The caller owns the lists
+/* Files have no passwords: a new user gets one by `caisson user update`. The caller owns the lists
  * and objects. */
 json_t *users_export(struct catalog_txn *txn);
 /* Also finds users that are not listed. NULL: there is none. */

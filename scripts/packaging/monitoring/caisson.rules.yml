@@ -19,7 +19,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of all requests"
-          action: "Take the X-Request-Id of one that failed: caisson explain --request ID"
+          action: "Take the X-Request-Id of one that failed: caisson request show ID"
       - alert: CaissonContentLost
         expr: max(caisson_lost_blobs) > 0
         for: 1m

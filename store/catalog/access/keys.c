@@ -17,6 +17,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <ctype.h>
@@ -247,8 +248,9 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
         key_store(context->txn, &key);
     } else {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           BYTES_FMT " has %u valid keys: end one first (caisson key remove)",
-                           BYTES_ARG(key.owner), KEYS_MAX);
+                           BYTES_FMT " has %u valid keys: end one first (caisson key %s)",
+                           BYTES_ARG(key.owner), KEYS_MAX,
+                           catalog_level(context->txn) >= LEVEL_GUARANTEES ? "delete" : "remove");
     }
     buffer_release(&name);
 }
