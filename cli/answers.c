@@ -85,6 +85,7 @@ static const struct answer_form forms[] = {
     LIST("directories", "directories"),
     LIST("drills", "drills"),
     ONE("drills/*", "id"),
+    LIST("join-tokens", "tokens"),
     {"GET", "/api/v1/environments/*", "repositories", true, &by_last, "tags"},
     PAGES("environments/*/history", "revisions", by_revision),
     LIST("environments/*/lock", "images"),

@@ -12,6 +12,11 @@ info:
     requests from a browser page of another web site with 403 CROSS_SITE. A member of a body that is
     unknown or of another type than described here is refused by name, with 400. x-caisson-right is the
     right that an operation takes; docs/rights.md explains them.
+    A dry run is the same request to /api/v1/dry-run/REST in place of /api/v1/REST. It takes the same rights,
+    changes nothing, and answers with the refusal that the request would get, or 200 with the schema DryRun.
+    Operations that are not changes of the cluster's state, and those that wait for gates or other servers,
+    refuse it with 400 UNSUPPORTED. With `X-Settings-Seen: INDEX`, the X-Raft-Index of an earlier read, a change
+    is refused with 409 SETTINGS_CHANGED if any setting has changed since.
 servers:
   - url: /
 security:
@@ -2440,7 +2445,40 @@ paths:
         '201': {$ref: '#/components/responses/RobotKey'}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/join-tokens/{token}:
+    parameters:
+      - {name: token, in: path, required: true, schema: {type: string}, description: "The token's id, or a start that only one id has"}
+    delete:
+      summary: Delete a join token, so that no further node joins with it
+      operationId: deleteJoinToken
+      x-caisson-right: admin
+      responses:
+        '204': {description: Deleted}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens:
+    get:
+      summary: List the join tokens that still work, without their secrets
+      operationId: listJoinTokens
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The tokens
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [tokens]
+                properties:
+                  tokens:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, expires, uses]
+                      properties:
+                        id: {type: string}
+                        expires: {type: string, format: date-time}
+                        uses: {type: integer, description: How many nodes may still join with it}
+        default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Create a join token for a node
       operationId: createJoinToken
@@ -2459,7 +2497,7 @@ paths:
               schema:
                 type: object
                 required: [token, expires]
-                properties: {token: {type: string}, expires: {type: string, format: date-time}}
+                properties: {id: {type: string}, token: {type: string}, expires: {type: string, format: date-time}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/pipelines:
     get:
@@ -3836,6 +3874,23 @@ components:
       description: The errors, and how to fix them
       content: {application/json: {schema: {$ref: '#/components/schemas/Errors'}}}
   schemas:
+    DryRun:
+      type: object
+      required: [changes]
+      properties:
+        changes:
+          type: array
+          items:
+            type: object
+            required: [kind, name, action, before, after]
+            properties:
+              kind: {type: string, description: A noun of the command line}
+              name: {type: string, description: '"(new)" if the request would make an id'}
+              action: {type: string, enum: [add, change, remove]}
+              before: {type: object, nullable: true, description: "The members that differ, as texts for people"}
+              after: {type: object, nullable: true}
+        more: {type: boolean, description: "Not all is listed: there is too much, the request takes further steps, or the caller may not see the rest"}
+        waits: {type: object, description: "The request would only wait for a pipeline's vote: its answer 202"}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}
     PastTime: {type: string, description: 'RFC 3339, or a duration such as 2h for so long ago'}
     NextPage: {type: string, nullable: true, description: 'For the next page, as its parameter last; null at the end'}

@@ -18,6 +18,7 @@ APPLY(cluster_create);
 APPLY(member_put);
 APPLY(member_remove);
 APPLY(join_token_put);
+APPLY(join_token_delete);
 APPLY(member_announce);
 APPLY(member_certificates);
 APPLY(ca_replace);

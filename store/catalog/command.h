@@ -46,6 +46,7 @@ struct unpacker;
     X(COMMAND_MEMBER_PUT, 2, "member.put")                                                         \
     X(COMMAND_MEMBER_REMOVE, 3, "member.remove")                                                   \
     X(COMMAND_JOIN_TOKEN_PUT, 4, "join-token.put")                                                 \
+    X(COMMAND_JOIN_TOKEN_DELETE, 199, "join-token.delete")                                         \
     X(COMMAND_MEMBER_ANNOUNCE, 5, "member.announce")                                               \
     X(COMMAND_MEMBER_CERTIFICATES, 6, "member.certificates")                                       \
     X(COMMAND_CA_REPLACE, 7, "ca.replace")                                                         \

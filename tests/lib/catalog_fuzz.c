@@ -215,6 +215,10 @@ static void fuzz_member(struct fuzz *fuzz, struct buffer *out, const struct comm
 
     switch (fuzz_number(fuzz, 4)) {
     case 0:
+        if (fuzz_number(fuzz, 8) == 0) {
+            command_join_token_delete(out, id, text_of("admin"), token);
+            return;
+        }
         command_join_token_put(out, id, text_of("admin"), token, fuzz_number(fuzz, 400000), 3);
         return;
     case 1:

@@ -74,17 +74,70 @@ static enum error invitation_post(struct api_call *call)
 static enum error invitation_view(struct api_call *call)
 {
     const struct invitation *invitation = call->state;
-    char text[JOIN_TOKEN_MAX];
+    char text[JOIN_TOKEN_MAX], id[JOIN_TOKEN_ID_SIZE + 1];
+    uint8_t hash[JOIN_TOKEN_SHA256_SIZE];
 
+    join_token_hash(invitation->token.secret, hash);
+    join_token_id(bytes_of(hash, sizeof hash), id);
     join_token_format(&invitation->token, text);
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
-    call->answer =
-        json_pack("{s:s, s:o}", "token", text, "expires", view_time(invitation->expires_ms));
+    call->answer = json_pack("{s:s, s:s, s:o}", "id", id, "token", text, "expires",
+                             view_time(invitation->expires_ms));
     memory_wipe(text, sizeof text);
     return OK;
 }
 
+static enum error invitation_list(struct api_call *call)
+{
+    uint64_t now_ms = agreed_time_ms(call->worker);
+    json_t *list = json_array();
+
+    TABLE_FOR_EACH (row, call->txn, TABLE_JOIN_TOKENS) {
+        char id[JOIN_TOKEN_ID_SIZE + 1];
+        struct join_token_record token;
+
+        join_token_record_unpack(row.value, &token);
+        join_token_id(row.key, id);
+        if (token.expires_ms > now_ms) {
+            json_array_append_new(list, json_pack("{s:s, s:o, s:I}", "id", id, "expires",
+                                                  view_time(token.expires_ms), "uses",
+                                                  (json_int_t)token.uses));
+        }
+    }
+    call->answer = json_pack("{s:o}", "tokens", list);
+    return OK;
+}
+
+/* The name is an id, or a start that only one id has. */
+static enum error invitation_delete(struct api_call *call)
+{
+    struct bytes hash = BYTES_NONE;
+
+    TABLE_FOR_EACH (row, call->txn, TABLE_JOIN_TOKENS) {
+        char id[JOIN_TOKEN_ID_SIZE + 1];
+
+        join_token_id(row.key, id);
+        if (!bytes_starts_with(bytes_of_string(id), call->name)) {
+            continue;
+        }
+        if (hash.size > 0) {
+            return fail(call->why, ERROR_INVALID,
+                        "the ids of several join tokens begin with " BYTES_FMT,
+                        BYTES_ARG(call->name));
+        }
+        hash = row.key;
+    }
+    if (hash.size == 0) {
+        return api_not_found(call, "join token", "join-token");
+    }
+    command_join_token_delete(call->command, call->id, call->actor, hash);
+    return OK;
+}
+
 const struct route routes_join_tokens[] = {
+    API_ROUTE(HTTP_GET_, "/api/v1/join-tokens", ACCESS_ADMIN, .view = invitation_list),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/join-tokens/{token}", ACCESS_ADMIN,
+              .change = invitation_delete, .reads_first = true),
     API_ROUTE(HTTP_POST_, "/api/v1/join-tokens", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,
               .state_size = sizeof(struct invitation), .change = invitation_post,
               .view = invitation_view, .status = 201),

@@ -251,6 +251,30 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
     join_token_store(context->txn, sha256, &token);
 }
 
+/* --- join-token.delete: [sha256 of the token] ------------------------------------------------ */
+
+void command_join_token_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                               struct bytes token_sha256)
+{
+    command_begin(out, COMMAND_JOIN_TOKEN_DELETE, id, actor);
+    pack_array(out, 1);
+    pack_bin(out, token_sha256);
+}
+
+void apply_join_token_delete(const struct command_context *context, struct unpacker *body,
+                             struct outcome *outcome)
+{
+    struct bytes sha256;
+
+    unpack_array_of(body, 1);
+    sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
+    if (body_check(body, outcome) &&
+        (sha256.size != JOIN_TOKEN_SHA256_SIZE ||
+         table_delete(context->txn, TABLE_JOIN_TOKENS, sha256) != OK)) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the join token is used up or deleted");
+    }
+}
+
 /* --- member.put: [member, sha256 of the join token] ------------------------------------------ */
 
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -279,8 +303,10 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
         }
     }
     (void)outcome_fail(outcome, ERROR_DENIED,
-                       "the join token is unknown, used up or expired: make a new one with "
-                       "'caisson cluster token create'");
+                       "the join token is unknown, used up or expired: make a new one with '%s'",
+                       catalog_level(context->txn) >= LEVEL_GUARANTEES
+                           ? "caisson join-token create"
+                           : "caisson cluster token create");
     return false;
 }
 

@@ -25,11 +25,12 @@ void command_member_remove(struct buffer *out, const struct command_id *id, stru
                            uint64_t member, uint64_t n_left);
 void command_join_token_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes token_sha256, uint64_t expires_ms, uint64_t uses);
+/* ERROR_NOT_FOUND. */
+void command_join_token_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                               struct bytes token_sha256);
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
                             const struct user_record *admin);
-
-/* --- for the catalog's own files -------------------------------------------------------------- */
 
 struct join_token_record {
     uint64_t expires_ms, uses; /* uses: the remaining ones. */
@@ -40,6 +41,11 @@ struct join_token_record {
 
 /* The name of a token in lists: the start of its hash, which lets nobody join. */
 void join_token_id(struct bytes sha256, char id[JOIN_TOKEN_ID_SIZE + 1]);
+
+/* Read a record of TABLE_JOIN_TOKENS; its key is the token's hash. */
+void join_token_record_unpack(struct bytes value, struct join_token_record *out);
+
+/* --- for the catalog's own files -------------------------------------------------------------- */
 
 /* Fails the outcome unless the member's record is complete. */
 bool member_check(const struct member_record *member, struct outcome *outcome);
@@ -52,7 +58,5 @@ void member_retire(const struct command_context *context, uint64_t id);
 void join_token_store(struct catalog_txn *txn, struct bytes sha256,
                       const struct join_token_record *token);
 void join_tokens_clear(const struct command_context *context);
-/* Read a record of TABLE_JOIN_TOKENS; its key is the token's hash. */
-void join_token_record_unpack(struct bytes value, struct join_token_record *out);
 
 #endif

@@ -7,10 +7,13 @@
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
-#include "store/catalog/difference/parts.h"
+#include "store/catalog/difference/events.h"
+#include "store/catalog/difference/part.h"
+#include "store/catalog/difference/records.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 /* --- gathering the parts of objects ----------------------------------------------------------- */
@@ -81,6 +84,29 @@ static bool is_first(json_t *seen, const struct undo_change *change)
     return json_object_size(seen) > n;
 }
 
+static bool is_shown(const struct undo_change *change, enum command_kind kind)
+{
+    /* A renaming has one event for everything that moves. */
+    return change->table == TABLE_AUDIT
+               ? !change->existed
+               : record_is_shown(change->table) && kind != COMMAND_REPOSITORY_RENAME;
+}
+
+static void add_change(const struct command_context *context, const struct undo_change *change,
+                       json_t *objects)
+{
+    struct part part;
+    bool has_part;
+
+    part_init(&part);
+    has_part = change->table == TABLE_AUDIT ? event_part(context->txn, change->key, &part)
+                                            : record_part(context, change, &part);
+    if (has_part && !json_equal(part.before, part.after)) {
+        add_part(objects, &part);
+    }
+    part_release(&part);
+}
+
 /* Fills objects in the order of the command's changes. False: there are too many. */
 static bool gather(const struct command_context *context, enum command_kind kind, json_t *objects)
 {
@@ -92,22 +118,16 @@ static bool gather(const struct command_context *context, enum command_kind kind
 
     buffer_init(&ends, undo->changes.size + 1);
     for (end = undo->changes.size; undo_change_at(undo, end, &change); end = change.start) {
-        if (part_is_shown(change.table, kind)) {
+        if (is_shown(&change, kind)) {
             buffer_append(&ends, bytes_of(&end, sizeof end));
         }
     }
     for (n = ends.size / sizeof end; n > 0 && json_object_size(objects) < DIFFERENCE_MAX; n--) {
-        struct part part;
-
         memcpy(&end, ends.data + (n - 1) * sizeof end, sizeof end);
         (void)undo_change_at(undo, end, &change);
-        if (!is_first(seen, &change)) {
-            continue;
+        if (is_first(seen, &change)) {
+            add_change(context, &change, objects);
         }
-        if (part_read(context, &change, &part) && !json_equal(part.before, part.after)) {
-            add_part(objects, &part);
-        }
-        part_release(&part);
     }
     buffer_release(&ends);
     json_decref(seen);
@@ -145,6 +165,10 @@ static void add_readable(json_t *out, const char *key, json_t *value)
     }
     if (stem == 0) {
         byte_size_format(number, text);
+        if (number > 1024 && number % (1024 * 1024) != 0) { /* Two sizes must not look alike. */
+            json_object_set_new(out, key, json_sprintf("%s (%" PRIu64 ")", text, number));
+            return;
+        }
     } else if (strcmp(key, "until_ms") == 0) {
         clock_format(number, text);
     } else {

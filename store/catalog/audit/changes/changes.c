@@ -22,7 +22,7 @@
 
 #define OBJECT_MAX 1024u
 
-bool audit_shows_limits(enum command_kind kind)
+static bool changes_settings(enum command_kind kind)
 {
     return kind == COMMAND_QUOTA_PUT || kind == COMMAND_QUOTA_DELETE ||
            kind == COMMAND_COLLECTION_PUT || kind == COMMAND_UNTAGGED_LIFETIME_PUT ||
@@ -35,7 +35,7 @@ static bool is_audited(const struct undo_change *change, enum command_kind kind)
     const struct audited *table = &audited_tables[change->table];
 
     return table->show != NULL && (change->existed || table->added != NULL) &&
-           (!table->has_sums || audit_shows_limits(kind)) &&
+           (!table->has_sums || changes_settings(kind)) &&
            kind != COMMAND_REPOSITORY_RENAME; /* It has one record for everything that moves. */
 }
 

@@ -13,7 +13,5 @@ void audit_changes(const struct command_context *context, enum command_kind kind
  * undo records had size start. */
 void audit_changes_since(const struct command_context *context, enum command_kind kind,
                          size_t start);
-/* Does this command set limits, in the tables whose sums other commands change? */
-bool audit_shows_limits(enum command_kind kind);
 
 #endif

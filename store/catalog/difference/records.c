@@ -1,4 +1,4 @@
-#include "store/catalog/difference/parts.h"
+#include "store/catalog/difference/records.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -9,20 +9,15 @@
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
-#include "store/catalog/audit/changes/changes.h"
 #include "store/catalog/audit/changes/records.h"
-#include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/pins.h"
-#include "store/catalog/keys.h"
+#include "store/catalog/difference/part.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
 #include <stdio.h>
-#include <string.h>
-
-#define PART_NAME_MAX 1024u
 
 /* A changed record on its way to a part. */
 struct reading {
@@ -34,28 +29,11 @@ struct reading {
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-static void set_kind(struct part *part, const char *kind)
-{
-    snprintf(part->kind, sizeof part->kind, "%s", kind);
-}
-
-static void set_name(struct part *part, struct bytes name)
-{
-    buffer_clear(&part->name);
-    buffer_append(&part->name, name);
-}
-
-static void drop_member(struct part *part, const char *member)
-{
-    (void)json_object_del(part->before, member);
-    (void)json_object_del(part->after, member);
-}
-
 static void rename_member(struct part *part, const char *from, const char *to)
 {
     (void)json_object_set(part->before, to, json_object_get(part->before, from));
     (void)json_object_set(part->after, to, json_object_get(part->after, from));
-    drop_member(part, from);
+    part_drop_member(part, from);
 }
 
 static const char *text_of(const json_t *fields, const char *member)
@@ -79,24 +57,6 @@ static void make_item(struct part *part, const char *list, json_t *(*item_of)(co
     part->is_detail = true;
 }
 
-/* Replace a member that holds a document, perhaps as text, by the members of that. */
-static void unfold(json_t *fields, const char *member)
-{
-    json_t *inner = json_incref(json_object_get(fields, member)), *parsed;
-    struct bytes text = json_bytes(inner);
-    struct reason why;
-
-    if (json_is_string(inner) && json_parse(text, text.size, &parsed, &why) == OK) {
-        json_decref(inner);
-        inner = parsed;
-    }
-    if (json_is_object(inner)) {
-        (void)json_object_del(fields, member);
-        (void)json_object_update(fields, inner);
-    }
-    json_decref(inner);
-}
-
 static bool is_or_was_in(const struct reading *reading, enum table table)
 {
     struct catalog_txn *txn = reading->context->txn;
@@ -111,9 +71,9 @@ static bool is_or_was_in(const struct reading *reading, enum table table)
 static void refine_user(const struct reading *reading)
 {
     if (is_or_was_in(reading, TABLE_TRUST)) {
-        set_kind(reading->part, "trust");
+        part_set_kind(reading->part, "trust");
     } else if (is_or_was_in(reading, TABLE_ROBOTS)) {
-        set_kind(reading->part, "robot");
+        part_set_kind(reading->part, "robot");
     }
     reading->part->is_own = bytes_equal(reading->key, reading->context->actor);
 }
@@ -134,28 +94,33 @@ static void refine_key(const struct reading *reading)
 
     key_unpack(reading->key, reading->value, &key);
     reading->part->is_own = bytes_equal(key.owner, reading->context->actor);
-    drop_member(reading->part, "made");
+    part_drop_member(reading->part, "made");
+}
+
+/* The members of "settings", a document or its text, take its place. */
+static void unfold_settings(json_t *fields)
+{
+    json_t *stored = json_object_get(fields, "settings");
+    json_t *settings = json_is_string(stored) ? part_document(json_bytes(stored)) : json_incref(stored);
+
+    (void)json_object_del(fields, "settings");
+    (void)json_object_update(fields, settings);
+    json_decref(settings);
 }
 
 static void refine_settings(const struct reading *reading)
 {
-    unfold(reading->part->before, "settings");
-    unfold(reading->part->after, "settings");
-}
-
-static void refine_trust(const struct reading *reading)
-{
-    unfold(reading->part->before, "claims");
-    unfold(reading->part->after, "claims");
+    unfold_settings(reading->part->before);
+    unfold_settings(reading->part->after);
 }
 
 static void refine_provider(const struct reading *reading)
 {
     struct part *part = reading->part;
 
-    set_kind(part, text_of(part->after != NULL ? part->after : part->before, "kind"));
-    drop_member(part, "kind");
-    drop_member(part, "state");
+    part_set_kind(part, text_of(part->after != NULL ? part->after : part->before, "kind"));
+    part_drop_member(part, "kind");
+    part_drop_member(part, "state");
     refine_settings(reading);
 }
 
@@ -183,7 +148,7 @@ static void refine_link(const struct reading *reading)
 static void refine_quota(const struct reading *reading)
 {
     if (is_or_was_in(reading, TABLE_CACHES)) {
-        set_kind(reading->part, "cache");
+        part_set_kind(reading->part, "cache");
         reading->part->is_detail = true;
     }
 }
@@ -194,7 +159,7 @@ static void refine_replication(const struct reading *reading)
     ptrdiff_t end = bytes_find(reading->key, '\0');
     bool has_pattern = end >= 0 && (size_t)end + 1 < reading->key.size;
 
-    set_name(reading->part, has_pattern
+    part_set_name(reading->part, has_pattern
                                 ? bytes_slice(reading->key, (size_t)end + 1, reading->key.size)
                                 : BYTES_LITERAL("cluster"));
 }
@@ -206,7 +171,7 @@ static void refine_gc(const struct reading *reading)
 
     snprintf(member, sizeof member, "%s_milliseconds", buffer_string(&reading->part->name));
     rename_member(reading->part, "milliseconds", member);
-    set_name(reading->part, BYTES_LITERAL("cluster"));
+    part_set_name(reading->part, BYTES_LITERAL("cluster"));
     reading->part->is_detail = true;
 }
 
@@ -219,7 +184,7 @@ static void refine_remote(const struct reading *reading)
         json_decref(part->after);
         part->after = NULL;
     }
-    drop_member(part, "ending");
+    part_drop_member(part, "ending");
     rename_member(part, "why", "reason");
     refine_settings(reading);
 }
@@ -237,11 +202,11 @@ static void refine_blocked(const struct reading *reading)
 
     (void)json_object_set_new(part->before, "digest", json_string(digest));
     (void)json_object_set_new(part->after, "digest", json_string(digest));
-    set_name(part, remote);
+    part_set_name(part, remote);
     make_item(part, "blocked", digest_text);
 }
 
-/* Members of a virtual repository as "NAME", or "NAME=CLAIM" for each claim. */
+/* Two lists of texts: the members' names, and "MEMBER=CLAIM". */
 static void flatten_members(json_t *fields)
 {
     json_t *members = json_array(), *claims = json_array(), *member, *claim;
@@ -273,7 +238,7 @@ static void refine_tag_end(const struct reading *reading)
 
 static void refine_image(const struct reading *reading)
 {
-    drop_member(reading->part, "media_type");
+    part_drop_member(reading->part, "media_type");
 }
 
 /* A token that a dry run makes is not the one that the request would make. */
@@ -282,7 +247,28 @@ static void refine_join_token(const struct reading *reading)
     char id[JOIN_TOKEN_ID_SIZE + 1];
 
     join_token_id(reading->key, id);
-    set_name(reading->part, bytes_of_string(reading->part->before != NULL ? id : "(new)"));
+    part_set_name(reading->part, bytes_of_string(reading->part->before != NULL ? id : "(new)"));
+}
+
+static void show_trust(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
+{
+    struct trust_rule rule;
+
+    (void)other;
+    trust_rule_unpack(key, value, &rule);
+    buffer_append(&out->object, key);
+    out->fields = json_pack("{s:o, s:o, s:o, s:I}", "issuer", record_text(rule.issuer), "claims",
+                            part_document(rule.claims), "person_claim", record_text(rule.person_claim),
+                            "expires_ms", (json_int_t)rule.life_ms);
+}
+
+/* The table also has records that are no settings. */
+static void show_gc(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
+{
+    if (bytes_equal_string(key, "cluster") || bytes_starts_with(key, BYTES_LITERAL("untagged")) ||
+        bytes_starts_with(key, BYTES_LITERAL("history"))) {
+        audited_tables[TABLE_COLLECTION].show(out, key, value, other);
+    }
 }
 
 /* Pins of promotions and of earlier revisions are no leases. */
@@ -318,7 +304,7 @@ static const struct noun {
     [TABLE_MAPPINGS] = {"group", refine_mapping},
     [TABLE_ROBOT_KEYS] = {"robot", refine_robot_key},
     [TABLE_KEYS] = {"key", refine_key},
-    [TABLE_TRUST] = {"trust", refine_trust},
+    [TABLE_TRUST] = {"trust", .show = show_trust},
     [TABLE_PROVIDERS] = {"issuer", refine_provider},
     [TABLE_MEMBERS] = {"node"},
     [TABLE_JOIN_TOKENS] = {"join-token", refine_join_token},
@@ -328,7 +314,7 @@ static const struct noun {
     [TABLE_QUOTAS] = {"quota", refine_quota},
     [TABLE_CACHES] = {"cache"},
     [TABLE_SETTINGS] = {"replication", refine_replication},
-    [TABLE_COLLECTION] = {"gc", refine_gc},
+    [TABLE_COLLECTION] = {"gc", refine_gc, .show = show_gc},
     [TABLE_READ_ONLY] = {"read-only"},
     [TABLE_RETENTION_RULES] = {"retention"},
     [TABLE_SCANNERS] = {"scanner"},
@@ -337,14 +323,14 @@ static const struct noun {
     [TABLE_MIRRORS] = {"mirror", refine_settings},
     [TABLE_VIRTUALS] = {"virtual", refine_virtual},
     [TABLE_ALIASES] = {"alias"},
-    [TABLE_REPOSITORIES] = {"repository", NULL, true},
-    [TABLE_REPOSITORY_MANIFESTS] = {"image", refine_image, true},
-    [TABLE_TAGS] = {"tag", NULL, true},
-    [TABLE_TAG_ENDS] = {"tag", refine_tag_end, true},
-    [TABLE_PINS] = {"lease", NULL, true, show_lease},
+    [TABLE_REPOSITORIES] = {"repository", .is_in_repository = true},
+    [TABLE_REPOSITORY_MANIFESTS] = {"image", refine_image, .is_in_repository = true},
+    [TABLE_TAGS] = {"tag", .is_in_repository = true},
+    [TABLE_TAG_ENDS] = {"tag", refine_tag_end, .is_in_repository = true},
+    [TABLE_PINS] = {"lease", .is_in_repository = true, .show = show_lease},
 };
 
-static bool read_record(const struct command_context *context, const struct undo_change *change,
+bool record_part(const struct command_context *context, const struct undo_change *change,
                         struct part *part)
 {
     const struct noun *noun = &nouns[change->table];
@@ -367,7 +353,7 @@ static bool read_record(const struct command_context *context, const struct undo
     if (part->before == NULL && part->after == NULL) {
         return false;
     }
-    set_kind(part, noun->kind);
+    part_set_kind(part, noun->kind);
     part->is_in_repository = noun->is_in_repository;
     if (noun->refine != NULL) {
         noun->refine(&(struct reading){context, change->key, exists ? value : change->old, part});
@@ -375,135 +361,7 @@ static bool read_record(const struct command_context *context, const struct undo
     return true;
 }
 
-/* --- records of the audit trail --------------------------------------------------------------- */
-
-/* The tables of promotion/ are unknown here, so its commands show by their audit records. The first
- * row whose `start` begins the record's kind counts. Kinds without a row repeat what the tables
- * show. */
-static const struct event {
-    const char *start, *kind;
-    enum { ADDS, CHANGES, REMOVES } action;
-    bool is_own;
-} events[] = {
-    {"freeze.opened", "hold", ADDS},
-    {"quarantine.set", "hold", ADDS},
-    {"automatic.held", "hold", ADDS},
-    {"freeze.", "hold", REMOVES},
-    {"quarantine.", "hold", REMOVES},
-    {"automatic.", "hold", REMOVES},
-    {"status.reported", "check", ADDS, true},
-    {"promotion.approved", "promotion", CHANGES, true},
-    {"promotion.rejected", "promotion", CHANGES, true},
-    {"promotion.cancelled", "promotion", CHANGES, true},
-    {"override.given", "promotion", CHANGES, true},
-    {"promotion.", "promotion", CHANGES},
-    {"policy.removed", "pipeline", REMOVES},
-    {"policy.", "pipeline", CHANGES, true},
-    {"stage.imported", "stage", CHANGES},
-    {"drill.recorded", "drill", ADDS},
-    {"repository.renamed", "repository", CHANGES},
-};
-
-static const struct event *event_of(struct bytes kind)
+bool record_is_shown(enum table table)
 {
-    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
-        if (bytes_starts_with(kind, bytes_of_string(events[i].start))) {
-            return &events[i];
-        }
-    }
-    return NULL;
-}
-
-static json_t *document_of(struct bytes text)
-{
-    struct reason why;
-    json_t *document;
-
-    return json_parse(text, text.size, &document, &why) == OK ? document : json_object();
-}
-
-static struct bytes event_name(const struct audit_record *record, const struct event *event,
-                               const json_t *details)
-{
-    const struct bytes names[] = {
-        record->object,
-        record->subject,
-        event->action == REMOVES ? json_member_bytes(details, "id") : BYTES_NONE,
-        json_member_bytes(details, "context"),
-        event->action != ADDS ? record->pipeline : BYTES_NONE,
-    };
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (names[i].size > 0) {
-            return names[i];
-        }
-    }
-    return BYTES_LITERAL("(new)");
-}
-
-static bool read_event(struct catalog_txn *txn, struct bytes key, struct part *part)
-{
-    static const char *const bookkeeping[] = {"id",   "context",  "plan_hash", "number",
-                                              "base", "previous", "agreed",    "lifted_because"};
-    struct audit_record record;
-    SCOPED_CURSOR(cursor) = audit_cursor(txn, key_number(key, 0) - 1);
-    const struct event *event = audit_next(&cursor, &record) ? event_of(record.kind) : NULL;
-    json_t *details;
-
-    if (event == NULL) {
-        return false;
-    }
-    details = document_of(record.after.size > 0 ? record.after : record.details);
-    set_kind(part, event->kind);
-    set_name(part, event_name(&record, event, details));
-    part->is_own = event->is_own;
-    if (event->action == CHANGES && record.after.size == 0) {
-        struct bytes what =
-            bytes_slice(record.kind, (size_t)bytes_find(record.kind, '.') + 1, record.kind.size);
-
-        json_object_set_new(details, "event",
-                            record_text(bytes_starts_with(record.kind, BYTES_LITERAL("override"))
-                                            ? BYTES_LITERAL("overridden")
-                                            : what));
-    } else if (strcmp(event->kind, "hold") == 0) {
-        json_object_set_new(details, "pipeline", record_text(record.pipeline));
-    }
-    part->before = event->action == REMOVES   ? details
-                   : event->action == CHANGES ? document_of(record.before)
-                                              : NULL;
-    part->after = event->action == REMOVES ? NULL : details;
-    for (size_t i = 0; i < sizeof bookkeeping / sizeof bookkeeping[0]; i++) {
-        drop_member(part, bookkeeping[i]);
-    }
-    return true;
-}
-
-/* --- parts ------------------------------------------------------------------------------------ */
-
-bool part_is_shown(enum table table, enum command_kind kind)
-{
-    if (table == TABLE_AUDIT) {
-        return true;
-    }
-    /* A renaming has one event for everything that moves. */
-    return nouns[table].kind != NULL && kind != COMMAND_REPOSITORY_RENAME &&
-           (!audited_tables[table].has_sums || audit_shows_limits(kind) ||
-            kind == COMMAND_SETTINGS_BUNDLE);
-}
-
-bool part_read(const struct command_context *context, const struct undo_change *change,
-               struct part *out)
-{
-    *out = (struct part){.before = NULL};
-    buffer_init(&out->name, PART_NAME_MAX);
-    return change->table == TABLE_AUDIT
-               ? !change->existed && read_event(context->txn, change->key, out)
-               : read_record(context, change, out);
-}
-
-void part_release(struct part *part)
-{
-    buffer_release(&part->name);
-    json_decref(part->before);
-    json_decref(part->after);
+    return nouns[table].kind != NULL;
 }

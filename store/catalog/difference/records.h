@@ -1,0 +1,21 @@
+#ifndef STORE_CATALOG_DIFFERENCE_RECORDS_H
+#define STORE_CATALOG_DIFFERENCE_RECORDS_H
+
+#include "store/catalog/table.h"
+
+#include <stdbool.h>
+
+/* Parts of a difference from the tables of store/. They begin with what the audit trail shows of a
+ * record, and take the words of the command line. */
+
+struct command_context;
+struct part;
+struct undo_change;
+
+bool record_is_shown(enum table table);
+/* change: the command's first of a record in such a table. part: after part_init(). False: there is
+ * nothing to show. */
+bool record_part(const struct command_context *context, const struct undo_change *change,
+                 struct part *part);
+
+#endif
