@@ -12,6 +12,7 @@ from test_promotion import ask, new_user, put_json, stages
 
 API = "/api/v1"
 PULL = [{"repositories": "lib/**", "actions": ["pull"]}]
+ROBOT = {"person": "admin", "bindings": PULL}
 
 
 def change(node, method, path, body=None, **more):
@@ -48,7 +49,7 @@ def node(binary):
         made.push_image(1, "dev/shop/web", "1", "web")
         made.somebody = new_user(made, "somebody", "prod/**")
         for path, body in (("pipelines/shop", stages("shop", [{"id": "2", "type": "approvals", "rules": [{"min": 2}]}])),
-                           ("groups/web", {"members": ["somebody"]}), ("robots/ci", {"bindings": PULL}),
+                           ("groups/web", {"members": ["somebody"]}), ("robots/ci", ROBOT),
                            ("remotes/hub", {"upstream": "http://127.0.0.1:1"}), ("virtuals/all", {"members": ["hub"]}),
                            ("scanners/somebody", {}), ("signing-keys/hq", {"key": "1" * 64}),
                            ("retention/builds", {"repositories": ["nowhere/**"], "keep": {"newest": 1}})):
@@ -73,10 +74,7 @@ def test_no_route_acts(node):
             assert answer.status == 200 or 400 <= answer.status < 500, (name, answer)
             if answer.status == 200:
                 schema.validate(answer.json())
-                print(name, answer.body.decode())
                 tried.add(name)
-            else:
-                print(name, answer)
     assert len(tried) > 25, tried
 
 
@@ -108,13 +106,13 @@ def test_a_refusal_is_that_of_the_request(node):
 
 
 def test_it_answers_no_secret(node):
-    for request in (("PUT", "robots/new", {"bindings": PULL}), ("POST", "robots/ci/keys"), ("POST", "join-tokens"),
+    for request in (("PUT", "robots/new", ROBOT), ("POST", "robots/ci/keys"), ("POST", "join-tokens"),
                     ("POST", "access/keys", {"name": "laptop"}), ("POST", "cluster/ca"),
                     ("PUT", "users/somebody/password", {"password": "a new long secret"}),
                     ("PUT", "directories/corp", {**GOOD["putDirectory"], "ca": None, "password": "a new long secret"})):
         answer = dry(node, *request)
         assert answer.status == 200 and answer.json().keys() == {"changes"} and answer.json()["changes"], answer
-        assert not any(word in answer.body for word in (b"long secret", b"caisson-", b"csn_", b"BEGIN")), answer
+        assert not any(word in answer.body for word in (b"long secret", b"caisson-", b"cai_", b"BEGIN")), answer
 
 
 def test_people_see_their_own_changes(node):
@@ -122,6 +120,15 @@ def test_people_see_their_own_changes(node):
         ("change", "user", "somebody", {}, {"password": "changed"})]
     assert changes(node, "POST", f"promotions/{node.waiting}/approvals", {"decision": "approve"},
                    auth=node.somebody) == [("change", "promotion", node.waiting, {}, {"event": "approved"})]
+
+
+def test_people_see_nothing_of_a_repository_that_they_may_not_pull_from(node):
+    user = {"password": "a long password", "bindings": [{"repositories": "dev/a", "actions": ["delete"]}]}
+    assert change(node, "PUT", "users/cleaner", user).status in (200, 201)
+    answer = dry(node, "DELETE", "repositories/dev/a/tags/1", auth=("cleaner", user["password"]))
+    assert answer.json() == {"changes": [], "more": True}, answer
+    assert changes(node, "DELETE", "repositories/dev/a/tags/1") == [
+        ("remove", "tag", "dev/a:1", {"digest": node.digest}, None)]
 
 
 def test_a_change_can_depend_on_the_settings_that_were_read(node):

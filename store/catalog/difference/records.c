@@ -97,14 +97,38 @@ static void refine_key(const struct reading *reading)
     part_drop_member(reading->part, "made");
 }
 
+/* {"keep": {"bytes": 1}} is set as "keep_bytes". */
+static void set_flat(json_t *fields, const char *key, json_t *value)
+{
+    const char *inner_key;
+    json_t *inner;
+
+    if (!json_is_object(value)) {
+        (void)json_object_set(fields, key, value);
+    }
+    json_object_foreach(value, inner_key, inner)
+    {
+        char joined[PART_NAME_MAX];
+
+        snprintf(joined, sizeof joined, "%s_%s", key, inner_key);
+        (void)json_object_set(fields, joined, inner);
+    }
+}
+
 /* The members of "settings", a document or its text, take its place. */
 static void unfold_settings(json_t *fields)
 {
     json_t *stored = json_object_get(fields, "settings");
-    json_t *settings = json_is_string(stored) ? part_document(json_bytes(stored)) : json_incref(stored);
+    json_t *settings = json_is_string(stored) ? part_document(json_bytes(stored))
+                                              : json_incref(stored);
+    const char *key;
+    json_t *value;
 
     (void)json_object_del(fields, "settings");
-    (void)json_object_update(fields, settings);
+    json_object_foreach(settings, key, value)
+    {
+        set_flat(fields, key, value);
+    }
     json_decref(settings);
 }
 
@@ -160,8 +184,8 @@ static void refine_replication(const struct reading *reading)
     bool has_pattern = end >= 0 && (size_t)end + 1 < reading->key.size;
 
     part_set_name(reading->part, has_pattern
-                                ? bytes_slice(reading->key, (size_t)end + 1, reading->key.size)
-                                : BYTES_LITERAL("cluster"));
+                                     ? bytes_slice(reading->key, (size_t)end + 1, reading->key.size)
+                                     : BYTES_LITERAL("cluster"));
 }
 
 /* All these lifetimes are members of one object. */
@@ -241,6 +265,18 @@ static void refine_image(const struct reading *reading)
     part_drop_member(reading->part, "media_type");
 }
 
+/* The table has the former CAs: a new record means that the present one is replaced. */
+static void refine_ca(const struct reading *reading)
+{
+    struct part *part = reading->part;
+
+    part_set_name(part, bytes_of_string(part->before == NULL ? "present" : "former"));
+    if (part->before == NULL) {
+        part->before = part->after;
+        part->after = json_pack("{s:s}", "certificate", "(new)");
+    }
+}
+
 /* A token that a dry run makes is not the one that the request would make. */
 static void refine_join_token(const struct reading *reading)
 {
@@ -258,8 +294,8 @@ static void show_trust(struct shown *out, struct bytes key, struct bytes value, 
     trust_rule_unpack(key, value, &rule);
     buffer_append(&out->object, key);
     out->fields = json_pack("{s:o, s:o, s:o, s:I}", "issuer", record_text(rule.issuer), "claims",
-                            part_document(rule.claims), "person_claim", record_text(rule.person_claim),
-                            "expires_ms", (json_int_t)rule.life_ms);
+                            part_document(rule.claims), "person_claim",
+                            record_text(rule.person_claim), "expires_ms", (json_int_t)rule.life_ms);
 }
 
 /* The table also has records that are no settings. */
@@ -308,7 +344,7 @@ static const struct noun {
     [TABLE_PROVIDERS] = {"issuer", refine_provider},
     [TABLE_MEMBERS] = {"node"},
     [TABLE_JOIN_TOKENS] = {"join-token", refine_join_token},
-    [TABLE_FORMER_CAS] = {"ca"},
+    [TABLE_FORMER_CAS] = {"ca", refine_ca},
     [TABLE_KNOWN_KEYS] = {"signing-key"},
     [TABLE_BACKUPS] = {"backup"},
     [TABLE_QUOTAS] = {"quota", refine_quota},
@@ -331,7 +367,7 @@ static const struct noun {
 };
 
 bool record_part(const struct command_context *context, const struct undo_change *change,
-                        struct part *part)
+                 struct part *part)
 {
     const struct noun *noun = &nouns[change->table];
     show_record show = noun->show != NULL ? noun->show : audited_tables[change->table].show;
