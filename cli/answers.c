@@ -76,6 +76,7 @@ static const struct answer_form forms[] = {
     PAGES("candidates", "candidates", by_last),
     LIST("candidates/*", "images"),
     LIST("cluster", "members"),
+    LIST("cluster/ca", "authorities"),
     ONE("config", "settings"),
     {"POST", "/api/v1/config", "changes", true, NULL, NULL},
     PAGES("deleted", "deleted", by_last),

@@ -146,6 +146,31 @@ paths:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/ca:
+    get:
+      summary: List the present CA between nodes, and the former ones that still count
+      operationId: listCas
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The newest first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [authorities]
+                properties:
+                  authorities:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, state, ends, replaced, nodes]
+                      properties:
+                        id: {type: string}
+                        state: {type: string, enum: [present, former]}
+                        ends: {type: string, format: date-time}
+                        replaced: {type: string, format: date-time, nullable: true}
+                        nodes: {type: array, items: {type: string}, description: Those with a certificate of this CA}
+        default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Replace the CA of the certificates that members show each other
       description: >-

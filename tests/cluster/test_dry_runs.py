@@ -48,7 +48,8 @@ def node(binary):
         made.digest = made.push_image(1, "dev/a", "1", "a")
         made.push_image(1, "dev/shop/web", "1", "web")
         made.somebody = new_user(made, "somebody", "prod/**")
-        for path, body in (("pipelines/shop", stages("shop", [{"id": "2", "type": "approvals", "rules": [{"min": 2}]}])),
+        gate = {"id": "two", "type": "approvals", "rules": [{"min": 2}]}
+        for path, body in (("pipelines/shop", stages("shop", [gate])),
                            ("groups/web", {"members": ["somebody"]}), ("robots/ci", ROBOT),
                            ("remotes/hub", {"upstream": "http://127.0.0.1:1"}), ("virtuals/all", {"members": ["hub"]}),
                            ("scanners/somebody", {}), ("signing-keys/hq", {"key": "1" * 64}),
@@ -125,9 +126,9 @@ def test_people_see_their_own_changes(node):
 def test_people_see_nothing_of_a_repository_that_they_may_not_pull_from(node):
     user = {"password": "a long password", "bindings": [{"repositories": "dev/a", "actions": ["delete"]}]}
     assert change(node, "PUT", "users/cleaner", user).status in (200, 201)
-    answer = dry(node, "DELETE", "repositories/dev/a/tags/1", auth=("cleaner", user["password"]))
+    answer = dry(node, "DELETE", "repositories/dev/a/tags?tag=1", auth=("cleaner", user["password"]))
     assert answer.json() == {"changes": [], "more": True}, answer
-    assert changes(node, "DELETE", "repositories/dev/a/tags/1") == [
+    assert changes(node, "DELETE", "repositories/dev/a/tags?tag=1") == [
         ("remove", "tag", "dev/a:1", {"digest": node.digest}, None)]
 
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/hex.h"
 #include "base/memory.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
@@ -10,7 +11,11 @@
 #include "node/api/operation.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/route.h"
+#include "promotion/view.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/members.h"
+
+#include <string.h>
 
 #define PEM_MAX (64u * 1024)
 
@@ -23,6 +28,58 @@ static json_t *answer_of(struct bytes certificate)
         clock_format((uint64_t)period.ends_s * 1000, ends);
     }
     return json_pack("{s:s}", "ends", ends);
+}
+
+/* The members whose certificates this CA has signed, as far as they have reported. */
+static json_t *members_of(struct catalog_txn *txn, const uint8_t ca[SHA256_SIZE])
+{
+    json_t *names = json_array();
+    struct member_record member;
+
+    MEMBER_FOR_EACH (member, txn) {
+        struct member_certificates certificates;
+
+        if (catalog_member_certificates(txn, member.id, &certificates) == OK &&
+            memcmp(certificates.ca, ca, SHA256_SIZE) == 0) {
+            json_array_append_new(names, view_text(member.name));
+        }
+    }
+    return names;
+}
+
+/* replaced_ms: 0 for the present one. */
+static json_t *authority_json(struct catalog_txn *txn, struct bytes certificate,
+                              uint64_t replaced_ms)
+{
+    json_t *authority = answer_of(certificate);
+    char text[2 * SHA256_SIZE + 1];
+    uint8_t id[SHA256_SIZE];
+
+    ca_identify(certificate, id);
+    hex_format(bytes_of(id, sizeof id), text);
+    json_object_update_new(authority,
+                           json_pack("{s:s, s:s, s:o, s:o}", "id", text, "state",
+                                     replaced_ms == 0 ? "present" : "former", "replaced",
+                                     replaced_ms == 0 ? json_null() : view_time(replaced_ms),
+                                     "nodes", members_of(txn, id)));
+    return authority;
+}
+
+static enum error ca_view(struct api_call *call)
+{
+    json_t *list = json_array();
+    struct cluster_record cluster;
+    struct former_ca former;
+
+    if (catalog_cluster(call->txn, &cluster) == OK) {
+        json_array_append_new(list, authority_json(call->txn, cluster.ca_certificate, 0));
+    }
+    FORMER_CA_FOR_EACH_BACK (former, call->txn) {
+        json_array_append_new(list,
+                              authority_json(call->txn, former.certificate, former.replaced_ms));
+    }
+    call->answer = json_pack("{s:o}", "authorities", list);
+    return OK;
 }
 
 static enum error replace(struct api_call *call, const struct cluster_cas *cas)
@@ -69,6 +126,7 @@ static enum error former_delete(struct api_call *call)
 }
 
 const struct route routes_ca[] = {
+    API_ROUTE(HTTP_GET_, "/api/v1/cluster/ca", ACCESS_ADMIN, .view = ca_view),
     API_ROUTE(HTTP_POST_, "/api/v1/cluster/ca", ACCESS_ADMIN, .change = ca_post,
               .reads_first = true, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/ca/former", ACCESS_ADMIN, .change = former_delete),

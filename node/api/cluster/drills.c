@@ -68,29 +68,36 @@ static enum error drills_view(struct api_call *call)
     return OK;
 }
 
-static bool find(struct catalog_txn *txn, struct bytes id, struct drill_record *out)
+/* The name is "latest", an id, or a start that only one id has. */
+static enum error find(struct api_call *call, struct drill_record *out)
 {
+    bool is_latest = bytes_equal_string(call->name, "latest");
     struct drill_record record;
-    bool is_found = false;
+    size_t n = 0;
 
-    if (!bytes_equal_string(id, "latest")) {
-        return drill_find(txn, id, out) == OK;
+    DRILL_FOR_EACH (record, call->txn) {
+        if (is_latest || bytes_starts_with(record.id, call->name)) {
+            *out = record;
+            n++;
+        }
     }
-    DRILL_FOR_EACH (record, txn) {
-        *out = record;
-        is_found = true;
+    if (n > 1 && !is_latest) {
+        return fail(call->why, ERROR_INVALID, "the ids of %zu drills begin with " BYTES_FMT, n,
+                    BYTES_ARG(call->name));
     }
-    return is_found;
+    return n > 0 ? OK
+                 : fail(call->why, ERROR_NOT_FOUND,
+                        "there is no such drill; `caisson drill list` shows those that are kept");
 }
 
 static enum error drill_view(struct api_call *call)
 {
     char signed_text[2 * SIGNATURE_SIZE + 1];
     struct drill_record record = {.index = 0};
+    enum error error = find(call, &record);
 
-    if (!find(call->txn, call->name, &record)) {
-        return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no such drill; `caisson drill list` shows those that are kept");
+    if (error != OK) {
+        return error;
     }
     hex_format(record.signature, signed_text);
     call->answer = record_json(call->txn, &record);
