@@ -9,7 +9,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 /* Messages and exit codes of commands. */
 
@@ -52,19 +51,6 @@ void cli_note(const char *format, ...)
     va_start(args, format);
     print_failure(format, args);
     va_end(args);
-}
-
-void cli_progress(const char *format, ...)
-{
-    char text[256];
-    va_list args;
-
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    controls_hide(text);
-    /* Not through stderr, which lets no escape sequence pass (terminal.h). */
-    dprintf(STDERR_FILENO, "\r\x1b[K%s", text);
 }
 
 int cli_fail(enum cli_exit code, const char *format, ...)

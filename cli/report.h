@@ -13,8 +13,6 @@
 void cli_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Print "caisson: ..." on stderr, cleaned like cli_line(). */
 void cli_note(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Replace the last line of stderr, which is a terminal. An empty text erases it. */
-void cli_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Print like cli_note(), and return code. */
 int cli_fail(enum cli_exit code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Print the reason and return the exit code of the error. */

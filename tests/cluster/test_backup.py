@@ -305,12 +305,17 @@ def test_several_may_copy_into_a_bucket(cluster, at, tmp_path):
     said = at(cluster, "backup", "create", "--to", place, "--keep", "1", **settings)
     assert "older backups stay" in said and len(list(remote.glob("moments/*.json"))) == 2
     assert list(remote.glob("partial/*")) == [other]
+    newest = max(remote.glob("moments/*.json")).stem
+    assert "is running there" in at(cluster, "backup", "delete", place, "--backup", newest, code=1, **settings)
+    assert len(list(remote.glob("moments/*.json"))) == 2
     # Somebody else removes old backups.
     other.rename(remote / "partial" / f"remove-{now}-1")
     assert "is running there" in at(cluster, "backup", "create", "--to", place, code=1, **settings)
     shutil.rmtree(remote / "partial")
     copy(at, cluster, place, "--keep", "1", **settings)
-    assert len(list(remote.glob("moments/*.json"))) == 1
+    last, = remote.glob("moments/*.json")
+    assert "No backup is left" in at(cluster, "backup", "delete", place, "--backup", last.stem, **settings)
+    assert [path.name for path in remote.rglob("*") if path.is_file()] == ["README"]
 
 
 # --- events during a backup ---

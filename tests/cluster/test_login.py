@@ -5,8 +5,6 @@ import fcntl
 import json
 import os
 import pathlib
-import pty
-import select
 import shutil
 import subprocess
 import tempfile
@@ -15,13 +13,14 @@ import pytest
 
 import caisson
 from clients import ImageLayout, Layout, host, need, tar_of
+from terminal import Terminal
 from test_access import new_user
 from test_client_logins import tool
 from test_client_others import conda_tool, go_tool
 from test_keys import names
 from test_robots import NODES
 
-PASSWORD_ASKED = b"Password: "
+PASSWORD_ASKED = "Password: "
 
 
 class Person:
@@ -144,23 +143,12 @@ def test_what_is_refused(cluster, person):
 
 
 def test_the_terminal_is_asked_and_shows_no_password(cluster, person):
-    process, terminal = pty.fork()
-    if process == 0:
-        os.execve(caisson.BINARY, ["caisson", "login", host(cluster, 1)], person.environment)
-    seen = b""
-    try:
-        for question, answer in ((b"User: ", person.login[0]), (PASSWORD_ASKED, "x\x7f" + person.login[1])):
-            while question not in seen:
-                assert select.select([terminal], [], [], 30)[0], seen
-                seen += os.read(terminal, 4096)
-            os.write(terminal, answer.encode() + b"\n")
-        while b"logged in" not in seen:
-            assert select.select([terminal], [], [], 30)[0], seen
-            seen += os.read(terminal, 4096)
-        assert os.waitpid(process, 0)[1] == 0
-    finally:
-        os.close(terminal)  # This ends the program, too.
-    assert person.login[1].encode() not in seen
+    with Terminal("login", host(cluster, 1), env=person.environment) as terminal:
+        for question, answer in (("User: ", person.login[0]), (PASSWORD_ASKED, "x\x7f" + person.login[1])):
+            terminal.expect(question)
+            terminal.answer(answer)
+        assert "logged in" in terminal.wait()
+    assert person.login[1] not in terminal.text
 
 
 def with_docker(person, image):
