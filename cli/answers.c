@@ -136,6 +136,7 @@ static const struct answer_form forms[] = {
     ONE("retention-why", "stays"),
     PAGES("robots", "robots", by_name),
     ONE("scrub", "pass"),
+    ONE("scrub/*", "pass"),
     LIST("scanners", "scanners"),
     LIST("search", "tags"),
     ONE("settings", "copies"),

@@ -130,6 +130,7 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
     const json_t *waits = json_object_get(trial, "waits");
 
     if (cli_wants_data()) {
+        json_object_update_missing(trial, change->details);
         json_object_set(trial, "warnings", change->warnings);
         cli_print_data(trial);
     } else if (cli_is_quiet()) {

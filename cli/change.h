@@ -26,6 +26,7 @@ struct cli_change {
     /* Sentences on what the difference does not show: "12 cached images (1.2 GiB) go, too". Taken
      * over; NULL: none. They stand before the question, or go to stderr. */
     json_t *warnings;
+    json_t *details; /* An object with further members for the data of a dry run. Borrowed. */
     /* Prints the answer in place of the difference and `done`, as for a new key; NULL: no. Not
      * called for a dry run, or for -o json or yaml, which print the answer. */
     void (*print)(const json_t *answer);

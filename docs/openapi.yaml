@@ -235,6 +235,25 @@ paths:
       responses:
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scrub/{node}:
+    parameters:
+      - {name: node, in: path, required: true, schema: {type: string}, description: Its name or id}
+    get:
+      summary: Get the progress and results of a node's scrub
+      operationId: getScrubOfNode
+      x-caisson-right: admin
+      responses:
+        '200': {$ref: '#/components/responses/Object'}
+        default: {$ref: '#/components/responses/Errors'}
+    post:
+      summary: Start a scrub on a node
+      operationId: startScrubOfNode
+      x-caisson-right: admin
+      parameters:
+        - {name: bytes_per_second, in: query, schema: {type: integer, minimum: 0}, description: '0: no limit'}
+      responses:
+        '202': {$ref: '#/components/responses/Object'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/blobs/{digest}:
     parameters:
       - {name: digest, in: path, required: true, schema: {type: string}}
@@ -499,6 +518,7 @@ paths:
       x-caisson-right: admin
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only by this rule}
+        - {name: without, in: query, schema: {type: string}, description: As if this rule were deleted}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}}
         - {name: last, in: query, schema: {type: string}, description: That of the page before}
       responses:
@@ -4161,6 +4181,7 @@ components:
             tags: {type: integer}
             anonymous: {type: boolean, description: 'May everybody pull from it, as clients of a mirror do?'}
             up: {type: boolean, description: 'Was the last answer that this node, or with nodes=all any node, got from the registry good? Missing if it was not asked in the last hour'}
+            barred: {type: string, description: 'Why this node would not connect to the upstream, if that is an address and no name'}
             trouble: {type: string, description: 'The last failure, if no good answer followed'}
             answered: {type: string, format: date-time, description: The last good answer}
             limit_remaining: {type: integer, description: 'Pulls that the registry still allows, if it says so'}

@@ -1,106 +1,142 @@
-#include "base/json.h"
+/* `caisson read-only`: repositories that refuse all changes for a while. */
+
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
-#include <stdio.h>
 #include <string.h>
-
-/* `caisson settings read-only`. */
 
 #define PATH "/api/v1/read-only"
 
 static struct {
-    const char *glob, *text;
+    const char *glob, *reason;
 } given;
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static const struct cli_column columns[] = {
+    {"REPOSITORIES", "repositories", .blank = "-"},
+    {"SINCE", "since", cli_cell_time},
+    {"BY", "by", .blank = "-"},
+    {"REASON", "text", .blank = "-"},
+    {0},
+};
+
+static void print_one(const json_t *mode)
+{
+    cli_fields_print(columns, mode);
+}
 
 static void print_all(const json_t *answer)
 {
-    static const struct cli_column columns[] = {
-        {"REPOSITORIES", "repositories", .blank = "-"},
-        {"SINCE", "since", .blank = "-"},
-        {"BY", "by", .blank = "-"},
-        {"TEXT", "text", .blank = "-"},
-        {0},
-    };
     const json_t *list = json_object_get(answer, "read_only");
 
-    if (json_array_size(list) == 0) {
-        printf("nothing is read-only\n");
+    if (json_array_size(list) == 0 && !cli_is_quiet()) {
+        cli_line("nothing is read-only");
     } else {
         cli_table_list(columns, list);
     }
 }
 
-static void print_on(const json_t *answer)
+static int run_list(const struct cli_args *args)
 {
-    const char *glob = json_member_string(answer, "repositories");
-
-    cli_line("%s is read-only: pulls continue, everything else is refused",
-             glob == NULL || strcmp(glob, "**") == 0 ? "every repository" : glob);
+    return cli_get(args->client, PATH, print_all);
 }
 
-/* Each pattern is switched on and off separately, so others may remain. */
+/* --- changing --------------------------------------------------------------------------------- */
+
+static int prepare(struct setting_call *call)
+{
+    static const struct edit_member members[] = {{"reason", "text", &given.reason}, {0}};
+    int code = edit_by_pattern(call);
+
+    if (code != CLI_OK || call->verb == SETTING_DELETE) {
+        call->change.question = NULL;
+        edit_done(call, "%s is no longer read-only.", call->name);
+        return code;
+    }
+    edit_done(call, "%s is read-only: pulls continue, everything else is refused.",
+              strcmp(call->name, "**") == 0 ? "every repository" : call->name);
+    return edit_apply(call, members);
+}
+
+static const struct cli_setting read_only = {
+    "read-only", PATH, "read_only", "repositories", .prepare = prepare, .print = print_one};
+
 static void print_rest(const json_t *answer)
 {
     if (json_array_size(json_object_get(answer, "read_only")) > 0) {
-        printf("Still read-only:\n");
+        cli_line("Still read-only:");
         print_all(answer);
     }
 }
 
-static int switch_off(const struct cli_client *client, const char *glob)
+/* Each pattern is switched on and off separately, so others may remain. */
+static int switch_off(const struct cli_args *args, const char *glob)
 {
-    const struct cli_call call = {
-        .method = "DELETE", .path = glob != NULL ? CLI_PATH(PATH "?repositories=%s", glob) : PATH};
-    int code;
+    int code = cli_setting_change(args, SETTING_DELETE, glob, NULL);
 
-    if (glob != NULL && !cli_is_plain(glob, "*/", 200)) {
-        return cli_fail(CLI_USAGE, "--repositories is a pattern such as dev/**");
-    }
-    code = cli_send_and_say(client, &call, "%s is no longer read-only", glob != NULL ? glob : "**");
-    return code != CLI_OK || cli_wants_data() ? code : cli_get(client, PATH, print_rest);
+    return code != CLI_OK || cli_wants_data() || cli_is_quiet() || args->is_dry_run
+               ? code
+               : cli_get(args->client, PATH, print_rest);
 }
 
-static const struct cli_option options[] = {
-    CLI_OPTION("--repositories", given.glob),
-    CLI_OPTION("--text", given.text),
-    {0},
-};
-
-static int run_read_only(const struct cli_args *args)
+static int run_delete(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT", .path = PATH};
-
-    if (args->n == 0 && given.glob == NULL && given.text == NULL) {
-        return cli_get(args->client, PATH, print_all);
-    }
-    if (args->n == 1 && strcmp(args->items[0], "off") == 0 && given.text == NULL) {
-        return switch_off(args->client, given.glob);
-    }
-    if (args->n != 1 || strcmp(args->items[0], "on") != 0) {
-        return cli_usage(args);
-    }
-    call.body = json_pack("{s:s*, s:s*}", "repositories", given.glob, "text", given.text);
-    return cli_show(args->client, &call, print_on, NULL);
+    return switch_off(args, args->items[0]);
 }
+
+static int run_switch(const struct cli_args *args)
+{
+    const char *glob = given.glob != NULL ? given.glob : "**";
+
+    if (args->n == 0) {
+        return given.glob == NULL && given.reason == NULL ? run_list(args) : cli_usage(args);
+    }
+    if (strcmp(args->items[0], "off") == 0 && given.reason == NULL) {
+        return switch_off(args, glob);
+    }
+    return strcmp(args->items[0], "on") == 0 ? cli_setting_change(args, SETTING_PUT, glob, NULL)
+                                             : cli_usage(args);
+}
+
+#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'dev/**', or '**' for all"}
+#define REASON_HELP "  --reason TEXT   the message that clients get\n"
+
+static const struct cli_option options[] = {CLI_OPTION("--reason", given.reason), {0}};
+static const struct cli_option switch_options[] = {
+    CLI_OPTION("--repositories", given.glob), CLI_OPTION("--text", given.reason), {0}};
 
 const struct cli_command cli_read_only_commands[] = {
-    {"settings read-only", CLI_KEPT, "refuse all changes to repositories for a while",
-     "Usage: caisson settings read-only [on|off] [--repositories GLOB] [--text TEXT]\n"
+    {"read-only list", CLI_NEW, "list the repositories that are read-only",
+     "Usage: caisson read-only list\n\nExample:\n  caisson read-only list\n", CLI_ACTION(run_list)},
+    {"read-only show", CLI_NEW, "show since when repositories are read-only, and why",
+     "Usage: caisson read-only show PATTERN\n\nExample:\n  caisson read-only show '**'\n",
+     CLI_SETTING_SHOW(read_only, ONE_PATTERN)},
+    {"read-only create", CLI_NEW, "refuse all changes to repositories for a while",
+     "Usage: caisson read-only create PATTERN [OPTIONS]\n"
+     "\n" REASON_HELP "\n"
+     "For a migration: pulls continue, while pushes, deletions and promotions are\n"
+     "refused, even for administrators. Remotes still cache images. The pattern '**'\n"
+     "stands for all repositories.\n"
      "\n"
-     "  --repositories GLOB  only these (default: all)\n"
-     "  --text TEXT          the message that clients get\n"
-     "\n"
-     "For a migration: pulls continue, while pushes, deletions and promotions are refused, even\n"
-     "for administrators. Remotes still cache images. Without on or off, the command lists the\n"
-     "read-only repositories.\n"
-     "\n"
-     "Example:\n"
-     "  caisson settings read-only on --text 'We are moving, back at 9'\n",
-     CLI_ACTION(run_read_only, {0, 1, "say on (with --text, if you like) or off"}, options)},
+     "Example:\n  caisson read-only create '**' --reason 'We are moving, back at 9'\n",
+     CLI_SETTING(create, read_only, ONE_PATTERN, options)},
+    {"read-only update", CLI_NEW, "change the message that clients get",
+     "Usage: caisson read-only update PATTERN --reason TEXT\n"
+     "\n" REASON_HELP "\n"
+     "Example:\n  caisson read-only update '**' --reason 'We are moving, back at 10'\n",
+     CLI_SETTING(update, read_only, ONE_PATTERN, options)},
+    {"read-only delete", CLI_NEW, "accept changes again",
+     "Usage: caisson read-only delete PATTERN\n\nExample:\n  caisson read-only delete '**'\n",
+     CLI_ACTION(run_delete, ONE_PATTERN, .changes = true, .setting = &read_only)},
+    CLI_OLD_SPELLING("settings read-only", "read-only create", "",
+                     CLI_ACTION(run_switch, {0, 1, "say on (with --text, if you like) or off"},
+                                switch_options, .changes = true, .setting = &read_only)),
     {0},
 };

@@ -1,56 +1,43 @@
-/* `caisson gc`. */
+/* `caisson gc`: the collection of unreferenced content, and how long it waits. */
 
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/image_argument.h"
 #include "cli/options.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "store/catalog/name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#define PATH "/api/v1/gc"
+
 static struct {
     const char *lease, *untagged, *glob;
     const char *audit, *tag_history, *promotions;
-    bool is_dry, is_forced;
+    bool is_forced;
 } given;
 
-/* Can the text stand in a query without encoding? Names, digests and patterns can. */
-static bool is_plain(const char *text)
-{
-    return text != NULL && cli_is_plain(text, "*/:@", SIZE_MAX);
-}
+/* --- run -------------------------------------------------------------------------------------- */
 
-static bool is_short_and_plain(const char *text)
-{
-    return is_plain(text) && strlen(text) <= 200;
-}
-
-/* --- gc --------------------------------------------------------------------------------------- */
-
-static const char *const gc_usage =
-    "Usage: caisson gc [--dry-run] [CLIENT OPTIONS]\n"
-    "\n"
-    "Collects unreferenced content now, instead of waiting for the leader to do it by itself.\n"
-    "Content with a tag, a manifest or a lease stays.\n"
-    "\n"
-    "  --dry-run       only show the content to remove, and its size\n"
-    "\n"
-    "Examples:\n"
-    "  caisson gc --dry-run --user admin --password-file pw\n"
-    "  caisson gc why sha256:4f1c...   why this content is kept, and until when\n";
-
-static void print_due(const json_t *due)
+static void print_due(FILE *to, const char *label, const json_t *due)
 {
     int64_t blobs = json_member_int(due, "blobs", 0);
     int64_t manifests = json_member_int(due, "manifests", 0);
 
-    printf("%" PRId64 " blob%s (%" PRId64 " bytes), %" PRId64 " untagged manifest%s%s\n", blobs,
-           cli_plural(blobs), json_member_int(due, "bytes", 0), manifests, cli_plural(manifests),
-           json_is_true(json_object_get(due, "is_complete")) ? "" : ", and more");
+    fprintf(to, "%s: %" PRId64 " blob%s (%s), %" PRId64 " untagged manifest%s%s\n", label, blobs,
+            cli_plural(blobs), CLI_SIZE((uint64_t)json_member_int(due, "bytes", 0)), manifests,
+            cli_plural(manifests),
+            json_is_true(json_object_get(due, "is_complete")) ? "" : ", and more");
 }
 
 static void print_preview(const json_t *body)
@@ -58,30 +45,33 @@ static void print_preview(const json_t *body)
     static const struct cli_column columns[] = {
         {"WHAT", "what"},
         {"REPOSITORY", "repository", .absent = "(none)"},
-        {"SIZE", "size", cli_cell_number},
+        {"SIZE", "size", cli_cell_size},
         {"DIGEST", "digest"},
         {0},
     };
     const json_t *items = json_object_get(body, "items");
 
     if (json_array_size(items) > 0) {
-        cli_table_list(columns, items);
+        cli_table_list(cli_is_quiet() ? &columns[3] : columns, items);
     }
-    printf("Would go: ");
-    print_due(body);
+    if (!cli_is_quiet()) {
+        print_due(stdout, "Would go", body);
+    }
 }
 
 static void print_started(const json_t *body)
 {
     const char *starts_in = json_member_string(body, "starts_in");
 
-    if (starts_in != NULL) {
-        printf("The leader was just started, or a clock was set: it begins when it is sure that "
-               "leases are over, in %s.\n",
-               starts_in);
+    if (cli_is_quiet()) {
+        return;
     }
-    printf("To go: ");
-    print_due(json_object_get(body, "due"));
+    if (starts_in != NULL) {
+        cli_line("The leader was just started, or a clock was set: it begins when it is sure that "
+                 "leases are over, in %s.",
+                 starts_in);
+    }
+    print_due(stdout, "To go", json_object_get(body, "due"));
 }
 
 static int judge_started(const json_t *body)
@@ -89,96 +79,86 @@ static int judge_started(const json_t *body)
     return json_member_string(body, "starts_in") != NULL ? CLI_WAITING : CLI_OK;
 }
 
-static const struct cli_option gc_options[] = {CLI_OPTION("--dry-run", given.is_dry), {0}};
-
-static int run_gc(const struct cli_args *args)
+static int ask(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "POST", .path = "/api/v1/gc"};
+    json_t *due;
+    int code =
+        cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH "/preview"}, &due);
 
-    return given.is_dry ? cli_get(args->client, "/api/v1/gc/preview", print_preview)
-                        : cli_show(args->client, &call, print_started, judge_started);
+    if (code == CLI_OK && (json_array_size(json_object_get(due, "items")) > 0 ||
+                           !json_is_true(json_object_get(due, "is_complete")))) {
+        print_due(stderr, "Would go", due);
+        code = cli_confirm(args, "Remove them for good?");
+    }
+    json_decref(due);
+    return code;
 }
 
-/* --- gc why ----------------------------------------------------------------------------------- */
-
-static const char *const why_usage =
-    "Usage: caisson gc why DIGEST [CLIENT OPTIONS]\n"
-    "\n"
-    "Shows which repositories have the content, what keeps it there (tags, manifests that name\n"
-    "it, leases), and until when.\n"
-    "\n"
-    "Example:\n"
-    "  caisson gc why sha256:4f1c... --user admin --password-file pw\n";
-
-static void print_names(const json_t *names)
+static int run_run(const struct cli_args *args)
 {
+    const struct cli_call call = {.method = "POST", .path = PATH};
+    int code = cli_asks(args) ? ask(args) : CLI_OK;
+
+    if (args->is_dry_run) {
+        return cli_get(args->client, PATH "/preview", print_preview);
+    }
+    return code != CLI_OK ? code : cli_show(args->client, &call, print_started, judge_started);
+}
+
+/* --- why -------------------------------------------------------------------------------------- */
+
+static void print_keeper(const json_t *row)
+{
+    uint64_t end_ms = cli_time_of(json_object_get(row, "until"));
     const json_t *name;
     size_t i;
 
-    json_array_foreach(names, i, name)
+    printf("%s, as a %s: kept by %s", cli_text_or(row, "repository", "?"),
+           cli_text_or(row, "as", "?"), cli_text_or(row, "kept_by", "nothing"));
+    json_array_foreach(json_object_get(row, "names"), i, name)
     {
-        printf("%s%s", i == 0 ? ": " : ", ", json_string_value(name));
+        printf("%s%s", i == 0 ? ": " : ", ", json_is_string(name) ? json_string_value(name) : "?");
     }
+    if (end_ms != 0) {
+        printf("%s %s", json_member_string(row, "kept_by") != NULL ? ", until" : " since",
+               CLI_TIME(end_ms));
+    }
+    printf("\n");
 }
 
 static void print_why(const json_t *body)
 {
-    json_t *list = json_object_get(body, "repositories"), *row;
-    const char *until = json_member_string(body, "lease_until");
-    size_t i;
+    const json_t *list = json_object_get(body, "repositories");
+    uint64_t until_ms = cli_time_of(json_object_get(body, "lease_until"));
 
-    json_array_foreach(list, i, row)
-    {
-        const char *end = json_member_string(row, "until");
-
-        printf("%s, as a %s: kept by %s", cli_text_or(row, "repository", "?"),
-               cli_text_or(row, "as", "?"), cli_text_or(row, "kept_by", "nothing"));
-        print_names(json_object_get(row, "names"));
-        printf("%s%s\n",
-               end == NULL                                  ? ""
-               : json_member_string(row, "kept_by") != NULL ? ", until "
-                                                            : " since ",
-               end != NULL ? end : "");
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(body, "digest"));
+        return;
     }
-    if (until != NULL) {
-        printf("The content itself has a lease until %s.\n", until);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        print_keeper(json_array_get(list, i));
+    }
+    if (until_ms != 0) {
+        cli_line("The content itself has a lease until %s.", CLI_TIME(until_ms));
     }
     if (json_is_false(json_object_get(body, "is_complete"))) {
-        printf("There is too much to search: more may keep it.\n");
+        cli_line("There is too much to search: more may keep it.");
     } else if (!json_is_true(json_object_get(body, "is_kept"))) {
-        printf("Nothing keeps it: the next collection removes it.\n");
+        cli_line("Nothing keeps it: the next collection removes it.");
     }
 }
 
 static int run_why(const struct cli_args *args)
 {
-    return cli_get(args->client, CLI_PATH("/api/v1/gc/why/%s", args->items[0]), print_why);
+    struct cli_image image;
+    int code = cli_image_read(args->client, args->items[0], &image);
+
+    return code != CLI_OK
+               ? code
+               : cli_get(args->client, CLI_PATH(PATH "/why/%s", image.digest), print_why);
 }
 
-/* --- gc settings ------------------------------------------------------------------------------ */
-
-static const char *const settings_usage =
-    "Usage: caisson gc settings [--lease TIME | --untagged TIME [--repositories GLOB]]\n"
-    "                           [CLIENT OPTIONS]\n"
-    "       caisson gc settings [--audit TIME] [--tag-history TIME] [--promotions TIME]\n"
-    "                           [CLIENT OPTIONS]\n"
-    "\n"
-    "  --lease TIME            minimum time that content without a manifest stays after it was\n"
-    "                          pushed, mounted or asked for (1h)\n"
-    "  --untagged TIME         how long manifests without a tag stay: 30d, or forever (the\n"
-    "                          default); at least as long as a lease\n"
-    "  --repositories GLOB     only for these; the longest matching pattern applies\n"
-    "  --force                 accept less than 10m, although pushes may then fail\n"
-    "  --audit TIME            how long entries of the audit trail stay\n"
-    "  --tag-history TIME      how long the history of tags stays, if the image is gone\n"
-    "  --promotions TIME       how long ended promotions stay, if their images are gone\n"
-    "\n"
-    "The last three are 30d or more, or forever (the default); what is older is cut for good.\n"
-    "Without these options, it shows the settings.\n"
-    "\n"
-    "Examples:\n"
-    "  caisson gc settings --untagged 14d --repositories 'dev/**'\n"
-    "  caisson gc settings --audit 730d --tag-history 365d --promotions 365d\n";
+/* --- settings --------------------------------------------------------------------------------- */
 
 static void print_settings(const json_t *body)
 {
@@ -187,55 +167,189 @@ static void print_settings(const json_t *body)
     json_t *list = json_object_get(settings, "untagged"), *row;
     size_t i;
 
-    if (settings == NULL) {
-        printf("set\n");
-        return;
-    }
-    printf("lease: %s\n", cli_text_or(settings, "lease", "?"));
+    cli_line("lease: %s", cli_text_or(settings, "lease", "?"));
     json_array_foreach(list, i, row)
     {
-        printf("untagged manifests of %s: %s\n", cli_text_or(row, "repositories", "all others"),
-               cli_text_or(row, "untagged", "?"));
+        cli_line("untagged manifests of %s: %s", cli_text_or(row, "repositories", "all others"),
+                 cli_text_or(row, "untagged", "?"));
     }
     if (json_array_size(list) == 0) {
-        printf("untagged manifests: forever\n");
+        cli_line("untagged manifests: forever");
     }
-    printf("audit trail: %s\n", cli_text_or(history, "audit", "forever"));
-    printf("history of tags: %s\n", cli_text_or(history, "tag_history", "forever"));
-    printf("ended promotions: %s\n", cli_text_or(history, "promotions", "forever"));
+    cli_line("audit trail: %s", cli_text_or(history, "audit", "forever"));
+    cli_line("history of tags: %s", cli_text_or(history, "tag_history", "forever"));
+    cli_line("ended promotions: %s", cli_text_or(history, "promotions", "forever"));
 }
 
-static const struct cli_option settings_options[] = {
-    CLI_OPTION("--lease", given.lease),           CLI_OPTION("--untagged", given.untagged),
-    CLI_OPTION("--repositories", given.glob),     CLI_OPTION("--force", given.is_forced),
-    CLI_OPTION("--audit", given.audit),           CLI_OPTION("--tag-history", given.tag_history),
-    CLI_OPTION("--promotions", given.promotions), {0},
+static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
+{
+    (void)name;
+    *seen = 0; /* The server keeps what a request leaves out. */
+    return cli_fetch(client, &(struct cli_call){.method = "GET", .path = PATH}, out);
+}
+
+/* The time for untagged manifests that this pattern has ("": the cluster), NULL if it has none; and
+ * the shortest and the longest that its repositories may have without it. */
+struct untagged_times {
+    const char *own, *shortest, *longest;
 };
+
+static struct untagged_times untagged_times(const json_t *list, const char *glob)
+{
+    struct untagged_times times = {NULL, NULL, "0s"};
+    bool has_default = false;
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *other = cli_text(json_array_get(list, i), "repositories");
+        const char *time = cli_text(json_array_get(list, i), "untagged");
+
+        if (strcmp(other, glob) == 0) {
+            times.own = time;
+        } else if (strlen(other) <= strlen(glob)) { /* The longest pattern applies. */
+            has_default = has_default || other[0] == '\0';
+            times.shortest = edit_is_shorter(time, times.shortest) ? time : times.shortest;
+            times.longest = edit_is_shorter(times.longest, time) ? time : times.longest;
+        }
+    }
+    times.longest = has_default ? times.longest : NULL;
+    return times;
+}
+
+static void warn_if_shorter(struct setting_call *call, const char *what, const char *after,
+                            const char *before)
+{
+    if (edit_is_shorter(after, before)) {
+        edit_warn(call, "%s older than %s then go for good", what, after);
+    }
+}
+
+static void warn_of_times(struct setting_call *call)
+{
+    const json_t *now = json_object_get(call->current, "settings");
+    const json_t *history = json_object_get(now, "history");
+    struct untagged_times times =
+        untagged_times(json_object_get(now, "untagged"), given.glob != NULL ? given.glob : "");
+
+    warn_if_shorter(call, "blobs without a manifest", given.lease, cli_text(now, "lease"));
+    warn_if_shorter(call, "untagged manifests", edit_unset.n > 0 ? times.shortest : given.untagged,
+                    times.own != NULL ? times.own : times.longest);
+    warn_if_shorter(call, "entries of the audit trail", given.audit, cli_text(history, "audit"));
+    warn_if_shorter(call, "entries in the history of tags", given.tag_history,
+                    cli_text(history, "tag_history"));
+    warn_if_shorter(call, "ended promotions", given.promotions, cli_text(history, "promotions"));
+}
+
+static const struct edit_member members[] = {
+    {"lease", "lease", &given.lease, .is_fixed = true},
+    {"untagged", "untagged", &given.untagged},
+    {"repositories", "repositories", &given.glob, .is_fixed = true},
+    {"audit", "audit", &given.audit, .is_fixed = true},
+    {"tag-history", "tag_history", &given.tag_history, .is_fixed = true},
+    {"promotions", "promotions", &given.promotions, .is_fixed = true},
+    {0},
+};
+
+/* --unset untagged is a request of its own. */
+static int prepare_unset(struct setting_call *call)
+{
+    struct cli_call *request = &call->change.call;
+
+    if (json_object_size(request->body) > (given.glob != NULL ? 1u : 0u) ||
+        (given.glob != NULL && !cli_is_plain(given.glob, "*/", NAME_MAX_SIZE))) {
+        return cli_fail(CLI_USAGE, "--unset untagged takes only --repositories, with a pattern");
+    }
+    json_decref(request->body);
+    *request = (struct cli_call){.method = "DELETE",
+                                 .path = cli_path(call->path, PATH "/settings?repositories=%s",
+                                                  given.glob != NULL ? given.glob : "")};
+    return CLI_OK;
+}
+
+static int prepare(struct setting_call *call)
+{
+    int code = edit_apply(call, members);
+
+    call->change.call.path = PATH "/settings";
+    warn_of_times(call);
+    if (code == CLI_OK && edit_unset.n > 0) {
+        return prepare_unset(call);
+    }
+    cli_add_force(call->change.call.body, given.is_forced);
+    return code;
+}
+
+static const struct cli_setting gc = {"gc", PATH, .find = find, .prepare = prepare,
+                                      .print = print_settings};
 
 static int run_settings(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "GET", .path = "/api/v1/gc"};
-
-    if (given.lease != NULL || given.untagged != NULL || given.glob != NULL ||
-        given.audit != NULL || given.tag_history != NULL || given.promotions != NULL) {
-        call = (struct cli_call){.method = "PUT",
-                                 .path = "/api/v1/gc/settings",
-                                 .body = json_pack("{s:s*, s:s*, s:s*, s:s*, s:s*, s:s*}", "lease",
-                                                   given.lease, "untagged", given.untagged,
-                                                   "repositories", given.glob, "audit", given.audit,
-                                                   "tag_history", given.tag_history, "promotions",
-                                                   given.promotions)};
-        cli_add_force(call.body, given.is_forced);
+    for (size_t i = 0; members[i].option != NULL; i++) {
+        if (*members[i].value != NULL) {
+            return cli_setting_put(args);
+        }
     }
-    return cli_show(args->client, &call, print_settings, NULL);
+    return cli_setting_show(args);
 }
 
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--lease", given.lease), CLI_OPTION("--untagged", given.untagged),                  \
+        CLI_OPTION("--repositories", given.glob), CLI_OPTION("--force", given.is_forced),          \
+        CLI_OPTION("--audit", given.audit), CLI_OPTION("--tag-history", given.tag_history),        \
+        CLI_OPTION("--promotions", given.promotions)
+
+static const struct cli_option settings_options[] = {OPTIONS, {0}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
+
+static const char update_usage[] =
+    "Usage: caisson gc update [OPTIONS]\n"
+    "\n"
+    "  --lease DURATION         how long content without a manifest stays after it\n"
+    "                           was pushed, mounted or asked for; default: 1h\n"
+    "  --untagged DURATION      how long manifests without a tag stay, at least as\n"
+    "                           long as a lease; default: forever\n"
+    "  --repositories PATTERN   --untagged only for these; the longest one applies\n"
+    "  --unset NAME             with untagged: delete the time of --repositories\n"
+    "  --force                  accept less than 10m, although pushes may then fail\n"
+    "  --audit DURATION         how long entries of the audit trail stay\n"
+    "  --tag-history DURATION   how long a tag's history stays, if the image is gone\n"
+    "  --promotions DURATION    how long ended promotions stay, if their images are\n"
+    "                           gone\n"
+    "\n"
+    "The last three are 30d or more, or forever (the default); what is older is cut\n"
+    "for good. One command sets the lease, or one time for untagged manifests, or\n"
+    "any of these three.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson gc update --untagged 14d --repositories 'dev/**'\n"
+    "  caisson gc update --audit 730d --tag-history 365d --promotions 365d\n";
+
+static const struct cli_action run = {run_run, CLI_NONE("gc"), .changes = true};
+
 const struct cli_command cli_gc_commands[] = {
-    {"gc", CLI_KEPT, "collect unreferenced content now, or show it", gc_usage,
-     CLI_ACTION(run_gc, CLI_NONE("gc"), gc_options)},
-    {"gc why", CLI_KEPT, "show why a blob or manifest is kept, and until when", why_usage,
-     CLI_ACTION(run_why, {1, 1, "name one digest: caisson gc why sha256:...", is_short_and_plain})},
-    {"gc settings", CLI_KEPT, "show or set how long unused content and history stay",
-     settings_usage, CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options)},
+    {"gc show", CLI_NEW, "show how long unused content and history stay",
+     "Usage: caisson gc show\n\nExample:\n  caisson gc show\n",
+     CLI_SETTING_SHOW(gc, CLI_NONE("gc show"))},
+    {"gc update", CLI_NEW, "change how long unused content and history stay", update_usage,
+     CLI_SETTING(update, gc, CLI_NONE("gc update"), update_options)},
+    {"gc run", CLI_NEW, "collect unreferenced content now",
+     "Usage: caisson gc run\n"
+     "\n"
+     "Collects now, instead of waiting for the leader to do it by itself. Content with\n"
+     "a tag, a manifest or a lease stays. A dry run lists what would go.\n"
+     "\n"
+     "Example:\n  caisson gc run --dry-run\n",
+     &run},
+    {"gc why", CLI_KEPT, "show why a blob or an image is kept, and until when",
+     "Usage: caisson gc why IMAGE\n"
+     "\n"
+     "Shows which repositories have the content, what keeps it there (tags, manifests\n"
+     "that name it, leases), and until when. Name a blob by its whole digest.\n"
+     "\n"
+     "Example:\n  caisson gc why dev/web:1.0\n",
+     CLI_ACTION(run_why, {1, 1, "name one image or digest: caisson gc why sha256:..."})},
+    CLI_OLD_SPELLING("gc", "gc run", "", &run),
+    CLI_OLD_SPELLING("gc settings", "gc update", "",
+                     CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options,
+                                .changes = true, .setting = &gc)),
     {0},
 };

@@ -1,44 +1,55 @@
+/* `caisson scrub`: a node reads its blobs again, to find damage. */
+
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/byte_size.h"
+#include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
-/* `caisson scrub status` and `scrub start`, for the node that answers. */
+#define PATH "/api/v1/scrub"
 
 static struct {
-    const char *rate;
+    const char *rate, *node;
 } given;
 
-static const char *const status_usage =
-    "Usage: caisson scrub status [CLIENT OPTIONS]\n"
-    "\n"
-    "Shows how many of its blobs the node has checked again, and which were damaged or missing.\n"
-    "Exit code 1: the latest pass found some.\n"
-    "\n"
-    "Example:\n"
-    "  caisson scrub status --server http://10.0.0.2:5000 --user admin --password-file pw\n";
+/* "12 blobs, 1.2 GiB", in storage that lasts until the end of the enclosing block. */
+#define AMOUNT(object, blobs, bytes)                                                               \
+    CLI_PATH("%" PRId64 " blob%s, %s", json_member_int(object, blobs, 0),                          \
+             cli_plural(json_member_int(object, blobs, 0)),                                        \
+             CLI_SIZE((uint64_t)json_member_int(object, bytes, 0)))
+#define HELD(body) AMOUNT(body, "held_blobs", "held_bytes")
+
+static int check_node(void)
+{
+    return given.node == NULL || cli_is_plain(given.node, "", 255)
+               ? CLI_OK
+               : cli_fail(CLI_USAGE, "--node is a name or an id: see `caisson node list`");
+}
+
+/* --- show ------------------------------------------------------------------------------------- */
 
 static void print_pass(const char *title, const json_t *pass)
 {
-    const char *started = json_member_string(pass, "started");
-    const char *finished = json_member_string(pass, "finished");
+    uint64_t started_ms = cli_time_of(json_object_get(pass, "started"));
+    uint64_t finished_ms = cli_time_of(json_object_get(pass, "finished"));
 
-    if (started == NULL) {
+    if (started_ms == 0) {
         return;
     }
-    printf("%s: begun %s, %s%s\n", title, started, finished == NULL ? "under way" : "ended ",
-           finished == NULL ? "" : finished);
-    printf("  %" PRId64 " blob%s, %" PRId64 " bytes read; %" PRId64 " damaged, %" PRId64
-           " missing; %" PRId64 " of them healed\n",
-           json_member_int(pass, "blobs", 0), cli_plural(json_member_int(pass, "blobs", 0)),
-           json_member_int(pass, "bytes", 0), json_member_int(pass, "damaged", 0),
-           json_member_int(pass, "missing", 0), json_member_int(pass, "healed", 0));
+    cli_line("%s: begun %s, %s%s", title, CLI_TIME(started_ms),
+             finished_ms == 0 ? "under way" : "ended ",
+             finished_ms == 0 ? "" : CLI_TIME(finished_ms));
+    cli_line("  %s read; %" PRId64 " damaged, %" PRId64 " missing; %" PRId64 " of them healed",
+             AMOUNT(pass, "blobs", "bytes"), json_member_int(pass, "damaged", 0),
+             json_member_int(pass, "missing", 0), json_member_int(pass, "healed", 0));
 }
 
 static void print_status(const json_t *body)
@@ -46,19 +57,20 @@ static void print_status(const json_t *body)
     json_t *pass = json_object_get(body, "pass"), *finding;
     size_t i;
 
-    printf("This node holds %" PRId64 " blob%s, %" PRId64 " bytes.\n",
-           json_member_int(body, "held_blobs", 0),
-           cli_plural(json_member_int(body, "held_blobs", 0)),
-           json_member_int(body, "held_bytes", 0));
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(body, "node"));
+        return;
+    }
+    cli_line("%s holds %s.", given.node != NULL ? given.node : "This node", HELD(body));
     if (!json_is_object(pass)) {
-        printf("No pass yet.\n");
+        cli_line("No pass yet.");
     }
     print_pass("pass", pass);
     print_pass("before", json_object_get(body, "last"));
     json_array_foreach(json_object_get(body, "findings"), i, finding)
     {
-        printf("  %s %s, %s\n", json_member_string(finding, "time"),
-               json_member_string(finding, "digest"), json_member_string(finding, "what"));
+        cli_line("  %s %s, %s", CLI_TIME(cli_time_of(json_object_get(finding, "time"))),
+                 cli_text(finding, "digest"), cli_text(finding, "what"));
     }
 }
 
@@ -71,52 +83,82 @@ static int judge_status(const json_t *body)
                : CLI_OK;
 }
 
-static int run_status(const struct cli_args *args)
+static int run_show(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "GET", .path = "/api/v1/scrub"};
+    const struct cli_call call = {
+        .method = "GET", .path = given.node != NULL ? CLI_PATH(PATH "/%s", given.node) : PATH};
+    int code = check_node();
 
-    return cli_show(args->client, &call, print_status, judge_status);
+    return code != CLI_OK ? code : cli_show(args->client, &call, print_status, judge_status);
 }
 
-static const char *const start_usage =
-    "Usage: caisson scrub start [--rate BYTES] [CLIENT OPTIONS]\n"
-    "\n"
-    "  --rate BYTES    bytes per second (default: as fast as the disk can)\n"
-    "\n"
-    "Makes the node read and hash all of its blobs now. Damaged blobs are moved to quarantine/\n"
-    "and fetched again from another node.\n"
-    "\n"
-    "Example:\n"
-    "  caisson scrub start --rate 50000000 --user admin --password-file pw\n";
+/* --- run -------------------------------------------------------------------------------------- */
 
 static void print_started(const json_t *body)
 {
-    printf("Scrubbing %" PRId64 " blob%s, %" PRId64 " bytes.\n",
-           json_member_int(body, "held_blobs", 0),
-           cli_plural(json_member_int(body, "held_blobs", 0)),
-           json_member_int(body, "held_bytes", 0));
+    cli_line("%s", cli_is_quiet() ? cli_text(body, "node") : CLI_PATH("Scrubbing %s.", HELD(body)));
 }
 
-static const struct cli_option start_options[] = {CLI_OPTION("--rate", given.rate), {0}};
-
-static int run_start(const struct cli_args *args)
+static void print_planned(const json_t *body)
 {
-    struct cli_call call = {.method = "POST", .path = "/api/v1/scrub"};
+    cli_line("%s", cli_is_quiet() ? cli_text(body, "node")
+                                  : CLI_PATH("It would read %s. Nothing was changed.", HELD(body)));
+}
+
+static int run_run(const struct cli_args *args)
+{
+    struct cli_call call = {.method = "POST", .path = PATH};
     struct reason why;
     uint64_t rate = 0;
+    int code = check_node();
 
+    if (code != CLI_OK) {
+        return code;
+    }
     if (given.rate != NULL &&
         byte_size_parse(bytes_of_string(given.rate), INT64_MAX, &rate, &why) != OK) {
         return cli_fail(CLI_USAGE, "--rate, in bytes per second: %s", why.text);
     }
-    call.body = json_pack("{s:I}", "bytes_per_second", (json_int_t)rate);
+    if (args->is_dry_run) {
+        return cli_get(args->client, given.node != NULL ? CLI_PATH(PATH "/%s", given.node) : PATH,
+                       print_planned);
+    }
+    call.path = given.node != NULL
+                    ? CLI_PATH(PATH "/%s?bytes_per_second=%" PRIu64, given.node, rate)
+                    : PATH;
+    call.body = given.node != NULL ? NULL
+                                   : json_pack("{s:I}", "bytes_per_second", (json_int_t)rate);
     return cli_show(args->client, &call, print_started, NULL);
 }
 
+#define NODE_HELP "  --node NAME   the node; default: the one that answers\n"
+
+static const struct cli_option show_options[] = {CLI_OPTION("--node", given.node), {0}};
+static const struct cli_option run_options[] = {
+    CLI_OPTION("--node", given.node), CLI_OPTION("--rate", given.rate), {0}};
+static const struct cli_action show = {run_show, .options = show_options};
+static const struct cli_action run = {run_run, .options = run_options, .changes = true};
+
 const struct cli_command cli_scrub_commands[] = {
-    {"scrub status", CLI_KEPT, "show the progress of a node's scrub, and the damage found",
-     status_usage, CLI_ACTION(run_status)},
-    {"scrub start", CLI_KEPT, "make a node read and check all of its blobs now", start_usage,
-     CLI_ACTION(run_start, CLI_NONE("start"), start_options)},
+    {"scrub show", CLI_NEW, "show the progress of a scrub, and the damage found",
+     "Usage: caisson scrub show [OPTIONS]\n"
+     "\n" NODE_HELP "\n"
+     "Shows how many of its blobs a node has checked again, and which were damaged or\n"
+     "missing. The exit code is 1 if the latest pass found some.\n"
+     "\n"
+     "Example:\n  caisson scrub show --node node-2\n",
+     &show},
+    {"scrub run", CLI_NEW, "make a node read and check all of its blobs now",
+     "Usage: caisson scrub run [OPTIONS]\n"
+     "\n" NODE_HELP "  --rate SIZE   bytes per second, such as 50MB; default: no limit\n"
+     "\n"
+     "Damaged blobs are moved to quarantine/ and fetched again from another node.\n"
+     "`caisson scrub show` has the progress.\n"
+     "\n"
+     "Example:\n  caisson scrub run --node node-2 --rate 50MB\n",
+     &run},
+    CLI_OLD_SPELLING("scrub status", "scrub show",
+                     "Exit code 1: the latest pass found damaged or missing blobs.\n", &show),
+    CLI_OLD_SPELLING("scrub start", "scrub run", "", &run),
     {0},
 };

@@ -1,86 +1,27 @@
+/* `caisson mirror`: images of other registries that are fetched on a schedule. */
+
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
 #include "cli/input.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/remotes/remote.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
-#include <stdio.h>
+#define PATH "/api/v1/mirrors"
 
-/* `caisson mirror ...`: images of other registries that are fetched on a schedule. */
+static struct {
+    const char *remote, *follow, *credentials, *from, *newest, *every, *budget;
+    struct edit_list repositories, tags, denied, platforms;
+} given;
 
-/* --- put -------------------------------------------------------------------------------------- */
-
-#define ONE_MIRROR {1, 1, "name one mirror", remote_is_name}
-
-static const char *const put_usage =
-    "Usage: caisson mirror put FILE.yaml [CLIENT OPTIONS]\n"
-    "\n"
-    "Fetches images of a remote before anybody pulls them, with their signatures, and again\n"
-    "when their tags move. Images that the registry deletes stay here. '-' reads from\n"
-    "standard input. An example of the file:\n"
-    "\n"
-    "  mirror: kube\n"
-    "  remote: k8s\n"
-    "  repositories: [kube-apiserver, coredns/coredns]\n"
-    "  tags: {match: [\"v1.*\"], from: v1.30, newest: 5}\n"
-    "  platforms: [linux/amd64, linux/arm64]\n"
-    "  every: 6h\n"
-    "\n"
-    "With `follow: https://registry.example` instead of `remote`, this cluster follows\n"
-    "another Caisson, and gets the receipts of its promotions, too.\n"
-    "\n"
-    "Examples:\n"
-    "  caisson mirror put kube.yaml\n"
-    "  caisson mirror show kube -o json | caisson mirror put -\n";
-
-static void print_put(const json_t *mirror)
-{
-    char names[1000];
-
-    cli_join(json_object_get(mirror, "repositories"), ", ", names, sizeof names);
-    cli_line("%s has %s of %s, compared every %s", cli_text(mirror, "name"), names,
-             cli_text(mirror, "remote"), cli_text(mirror, "every"));
-}
-
-static int run_put(const struct cli_args *args)
-{
-    struct cli_call call = {.method = "PUT", .body = cli_read_yaml(args->items[0])};
-    const char *name;
-
-    if (call.body == NULL) {
-        return CLI_USAGE;
-    }
-    name = cli_text(call.body, "mirror");
-    name = name[0] == '\0' ? cli_text(call.body, "name") : name;
-    if (!remote_is_name(name)) {
-        json_decref(call.body);
-        return cli_fail(CLI_USAGE, "the file needs `mirror: NAME`: lower-case letters, digits, "
-                                   "'.', '_' and '-'");
-    }
-    call.path = CLI_PATH("/api/v1/mirrors/%s", name);
-    return cli_show(args->client, &call, print_put, NULL);
-}
-
-/* --- list, show ------------------------------------------------------------------------------- */
-
-/* An age in the largest unit that fits, such as "3 min". */
-static void age_cell(struct cli_table *table, const json_t *age)
-{
-    static const struct {
-        int64_t seconds;
-        const char *unit;
-    } units[] = {{86400, "d"}, {3600, "h"}, {60, "min"}, {1, "s"}};
-    int64_t seconds = json_integer_value(age);
-    size_t i = 0;
-
-    while (i < 3 && seconds < 2 * units[i].seconds) {
-        i++;
-    }
-    cli_table_cell(table, "%lld %s", (long long)(seconds / units[i].seconds), units[i].unit);
-}
+/* --- list ------------------------------------------------------------------------------------- */
 
 static void state_cell(struct cli_table *table, const json_t *state)
 {
@@ -106,7 +47,7 @@ static void print_mirrors(const json_t *body)
         {"EVERY", "every"},
         {"REPOSITORIES", "repositories", cli_cell_number, .in = "state"},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
-        {"AGE", "lag_seconds", age_cell, .in = "state"},
+        {"AGE", "lag_seconds", cli_cell_seconds, .in = "state"},
         {"STATE", "state", state_cell},
         {0},
     };
@@ -116,53 +57,10 @@ static void print_mirrors(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/mirrors", print_mirrors);
+    return cli_get(args->client, PATH, print_mirrors);
 }
 
-static void add_setting(struct cli_table *table, const char *name, const json_t *value)
-{
-    char text[2000];
-
-    if (json_is_array(value)) {
-        cli_join(value, ", ", text, sizeof text);
-    } else if (json_is_integer(value)) {
-        snprintf(text, sizeof text, "%lld", (long long)json_integer_value(value));
-    } else {
-        snprintf(text, sizeof text, "%s", json_is_string(value) ? json_string_value(value) : "");
-    }
-    if (text[0] != '\0') {
-        cli_table_cell(table, "%s", name);
-        cli_table_cell(table, "%s", text);
-    }
-}
-
-static void print_mirror(const json_t *mirror)
-{
-    static const char *const plain[] = {"name",         "remote",    "follow", "credentials",
-                                        "repositories", "platforms", "every",  "budget"};
-    static const char *const of_tags[][2] = {{"match", "tags match"},
-                                             {"deny", "tags deny"},
-                                             {"from", "tags from"},
-                                             {"newest", "tags newest"}};
-    const json_t *tags = json_object_get(mirror, "tags");
-    struct cli_table table;
-
-    cli_table_init(&table, 2, NULL);
-    for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++) {
-        add_setting(&table, plain[i], json_object_get(mirror, plain[i]));
-    }
-    for (size_t i = 0; i < sizeof of_tags / sizeof of_tags[0]; i++) {
-        add_setting(&table, of_tags[i][1], json_object_get(tags, of_tags[i][0]));
-    }
-    cli_table_print(&table);
-}
-
-static int run_show(const struct cli_args *args)
-{
-    return cli_get(args->client, CLI_PATH("/api/v1/mirrors/%s", args->items[0]), print_mirror);
-}
-
-/* --- status ----------------------------------------------------------------------------------- */
+/* --- show ------------------------------------------------------------------------------------- */
 
 static void sync_cell(struct cli_table *table, const json_t *sync)
 {
@@ -176,23 +74,28 @@ static void sync_cell(struct cli_table *table, const json_t *sync)
     cli_table_cell(table, "%s", trouble[0] != '\0' ? trouble : has_run ? outcome : "is next");
 }
 
-static void print_status(const json_t *reply)
+/* lists: has "looks" and "quarantines". */
+static void print_looks(const json_t *lists, const json_t *state)
 {
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository", .blank = "(their list)"},
         {"TAGS", "tags", cli_cell_number},
         {"NEW", "images", cli_cell_number},
-        {"LAST LOOK", "time", .blank = "-"},
+        {"LAST LOOK", "time", cli_cell_time},
         {"STATE", .cell = sync_cell},
         {0},
     };
-    const json_t *state = json_object_get(reply, "state");
-    const char *complete = cli_text(state, "complete"), *waits = cli_text(state, "waits");
+    uint64_t complete_ms = cli_time_of(json_object_get(state, "complete"));
+    const char *complete = complete_ms != 0 ? CLI_TIME(complete_ms) : "",
+               *waits = cli_text(state, "waits");
     json_t *one;
     size_t i;
 
-    cli_table_list(columns, json_object_get(reply, "looks"));
-    json_array_foreach(json_object_get(reply, "quarantines"), i, one)
+    cli_table_list(columns, json_object_get(lists, "looks"));
+    if (cli_is_quiet()) {
+        return;
+    }
+    json_array_foreach(json_object_get(lists, "quarantines"), i, one)
     {
         cli_line("quarantined at the followed site (%s): %s: %s", cli_text(one, "mode"),
                  cli_text(one, "digest"), cli_text(one, "reason"));
@@ -209,6 +112,11 @@ static void print_status(const json_t *reply)
     }
 }
 
+static void print_status(const json_t *reply)
+{
+    print_looks(reply, json_object_get(reply, "state"));
+}
+
 static int judge_status(const json_t *reply)
 {
     return json_member_int(json_object_get(reply, "state"), "failed", 0) == 0 ? CLI_OK : CLI_FAILED;
@@ -217,56 +125,229 @@ static int judge_status(const json_t *reply)
 static int run_status(const struct cli_args *args)
 {
     const struct cli_call call = {.method = "GET",
-                                  .path = CLI_PATH("/api/v1/mirrors/%s/status", args->items[0])};
+                                  .path = CLI_PATH(PATH "/%s/status", args->items[0])};
 
     return cli_show(args->client, &call, print_status, judge_status);
 }
 
-/* --- run, remove ------------------------------------------------------------------------------ */
+static void print_mirror(const json_t *mirror)
+{
+    static const struct cli_column columns[] = {
+        {"NAME", "name"},
+        {"REMOTE", "remote"},
+        {"FOLLOW", "follow"},
+        {"CREDENTIALS", "credentials"},
+        {"REPOSITORIES", "repositories", cli_cell_list},
+        {"TAGS", "match", cli_cell_list, .in = "tags"},
+        {"DENY TAGS", "deny", cli_cell_list, .in = "tags"},
+        {"FROM", "from", .in = "tags"},
+        {"NEWEST", "newest", cli_cell_number, .in = "tags", .absent = ""},
+        {"PLATFORMS", "platforms", cli_cell_list},
+        {"EVERY", "every"},
+        {"BUDGET", "budget", cli_cell_number, .absent = ""},
+        {0},
+    };
+    const json_t *state = json_object_get(mirror, "state");
+
+    cli_fields_print(columns, mirror);
+    cli_line("%s", "");
+    print_looks(state, state);
+}
+
+/* The mirror, with the lists of its status in its state. */
+static int find_with_status(const struct cli_client *client, const char *name, json_t **out,
+                            uint64_t *seen)
+{
+    struct cli_call call = {.method = "GET", .path = CLI_PATH(PATH "/%s/status", name)};
+    json_t *status;
+    int code = cli_fetch(client, &call, &status);
+
+    *seen = 0;
+    call.path = CLI_PATH(PATH "/%s", name);
+    code = code != CLI_OK ? code : cli_fetch(client, &call, out);
+    if (code == CLI_OK) {
+        json_t *state = json_object_get(*out, "state");
+
+        json_object_set(state, "looks", json_object_get(status, "looks"));
+        json_object_set(state, "quarantines", json_object_get(status, "quarantines"));
+    }
+    json_decref(status);
+    return code;
+}
+
+static const struct cli_setting shown = {"mirror", PATH, .find = find_with_status,
+                                         .print = print_mirror};
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static void print_put(const json_t *mirror)
+{
+    char names[1000];
+
+    cli_join(json_object_get(mirror, "repositories"), ", ", names, sizeof names);
+    cli_line("%s has %s of %s, compared every %s", cli_text(mirror, "name"), names,
+             cli_text(mirror, "remote"), cli_text(mirror, "every"));
+}
+
+static const struct edit_member members[] = {
+    {"remote", "remote", &given.remote, .is_fixed = true},
+    {"follow", "follow", &given.follow, .is_fixed = true},
+    {"credentials", "credentials", &given.credentials, .is_fixed = true},
+    {"repositories", "repositories", .list = &given.repositories, .is_needed = true},
+    {"tags", "match", .list = &given.tags, .in = "tags"},
+    {"deny-tags", "deny", .list = &given.denied, .in = "tags"},
+    {"from", "from", &given.from, .in = "tags"},
+    {"newest", "newest", &given.newest, EDIT_NUMBER, .in = "tags"},
+    {"platform", "platforms", .list = &given.platforms},
+    {"every", "every", &given.every},
+    {"budget", "budget", &given.budget, EDIT_NUMBER},
+    {0},
+};
+
+static int prepare(struct setting_call *call)
+{
+    json_t *body = call->change.call.body;
+    int code;
+
+    if (call->verb == SETTING_DELETE) {
+        edit_done(call, "%s %s; its images stay until their remote needs the space.",
+                  call->args->spelling == CLI_NEW ? "Deleted the mirror" : "removed", call->name);
+        return CLI_OK;
+    }
+    if (call->verb == SETTING_PUT) { /* The body is the file. */
+        call->change.print = cli_is_quiet() ? NULL : print_put;
+        return CLI_OK;
+    }
+    json_object_del(edit_keep(call), "state");
+    code = edit_apply(call, members);
+    if (code == CLI_OK && json_object_get(body, "follow") == NULL &&
+        (json_object_get(body, "remote") == NULL || given.credentials != NULL)) {
+        return cli_fail(CLI_USAGE, "a mirror needs --remote NAME, which has its own credentials, "
+                                   "or --follow URL");
+    }
+    return code;
+}
+
+static const struct cli_setting mirror = {"mirror", PATH, .prepare = prepare};
+
+static int run_put(const struct cli_args *args)
+{
+    json_t *file = cli_read_yaml(args->items[0]);
+    const char *name = cli_text(file, "mirror");
+
+    if (file == NULL) {
+        return CLI_USAGE;
+    }
+    name = name[0] == '\0' ? cli_text(file, "name") : name;
+    if (!remote_is_name(name)) {
+        json_decref(file);
+        return cli_fail(CLI_USAGE, "the file needs `mirror: NAME`: lower-case letters, digits, "
+                                   "'.', '_' and '-'");
+    }
+    return cli_setting_change(args, SETTING_PUT, name, file);
+}
 
 static int run_run(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "POST",
-                                  .path = CLI_PATH("/api/v1/mirrors/%s/run", args->items[0])};
+    const char *name = args->items[0];
+    const struct cli_change change = {
+        .call = {.method = "POST", .path = CLI_PATH(PATH "/%s/run", name)},
+        .name = name,
+        .done = CLI_TEXT_OF("%s checks for changes now; `caisson mirror show %s` shows them.", name,
+                            name)};
 
-    return cli_send_and_say(args->client, &call,
-                            "%s checks for changes now; `caisson mirror status %s` shows them",
-                            args->items[0], args->items[0]);
+    return cli_change(args, &change);
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/mirrors/%s", args->items[0])};
+/* --- the commands ----------------------------------------------------------------------------- */
 
-    return cli_send_and_say(args->client, &call,
-                            "removed %s; its images stay until their remote needs the space",
-                            args->items[0]);
-}
+#define ONE_MIRROR {1, 1, "name one mirror", remote_is_name}
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--remote", given.remote), CLI_OPTION("--credentials", given.credentials),          \
+        CLI_OPTION("--from", given.from), CLI_OPTION("--newest", given.newest),                    \
+        CLI_OPTION("--every", given.every), CLI_OPTION("--budget", given.budget)
+#define OPTIONS_HELP                                                                               \
+    "  --remote NAME                   the remote whose images it fetches\n"                       \
+    "  --credentials NAME              the login at a followed cluster: a file in the\n"           \
+    "                                  nodes' directory remote_credentials\n"                      \
+    "  --from VERSION                  only this version and higher ones\n"                        \
+    "  --newest N                      only the N highest versions\n"                              \
+    "  --every DURATION                the time between two checks; default: 6h\n"                 \
+    "  --budget N                      about so many pulls in 6 hours, at most\n"
+
+static const struct cli_option create_options[] = {
+    OPTIONS,
+    CLI_OPTION("--follow", given.follow),
+    CLI_OPTION("--repositories", given.repositories.all),
+    CLI_OPTION("--tags", given.tags.all),
+    CLI_OPTION("--deny-tags", given.denied.all),
+    CLI_OPTION("--platform", given.platforms.all),
+    {0},
+};
+static const struct cli_option update_options[] = {
+    OPTIONS,
+    EDIT_LIST_OPTIONS("repositories", given.repositories),
+    EDIT_LIST_OPTIONS("tags", given.tags),
+    EDIT_LIST_OPTIONS("deny-tags", given.denied),
+    EDIT_LIST_OPTIONS("platform", given.platforms),
+    EDIT_UNSET_OPTION,
+    {0},
+};
+
+static const char create_usage[] =
+    "Usage: caisson mirror create NAME --repositories PATTERN... [OPTIONS]\n"
+    "\n" OPTIONS_HELP
+    "  --follow URL                    in place of --remote: another Caisson, whose\n"
+    "                                  receipts of promotions come along\n"
+    "  --repositories PATTERN          names in the other registry\n"
+    "  --tags PATTERN                  tags to fetch, such as 'v1.*'; default: all\n"
+    "  --deny-tags PATTERN             tags to leave out\n"
+    "  --platform PLATFORM             such as linux/amd64; default: all\n"
+    "\n"
+    "Fetches images before anybody pulls them, with their signatures, and again when\n"
+    "their tags move. Images that the registry deletes stay here. The last four\n"
+    "options may be repeated.\n"
+    "\n"
+    "Example:\n"
+    "  caisson mirror create kube --remote k8s --repositories etcd --newest 5\n";
+
+static const char update_usage[] =
+    "Usage: caisson mirror update NAME [OPTIONS]\n"
+    "\n" OPTIONS_HELP "  --add-repositories PATTERN      fetch these, too\n"
+    "  --remove-repositories PATTERN   no longer; their images stay\n"
+    "  --add-tags PATTERN              fetch these tags; without any, all\n"
+    "  --remove-tags PATTERN           remove such a pattern\n"
+    "  --add-deny-tags PATTERN         leave these tags out\n"
+    "  --remove-deny-tags PATTERN      remove such a pattern\n"
+    "  --add-platform PLATFORM         fetch this platform; without any, all\n"
+    "  --remove-platform PLATFORM      remove one\n"
+    "  --unset NAME                    return an option to its default: --unset from\n"
+    "\n"
+    "Example:\n  caisson mirror update kube --add-repositories pause --every 1h\n";
 
 const struct cli_command cli_mirror_commands[] = {
-    {"mirror put", CLI_KEPT, "fetch images of another registry on a schedule", put_usage,
-     CLI_ACTION(run_put, {1, 1, "name one file, or '-' for standard input"})},
     {"mirror list", CLI_KEPT, "list the mirrors, and how far behind they are",
-     "Usage: caisson mirror list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson mirror list\n",
-     CLI_ACTION(run_list)},
-    {"mirror show", CLI_KEPT, "show the settings of a mirror",
-     "Usage: caisson mirror show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson mirror show kube\n",
-     CLI_ACTION(run_show, ONE_MIRROR)},
+     "Usage: caisson mirror list\n\nExample:\n  caisson mirror list\n", CLI_ACTION(run_list)},
+    {"mirror show", CLI_KEPT, "show a mirror, with its last changes and failures",
+     "Usage: caisson mirror show NAME\n\nExample:\n  caisson mirror show kube\n",
+     CLI_SETTING_SHOW(shown, ONE_MIRROR)},
+    {"mirror create", CLI_NEW, "fetch images of another registry on a schedule", create_usage,
+     CLI_SETTING(create, mirror, ONE_MIRROR, create_options)},
+    {"mirror update", CLI_NEW, "change what a mirror fetches, or when", update_usage,
+     CLI_SETTING(update, mirror, ONE_MIRROR, update_options)},
+    {"mirror delete", CLI_NEW, "delete a mirror; its images stay",
+     "Usage: caisson mirror delete NAME\n\nExample:\n  caisson mirror delete kube\n",
+     CLI_SETTING(delete, mirror, ONE_MIRROR)},
     {"mirror run", CLI_KEPT, "let a mirror check for changes now",
-     "Usage: caisson mirror run NAME [CLIENT OPTIONS]\n\nExample:\n  caisson mirror run kube\n",
-     CLI_ACTION(run_run, ONE_MIRROR)},
-    {"mirror status", CLI_KEPT, "show the last changes and failures of a mirror",
-     "Usage: caisson mirror status NAME [-o json] [CLIENT OPTIONS]\n"
-     "\n"
-     "The exit code is 1 if the last check of a repository failed, or nothing is chosen.\n"
-     "\n"
-     "Example:\n  caisson mirror status kube\n",
-     CLI_ACTION(run_status, ONE_MIRROR)},
-    {"mirror remove", CLI_KEPT, "remove a mirror; its images stay",
-     "Usage: caisson mirror remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson mirror remove kube\n",
-     CLI_ACTION(run_remove, ONE_MIRROR)},
+     "Usage: caisson mirror run NAME\n\nExample:\n  caisson mirror run kube\n",
+     CLI_ACTION(run_run, ONE_MIRROR, .changes = true)},
+    CLI_OLD_SPELLING("mirror put", "mirror create", "",
+                     CLI_ACTION(run_put, {1, 1, "name one file, or '-' for standard input"},
+                                .changes = true, .setting = &mirror)),
+    CLI_OLD_SPELLING(
+        "mirror status", "mirror show",
+        "The exit code is 1 if a repository's last check failed, or nothing is chosen.\n",
+        CLI_ACTION(run_status, ONE_MIRROR)),
+    CLI_OLD_SPELLING("mirror remove", "mirror delete", "", CLI_SETTING(delete, mirror, ONE_MIRROR)),
     {0},
 };

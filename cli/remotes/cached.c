@@ -1,27 +1,143 @@
+/* The commands of `caisson remote` about its images: those that are cached, and those that are
+ * missing. */
+
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
+#include "cli/output.h"
 #include "cli/remotes/remote.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
+#include <stdio.h>
 #include <string.h>
-
-/* `caisson remote gone`, `drop`, `freeze`, `wanted`: the images that are cached from a remote, and
- * those that are missing. */
 
 static struct {
     const char *reason;
-    bool is_allowed, is_lifted;
+    bool is_allowed, is_lifted, lists_gone, lists_refused;
 } given;
+
+/* An image of a remote. */
+struct target {
+    char remote[64];
+    const char *image; /* Without the remote's name: "library/nginx:1.27". */
+};
+
+/* From "hub/library/nginx:1.27", or the same as two arguments. CLI_USAGE after a message. */
+static int read_target(const struct cli_args *args, struct target *out)
+{
+    const char *first = args->items[0];
+    size_t size = args->n == 2 ? strlen(first) : strcspn(first, "/");
+
+    snprintf(out->remote, sizeof out->remote, "%.*s", (int)size, first);
+    out->image = args->n == 2 ? args->items[1] : first[size] == '/' ? first + size + 1 : "";
+    return size < sizeof out->remote && remote_is_name(out->remote) && out->image[0] != '\0'
+               ? CLI_OK
+               : cli_usage(args);
+}
+
+/* {"reason"}, if one was given. NULL: after a message. */
+static json_t *reason_body(void)
+{
+    json_t *body = json_pack("{s:s*}", "reason", given.reason);
+
+    if (body == NULL) {
+        (void)cli_fail(CLI_USAGE, "the reason is not UTF-8");
+    }
+    return body;
+}
+
+/* --- test, refresh ---------------------------------------------------------------------------- */
+
+/* {"repository", "tag"} for "library/nginx:1.27". NULL: after a message. */
+static json_t *image_body(const char *image)
+{
+    const char *colon = strrchr(image, ':');
+    json_t *body = colon == NULL ? json_pack("{s:s}", "repository", image)
+                                 : json_pack("{s:s#, s:s}", "repository", image,
+                                             (int)(colon - image), "tag", colon + 1);
+
+    if (body == NULL) {
+        (void)cli_fail(CLI_USAGE, "the name is not UTF-8");
+    }
+    return body;
+}
+
+static void ok_cell(struct cli_table *table, const json_t *is_ok)
+{
+    cli_table_cell(table, "%s", json_is_true(is_ok) ? "ok" : "FAILED");
+}
+
+static void print_check(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"STEP", "step"},
+        {"", "ok", ok_cell},
+        {"RESULT", "text"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "steps"));
+}
+
+static int judge_check(const json_t *reply)
+{
+    return json_is_true(json_object_get(reply, "ok")) ? CLI_OK : CLI_FAILED;
+}
+
+static void print_refresh(const json_t *reply)
+{
+    const char *warning = json_member_string(reply, "warning");
+
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(reply, "digest"));
+    } else {
+        cli_line("%s:%s is %s", cli_text(reply, "repository"), cli_text(reply, "tag"),
+                 cli_text(reply, "digest"));
+    }
+    if (warning != NULL) {
+        cli_note("not confirmed: %s", warning);
+    }
+}
+
+static int ask_upstream(const struct cli_args *args, const char *end, void (*print)(const json_t *),
+                        int (*judge)(const json_t *))
+{
+    struct cli_call call = {.method = "POST", .timeout_ms = REMOTE_LONG_MS};
+    struct target target;
+    int code = read_target(args, &target);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    call.path = CLI_PATH(REMOTE_PATH "%s", target.remote, end);
+    call.body = image_body(target.image);
+    return call.body != NULL ? cli_show(args->client, &call, print, judge) : CLI_USAGE;
+}
+
+static int run_test(const struct cli_args *args)
+{
+    return ask_upstream(args, "/check", print_check, judge_check);
+}
+
+/* The test shows what the tag is at the registry, and stores nothing. */
+static int run_refresh(const struct cli_args *args)
+{
+    return args->is_dry_run ? run_test(args) : ask_upstream(args, "/refresh", print_refresh, NULL);
+}
+
+/* --- tags ------------------------------------------------------------------------------------- */
 
 static void print_gone(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {"GONE SINCE", "since"},
+        {"GONE SINCE", "since", cli_cell_time},
         {0},
     };
 
@@ -32,8 +148,6 @@ static int run_gone(const struct cli_args *args)
 {
     return cli_get(args->client, CLI_PATH(REMOTE_PATH "/gone", args->items[0]), print_gone);
 }
-
-/* --- wanted ----------------------------------------------------------------------------------- */
 
 static void remedy_cell(struct cli_table *table, const json_t *entry)
 {
@@ -54,7 +168,7 @@ static void print_wanted(const json_t *body)
     static const struct cli_column columns[] = {
         {"USER", "user"},
         {"TIMES", "count", cli_cell_number},
-        {"LAST", "last"},
+        {"LAST", "last", cli_cell_time},
         {"PROMOTE IT WITH", .cell = remedy_cell},
         {0},
     };
@@ -67,114 +181,240 @@ static int run_wanted(const struct cli_args *args)
     return cli_get(args->client, CLI_PATH(REMOTE_PATH "/wanted", args->items[0]), print_wanted);
 }
 
-/* --- drop ------------------------------------------------------------------------------------- */
+static int run_tags(const struct cli_args *args)
+{
+    if (given.lists_gone == given.lists_refused) {
+        return cli_fail(CLI_USAGE, "say --deleted-upstream or --refused; `caisson tag list "
+                                   "REPOSITORY` lists the cached tags");
+    }
+    return given.lists_gone ? run_gone(args) : run_wanted(args);
+}
+
+/* --- block, unblock --------------------------------------------------------------------------- */
 
 static void print_drops(const json_t *body)
 {
-    static const struct cli_column columns[] = {
-        {"DIGEST", "digest"}, {"SINCE", "time"}, {"BY", "by"}, {"REASON", "reason"}, {0},
-    };
-
-    cli_table_list(columns, json_object_get(body, "drops"));
+    remote_print_blocked(json_object_get(body, "drops"));
 }
 
-static const struct cli_option drop_options[] = {
-    CLI_OPTION("--reason", given.reason),
-    CLI_OPTION("--allow", given.is_allowed),
-    {0},
-};
+/* The text after the last '@', or all of it. */
+static const char *digest_part(const char *image)
+{
+    const char *at = strrchr(image, '@');
+
+    return at != NULL ? at + 1 : image;
+}
+
+static int block(const struct cli_args *args, const char *remote, const char *digest)
+{
+    struct cli_change change = {
+        .call = {.method = "POST",
+                 .path = CLI_PATH(REMOTE_PATH "/drops", remote),
+                 .body = reason_body(),
+                 .timeout_ms = REMOTE_LONG_MS},
+        .name = digest,
+        .done = CLI_TEXT_OF("%s is removed from %s and blocked.", digest, remote),
+        .question = CLI_TEXT_OF(
+            "Remove it from all repositories of %s, with its tags, and block it?", remote)};
+
+    if (change.call.body == NULL) {
+        return CLI_USAGE;
+    }
+    cli_add_text(change.call.body, "digest", digest);
+    return cli_change(args, &change);
+}
+
+static int unblock(const struct cli_args *args, const char *remote, const char *digest)
+{
+    const struct cli_change change = {
+        .call = {.method = "DELETE",
+                 .path = CLI_PATH(REMOTE_PATH "/drops/%s", remote, digest),
+                 .timeout_ms = REMOTE_LONG_MS},
+        .name = digest,
+        .done = CLI_TEXT_OF("%s is no longer blocked.", digest)};
+
+    return cli_change(args, &change);
+}
+
+static int run_block(const struct cli_args *args)
+{
+    struct cli_image image;
+    struct target target;
+    int code = read_target(args, &target);
+    bool is_digest;
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    is_digest = strpbrk(target.image, "/@:") == NULL || strncmp(target.image, "sha256:", 7) == 0 ||
+                strncmp(target.image, "sha512:", 7) == 0;
+    code = cli_image_read(
+        args->client, is_digest ? target.image : CLI_TEXT_OF("%s/%s", target.remote, target.image),
+        &image);
+    return code != CLI_OK ? code : block(args, target.remote, image.digest);
+}
+
+/* A blocked image is gone, so only the list of blocks can complete its digest. */
+static int run_unblock(const struct cli_args *args)
+{
+    const char *start, *found = NULL;
+    json_t *answer = NULL, *one;
+    struct target target;
+    size_t n = 0, i;
+    int code = read_target(args, &target);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    start = digest_part(target.image);
+    code = cli_fetch(
+        args->client,
+        &(struct cli_call){.method = "GET", .path = CLI_PATH(REMOTE_PATH "/drops", target.remote)},
+        &answer);
+    json_array_foreach(json_object_get(answer, "drops"), i, one)
+    {
+        const char *digest = cli_text(one, "digest"), *digits = strchr(digest, ':');
+
+        if (start[0] != '\0' && digits != NULL &&
+            strncmp(strchr(start, ':') != NULL ? digest : digits + 1, start, strlen(start)) == 0) {
+            found = digest;
+            n++;
+        }
+    }
+    if (code == CLI_OK && n != 1) {
+        code = cli_fail(n == 0 ? CLI_FAILED : CLI_USAGE,
+                        "%s digest that %s blocks begins with %s: see `caisson remote show %s`",
+                        n == 0 ? "no" : "more than one", target.remote, start, target.remote);
+    } else if (code == CLI_OK) {
+        code = unblock(args, target.remote, found);
+    }
+    json_decref(answer);
+    return code;
+}
 
 static int run_drop(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "GET",
-                            .path = CLI_PATH(REMOTE_PATH "/drops", args->items[0]),
-                            .timeout_ms = REMOTE_LONG_MS};
     const char *digest;
 
     if (args->n == 1) {
-        return cli_show(args->client, &call, print_drops, NULL);
+        return cli_get(args->client, CLI_PATH(REMOTE_PATH "/drops", args->items[0]), print_drops);
     }
-    digest = strrchr(args->items[1], '@');
-    digest = digest != NULL ? digest + 1 : args->items[1];
+    digest = digest_part(args->items[1]);
     if (strlen(digest) > 140 ||
         digest[strspn(digest, "abcdefghijklmnopqrstuvwxyz0123456789:")] != '\0') {
         return cli_fail(CLI_USAGE, "%s has no digest: write library/nginx@sha256:...",
                         args->items[1]);
     }
-    if (given.is_allowed) {
-        call.method = "DELETE";
-        call.path = CLI_PATH(REMOTE_PATH "/drops/%s", args->items[0], digest);
-        return cli_send_and_say(args->client, &call, "%s is no longer blocked", digest);
-    }
-    call.method = "POST";
-    call.body = json_pack("{s:s, s:s*}", "digest", digest, "reason", given.reason);
-    return call.body != NULL
-               ? cli_send_and_say(args->client, &call, "%s is removed from %s and blocked", digest,
-                                  args->items[0])
-               : cli_fail(CLI_USAGE, "the reason is not UTF-8");
+    return (given.is_allowed ? unblock : block)(args, args->items[0], digest);
 }
 
-/* --- freeze ----------------------------------------------------------------------------------- */
+/* --- freeze, unfreeze ------------------------------------------------------------------------- */
 
-static const struct cli_option freeze_options[] = {
-    CLI_OPTION("--reason", given.reason),
-    CLI_OPTION("--lift", given.is_lifted),
-    {0},
-};
+static int run_unfreeze(const struct cli_args *args)
+{
+    const char *name = args->items[0];
+    const struct cli_change change = {
+        .call = {.method = "DELETE", .path = CLI_PATH(REMOTE_PATH "/freeze", name)},
+        .name = name,
+        .done = CLI_TEXT_OF("The tags of %s follow their registry again.", name)};
+
+    return cli_change(args, &change);
+}
 
 static int run_freeze(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT",
-                            .path = CLI_PATH(REMOTE_PATH "/freeze", args->items[0])};
+    const char *name = args->items[0];
+    struct cli_change change = {
+        .call = {.method = "PUT", .path = CLI_PATH(REMOTE_PATH "/freeze", name)},
+        .name = name,
+        .done = CLI_TEXT_OF("The tags of %s no longer move.", name)};
 
     if (given.is_lifted) {
-        call.method = "DELETE";
-        return cli_send_and_say(args->client, &call, "tags of %s follow their registry again",
-                                args->items[0]);
+        return run_unfreeze(args);
     }
-    call.body = json_pack("{s:s*}", "reason", given.reason);
-    return call.body != NULL
-               ? cli_send_and_say(args->client, &call, "tags of %s no longer move", args->items[0])
-               : cli_fail(CLI_USAGE, "the reason is not UTF-8");
+    change.call.body = reason_body();
+    return change.call.body != NULL ? cli_change(args, &change) : CLI_USAGE;
 }
 
+/* --- the commands ----------------------------------------------------------------------------- */
+
+#define ONE_IMAGE {1, 2, "name a remote, and an image there: hub/library/nginx:1.27"}
+
+static const struct cli_option tags_options[] = {CLI_OPTION("--deleted-upstream", given.lists_gone),
+                                                 CLI_OPTION("--refused", given.lists_refused),
+                                                 {0}};
+static const struct cli_option block_options[] = {CLI_OPTION("--reason", given.reason), {0}};
+static const struct cli_option drop_options[] = {
+    CLI_OPTION("--reason", given.reason), CLI_OPTION("--allow", given.is_allowed), {0}};
+static const struct cli_option freeze_options[] = {
+    CLI_OPTION("--reason", given.reason), CLI_OLD_OPTION("--lift", given.is_lifted), {0}};
+
 const struct cli_command cli_cached_commands[] = {
-    {"remote gone", CLI_KEPT, "list tags that the other registry has deleted",
-     "Usage: caisson remote gone NAME [-o json] [CLIENT OPTIONS]\n"
+    {"remote test", CLI_NEW, "try a registry: login, tag, manifest, content",
+     "Usage: caisson remote test NAME/REPOSITORY[:TAG]\n"
      "\n"
-     "The cluster still serves them for the time in `keep.gone`.\n"
+     "Goes through the steps of a pull, and stores nothing. A registry with limits may\n"
+     "count it as two pulls. The exit code is 1 if a step failed.\n"
      "\n"
-     "Example:\n  caisson remote gone hub\n",
-     CLI_ACTION(run_gone, ONE_REMOTE)},
-    {"remote drop", CLI_KEPT, "remove a digest from a remote, and block it",
-     "Usage: caisson remote drop NAME IMAGE@DIGEST [--reason TEXT] [CLIENT OPTIONS]\n"
-     "       caisson remote drop NAME IMAGE@DIGEST --allow [CLIENT OPTIONS]\n"
-     "       caisson remote drop NAME [CLIENT OPTIONS]\n"
+     "Example:\n  caisson remote test hub/library/nginx\n",
+     CLI_ACTION(run_test, ONE_IMAGE)},
+    {"remote refresh", CLI_KEPT, "check a tag at the registry now",
+     "Usage: caisson remote refresh NAME/REPOSITORY[:TAG]\n"
      "\n"
-     "No node serves it from any repository of the remote until you unblock it with --allow.\n"
-     "Without an image, the command lists the blocked digests. Promoted images are not affected:\n"
-     "see caisson quarantine.\n"
+     "Otherwise a cached tag is used for the time of --fresh, or forever if it matches\n"
+     "--fixed. A dry run is `caisson remote test`.\n"
      "\n"
-     "Example:\n"
-     "  caisson remote drop hub library/nginx@sha256:6af7... --reason 'has a backdoor'\n",
-     CLI_ACTION(run_drop,
-                {1, 2, "name a remote, and a digest: library/nginx@sha256:...", remote_is_name},
-                drop_options)},
+     "Example:\n  caisson remote refresh hub/library/nginx:1.27\n",
+     CLI_ACTION(run_refresh, ONE_IMAGE, .changes = true)},
+    {"remote tags", CLI_NEW, "list tags that were deleted upstream, or refused here",
+     "Usage: caisson remote tags NAME [OPTIONS]\n"
+     "\n"
+     "  --deleted-upstream   tags that the other registry has deleted; the cluster\n"
+     "                       serves them for the time of --keep-gone\n"
+     "  --refused            pulls that were refused because of --direct no, with the\n"
+     "                       command that promotes the image; a restart forgets them\n"
+     "\n"
+     "Example:\n  caisson remote tags hub --deleted-upstream\n",
+     CLI_ACTION(run_tags, ONE_REMOTE, tags_options)},
+    {"remote block", CLI_NEW, "remove an image from a remote, and block it",
+     "Usage: caisson remote block NAME/IMAGE [OPTIONS]\n"
+     "       caisson remote block NAME DIGEST [OPTIONS]\n"
+     "\n"
+     "  --reason TEXT   why, for `caisson remote show`\n"
+     "\n"
+     "No node serves its digest from any repository of the remote until you unblock\n"
+     "it. Promoted images are not affected: see `caisson image quarantine`.\n"
+     "\n"
+     "Example:\n  caisson remote block hub/library/nginx:1.27 --reason 'has a backdoor'\n",
+     CLI_ACTION(run_block, ONE_IMAGE, block_options, .changes = true)},
+    {"remote unblock", CLI_NEW, "let a remote serve a blocked digest again",
+     "Usage: caisson remote unblock NAME DIGEST\n"
+     "\n"
+     "`caisson remote show` lists the blocked digests; the start of one is enough.\n"
+     "\n"
+     "Example:\n  caisson remote unblock hub 6af7c1\n",
+     CLI_ACTION(run_unblock, {1, 2, "name a remote, and a digest that it blocks"},
+                .changes = true)},
     {"remote freeze", CLI_KEPT, "stop the tags of a remote from moving",
-     "Usage: caisson remote freeze NAME [--reason TEXT] [CLIENT OPTIONS]\n"
-     "       caisson remote freeze NAME --lift [CLIENT OPTIONS]\n"
+     "Usage: caisson remote freeze NAME [OPTIONS]\n"
+     "\n"
+     "  --reason TEXT   why, for `caisson remote show`\n"
      "\n"
      "Cached tags keep their images, even if the other registry moves them.\n"
      "\n"
      "Example:\n  caisson remote freeze hub --reason 'attack on the official images'\n",
-     CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options)},
-    {"remote wanted", CLI_KEPT, "list refused pulls from a closed remote",
-     "Usage: caisson remote wanted NAME [-o json] [CLIENT OPTIONS]\n"
-     "\n"
-     "From a remote with `direct: false`, people get images by promotion only. This lists the\n"
-     "refused pulls, with the command that promotes the image. Nodes forget them at a restart.\n"
-     "\n"
-     "Example:\n  caisson remote wanted hub\n",
-     CLI_ACTION(run_wanted, ONE_REMOTE)},
+     CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options, .changes = true)},
+    {"remote unfreeze", CLI_NEW, "let the tags of a remote follow their registry again",
+     "Usage: caisson remote unfreeze NAME\n\nExample:\n  caisson remote unfreeze hub\n",
+     CLI_ACTION(run_unfreeze, ONE_REMOTE, .changes = true)},
+    CLI_OLD_SPELLING("remote check", "remote test", "The exit code is 1 if a step failed.\n",
+                     CLI_ACTION(run_test, ONE_IMAGE)),
+    CLI_OLD_SPELLING("remote gone", "remote tags", "", CLI_ACTION(run_gone, ONE_REMOTE)),
+    CLI_OLD_SPELLING("remote wanted", "remote tags", "", CLI_ACTION(run_wanted, ONE_REMOTE)),
+    CLI_OLD_SPELLING(
+        "remote drop", "remote block", "",
+        CLI_ACTION(run_drop,
+                   {1, 2, "name a remote, and a digest: library/nginx@sha256:...", remote_is_name},
+                   drop_options, .changes = true)),
     {0},
 };

@@ -5,24 +5,37 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/remotes/remote.h"
 #include "cli/report.h"
 #include "store/catalog/remotes/remote_settings.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson remote mirror-config`: configuration for container engines that pull images of other
+/* `caisson remote client-config`: configuration for container engines that pull images of other
  * registries through this cluster. */
 
 struct mirror {
     const struct cli_client *client;
     char server[512]; /* Its URL, without a trailing slash. */
     const json_t *remotes;
+    json_t *lines;    /* The result. */
     const char *host; /* The server's host and port. */
     bool is_plain;    /* HTTP without TLS. */
     int64_t port;     /* The port that serves docker.io at its root; 0: none. */
 };
+
+__attribute__((format(printf, 2, 3))) static void add_line(const struct mirror *mirror,
+                                                           const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    json_array_append_new(mirror->lines, json_vsprintf(format, arguments));
+    va_end(arguments);
+}
 
 /* host: with a path if the remote stands for only that part of it, "ghcr.io/acme". */
 typedef void (*visit_host)(const struct mirror *mirror, const char *remote, const char *host);
@@ -51,14 +64,15 @@ static void each_host(const struct mirror *mirror, visit_host visit)
 /* One file for all registries: containerd tells the mirror which one it means. */
 static void print_containerd(const struct mirror *mirror)
 {
-    cli_line(
+    add_line(
+        mirror,
         "# /etc/containerd/certs.d/_default/hosts.toml; containerd 1 also wants, in config.toml:");
-    cli_line("# [plugins.\"io.containerd.grpc.v1.cri\".registry]");
-    cli_line("#   config_path = \"/etc/containerd/certs.d\"");
-    cli_line("[host.\"%s/mirror\"]", mirror->server);
-    cli_line("  capabilities = [\"pull\", \"resolve\"]");
+    add_line(mirror, "# [plugins.\"io.containerd.grpc.v1.cri\".registry]");
+    add_line(mirror, "#   config_path = \"/etc/containerd/certs.d\"");
+    add_line(mirror, "[host.\"%s/mirror\"]", mirror->server);
+    add_line(mirror, "  capabilities = [\"pull\", \"resolve\"]");
     if (mirror->client->ca_file != NULL) {
-        cli_line("  ca = \"%s\"", mirror->client->ca_file);
+        add_line(mirror, "  ca = \"%s\"", mirror->client->ca_file);
     }
 }
 
@@ -76,12 +90,12 @@ static void print_docker_host(const struct mirror *mirror, const char *remote, c
         return;
     }
     if (mirror->port > 0) {
-        cli_line("{\"registry-mirrors\": [\"%s://%.*s:%lld\"]}",
+        add_line(mirror, "{\"registry-mirrors\": [\"%s://%.*s:%lld\"]}",
                  mirror->is_plain ? "http" : "https", name_length(mirror->host), mirror->host,
                  (long long)mirror->port);
         return;
     }
-    cli_line("{\"registry-mirrors\": [\"%s/mirror/%s\"]}", mirror->server, remote);
+    add_line(mirror, "{\"registry-mirrors\": [\"%s/mirror/%s\"]}", mirror->server, remote);
     fprintf(stderr, "caisson: only Docker with its containerd image store takes a path there; for "
                     "others, set mirror_listen in the nodes' configuration\n");
 }
@@ -93,38 +107,38 @@ static void print_docker(const struct mirror *mirror)
 
 static void print_podman_host(const struct mirror *mirror, const char *remote, const char *host)
 {
-    cli_line("[[registry]]");
-    cli_line("location = \"%s\"", host);
-    cli_line("[[registry.mirror]]");
-    cli_line("location = \"%s/%s\"", mirror->host, remote);
+    add_line(mirror, "[[registry]]");
+    add_line(mirror, "location = \"%s\"", host);
+    add_line(mirror, "[[registry.mirror]]");
+    add_line(mirror, "location = \"%s/%s\"", mirror->host, remote);
     if (mirror->is_plain) {
-        cli_line("insecure = true");
+        add_line(mirror, "insecure = true");
     }
 }
 
 static void print_podman(const struct mirror *mirror)
 {
-    cli_line("# /etc/containers/registries.conf.d/caisson.conf");
+    add_line(mirror, "# /etc/containers/registries.conf.d/caisson.conf");
     each_host(mirror, print_podman_host);
 }
 
 static void print_buildkit_host(const struct mirror *mirror, const char *remote, const char *host)
 {
     if (strchr(host, '/') != NULL) {
-        cli_line("# BuildKit has mirrors for whole hosts only, so none for %s.", host);
+        add_line(mirror, "# BuildKit has mirrors for whole hosts only, so none for %s.", host);
         return;
     }
-    cli_line("[registry.\"%s\"]", host);
-    cli_line("  mirrors = [\"%s/%s\"]", mirror->host, remote);
+    add_line(mirror, "[registry.\"%s\"]", host);
+    add_line(mirror, "  mirrors = [\"%s/%s\"]", mirror->host, remote);
 }
 
 static void print_buildkit(const struct mirror *mirror)
 {
-    cli_line("# /etc/buildkit/buildkitd.toml");
+    add_line(mirror, "# /etc/buildkit/buildkitd.toml");
     each_host(mirror, print_buildkit_host);
     if (mirror->is_plain) {
-        cli_line("[registry.\"%s\"]", mirror->host);
-        cli_line("  http = true");
+        add_line(mirror, "[registry.\"%s\"]", mirror->host);
+        add_line(mirror, "  http = true");
     }
 }
 
@@ -145,29 +159,31 @@ static const struct engine *find_engine(const char *name)
     return engines[i].name != NULL ? &engines[i] : NULL;
 }
 
-static void warn(const json_t *remotes)
-{
-    json_t *remote;
-    size_t i;
-
-    json_array_foreach(remotes, i, remote)
-    {
-        if (json_array_size(json_object_get(remote, "serves")) > 0) {
-            remote_warn_of_logins(cli_text(remote, "name"), json_object_get(remote, "state"));
-        }
-    }
-}
-
 static bool is_engine(const char *name)
 {
     return find_engine(name) != NULL;
 }
 
+/* The old spelling has always printed the plain text, and scripts write that to a file. */
+static void print_lines(const struct cli_args *args, json_t *lines)
+{
+    if (cli_wants_data() && args->spelling == CLI_NEW) {
+        json_t *document = json_pack("{s:s, s:O}", "engine", args->items[0], "lines", lines);
+
+        cli_print_data(document);
+        json_decref(document);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        cli_line("%s", json_string_value(json_array_get(lines, i)));
+    }
+}
+
 static int run(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "GET", .path = "/api/v1/remotes"};
+    const struct cli_call call = {.method = "GET", .path = REMOTES_PATH};
     const struct engine *engine = find_engine(args->items[0]);
-    struct mirror mirror = {.client = args->client};
+    struct mirror mirror = {.client = args->client, .lines = json_array()};
     struct cli_reply reply;
     int code = cli_send(args->client, &call, &reply);
     size_t size;
@@ -182,26 +198,31 @@ static int run(const struct cli_args *args)
                  (int)(size - (args->client->server[size - 1] == '/')), args->client->server);
         mirror.host = mirror.server + (mirror.is_plain ? 7 : 8);
         engine->print(&mirror);
-        warn(mirror.remotes);
+        print_lines(args, mirror.lines);
+        for (size_t i = 0; i < json_array_size(mirror.remotes); i++) {
+            remote_warn_of_logins(json_array_get(mirror.remotes, i));
+        }
     }
+    json_decref(mirror.lines);
     cli_reply_release(&reply);
     return code;
 }
 
-static const char *const usage =
-    "Usage: caisson remote mirror-config ENGINE [CLIENT OPTIONS]\n"
-    "\n"
-    "ENGINE is containerd, docker, podman, cri-o or buildkit. The server must be a URL that\n"
-    "the engines reach. People then use the usual names of images, such as nginx or\n"
-    "ghcr.io/org/app, and the engine asks the registry itself only if the cluster has no\n"
-    "answer.\n"
-    "\n"
-    "Example:\n"
-    "  caisson remote mirror-config containerd --server https://registry.example.com\n";
+static const struct cli_action action = {
+    run, {1, 1, "name one of containerd, docker, podman, cri-o and buildkit", is_engine}};
 
 const struct cli_command cli_mirror_config_commands[] = {
-    {"remote mirror-config", CLI_KEPT, "print the mirror settings for a container engine", usage,
-     CLI_ACTION(run,
-                {1, 1, "name one of containerd, docker, podman, cri-o and buildkit", is_engine})},
+    {"remote client-config", CLI_NEW, "print the mirror settings for a container engine",
+     "Usage: caisson remote client-config ENGINE\n"
+     "\n"
+     "ENGINE is containerd, docker, podman, cri-o or buildkit. The server must be a\n"
+     "URL that the engines reach. People then use the usual names of images, such as\n"
+     "nginx or ghcr.io/org/app, and the engine asks the registry itself only if the\n"
+     "cluster has no answer.\n"
+     "\n"
+     "Example:\n"
+     "  caisson remote client-config containerd --server https://registry.example.com\n",
+     &action},
+    CLI_OLD_SPELLING("remote mirror-config", "remote client-config", "", &action),
     {0},
 };

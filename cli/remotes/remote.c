@@ -4,18 +4,22 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/presets.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson remote put`, `list`, `show`, `remove`, `check`, `refresh`: other registries that the
- * cluster caches. */
+/* `caisson remote`: the settings of other registries that the cluster caches. */
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyz0123456789._-"
 
@@ -24,38 +28,173 @@ bool remote_is_name(const char *text)
     return text[0] != '\0' && strlen(text) <= 63 && text[strspn(text, LETTERS)] == '\0';
 }
 
-/* --- put -------------------------------------------------------------------------------------- */
-
-static const char *const put_usage =
-    "Usage: caisson remote put NAME [--upstream URL] [OPTIONS] [CLIENT OPTIONS]\n"
-    "       caisson remote put [NAME] -f FILE.yaml [CLIENT OPTIONS]\n"
-    "\n"
-    "Serves the images of another registry as NAME/..., and caches them. Settings that you do\n"
-    "not give stay unchanged; a file sets all of them (docs/remotes.md).\n"
-    "\n"
-    "  --upstream URL         the registry; not needed if NAME or the preset says it\n"
-    "  --preset NAME          docker-hub, ghcr, quay, mcr, ecr, ecr-public, acr, gar, gitlab,\n"
-    "                         k8s, caisson or generic; by default the one of the URL\n"
-    "  --serves HOST          the host in image names whose mirror this is, such as docker.io;\n"
-    "                         may be given more than once\n"
-    "  --credentials NAME     the login: a file in the nodes' directory remote_credentials\n"
-    "  --fresh TIME           how long to use a cached tag without asking; default: 1m\n"
-    "  --fixed PATTERN        tags that never move, such as 'v#.#.#' (#: digits)\n"
-    "  --allow PATTERN        names that may be pulled, such as 'library/**'; default: all\n"
-    "  --deny PATTERN         names that may not, whatever --allow says\n"
-    "  --set KEY=VALUE        another setting, such as direct=false or keep.unused=90d; may be\n"
-    "                         given more than once\n"
-    "  -f FILE                all settings, YAML or JSON; '-': standard input\n"
-    "\n"
-    "Examples:\n"
-    "  caisson remote put hub --upstream https://registry-1.docker.io --credentials hub\n"
-    "  caisson remote put ghcr --allow 'our-company/**'\n"
-    "  caisson remote show hub -o json >hub.json; caisson remote put -f hub.json\n";
-
 static struct {
-    const char *file, *upstream, *preset, *credentials, *fresh;
-    struct cli_list serves, fixed, allow, deny, set;
+    const char *upstream, *preset, *credentials, *fresh, *rate, *copies, *direct, *offline;
+    const char *unused, *bytes, *gone;
+    struct edit_list serves, auth_hosts, fixed, allow, deny;
+    const char *file;
+    struct cli_list set;
 } given;
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static const char *state_of(const json_t *remote)
+{
+    const json_t *state = json_object_get(remote, "state");
+
+    if (json_is_true(json_object_get(state, "ending"))) {
+        return "is being removed";
+    }
+    if (json_object_get(state, "frozen") != NULL) {
+        return "frozen";
+    }
+    if (json_is_true(json_object_get(remote, "offline"))) {
+        return "offline";
+    }
+    if (json_object_get(state, "up") == NULL) {
+        return "not asked lately";
+    }
+    return json_is_false(json_object_get(state, "up")) ? cli_text(state, "trouble") : "ok";
+}
+
+static void state_cell(struct cli_table *table, const json_t *remote)
+{
+    cli_table_cell(table, "%s", state_of(remote));
+}
+
+static void print_remotes(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"REMOTE", "name"},
+        {"UPSTREAM", "upstream"},
+        {"SERVES", "serves", cli_cell_list, .blank = "-"},
+        {"SIZE", "bytes", cli_cell_size, .in = "state"},
+        {"STATE", .cell = state_cell},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "remotes"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, REMOTES_PATH "?nodes=all", print_remotes);
+}
+
+void remote_print_blocked(const json_t *list)
+{
+    static const struct cli_column columns[] = {
+        {"DIGEST", "digest"},
+        {"SINCE", "time", cli_cell_time},
+        {"BY", "by"},
+        {"REASON", "reason"},
+        {0},
+    };
+
+    cli_table_list(columns, list);
+}
+
+static void freeze_cell(struct cli_table *table, const json_t *freeze)
+{
+    const char *reason = cli_text(freeze, "reason");
+
+    cli_table_cell(table, "since %s, by %s%s%s",
+                   CLI_TIME(cli_time_of(json_object_get(freeze, "since"))), cli_text(freeze, "by"),
+                   reason[0] != '\0' ? ": " : "", reason);
+}
+
+static void rate_cell(struct cli_table *table, const json_t *rate)
+{
+    json_int_t bytes = json_integer_value(rate);
+
+    cli_table_cell(table, "%s%s", bytes > 0 ? CLI_SIZE((uint64_t)bytes) : "",
+                   bytes > 0 ? "/s" : "");
+}
+
+static void print_remote(const json_t *remote)
+{
+    static const struct cli_column columns[] = {
+        {"NAME", "name"},
+        {"UPSTREAM", "upstream"},
+        {"PRESET", "preset"},
+        {"SERVES", "serves", cli_cell_list},
+        {"CREDENTIALS", "credentials"},
+        {"AUTH HOSTS", "auth_hosts", cli_cell_list},
+        {"FRESH", "fresh"},
+        {"FIXED", "fixed", cli_cell_list},
+        {"ALLOW", "allow", cli_cell_list},
+        {"DENY", "deny", cli_cell_list},
+        {"RATE", "rate", rate_cell},
+        {"COPIES", "copies", cli_cell_number},
+        {"DIRECT", "direct", cli_cell_yes},
+        {"OFFLINE", "offline", cli_cell_yes},
+        {"KEEP UNUSED", "unused", .in = "keep"},
+        {"KEEP BYTES", "bytes", cli_cell_size, .in = "keep", .absent = ""},
+        {"KEEP GONE", "gone", .in = "keep"},
+        {"STATE", .cell = state_cell},
+        {"FROZEN", "frozen", freeze_cell, .in = "state", .absent = ""},
+        {"TROUBLE", "trouble", .in = "state"},
+        {"BARRED", "barred", .in = "state"},
+        {"ANSWERED", "answered", cli_cell_age, .in = "state", .absent = ""},
+        {"PULLS LEFT", "limit_remaining", cli_cell_number, .in = "state", .absent = ""},
+        {"TAGS", "tags", cli_cell_number, .in = "state"},
+        {"SIZE", "bytes", cli_cell_size, .in = "state"},
+        {"PUBLIC", "anonymous", cli_cell_yes, .in = "state"},
+        {0},
+    };
+    const json_t *blocked = json_object_get(json_object_get(remote, "state"), "blocked");
+
+    cli_fields_print(columns, remote);
+    if (blocked != NULL) {
+        cli_line("%s", "");
+        cli_line("Blocked:");
+        remote_print_blocked(blocked);
+    }
+}
+
+/* The remote as all nodes know it, with its blocked digests in its state. */
+static int find_with_blocked(const struct cli_client *client, const char *name, json_t **out,
+                             uint64_t *seen)
+{
+    struct cli_call call = {.method = "GET", .path = CLI_PATH(REMOTE_PATH "/drops", name)};
+    json_t *answer, *blocked;
+    int code = cli_fetch(client, &call, &answer);
+
+    *seen = 0;
+    call.path = CLI_PATH(REMOTE_PATH "?nodes=all", name);
+    code = code != CLI_OK ? code : cli_fetch(client, &call, out);
+    blocked = json_object_get(answer, "drops");
+    if (code == CLI_OK && json_array_size(blocked) > 0) {
+        json_object_set(json_object_get(*out, "state"), "blocked", blocked);
+    }
+    json_decref(answer);
+    return code;
+}
+
+static const struct cli_setting shown = {"remote", REMOTES_PATH, .find = find_with_blocked,
+                                         .print = print_remote};
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static const struct edit_member members[] = {
+    {"upstream", "upstream", &given.upstream, .is_fixed = true},
+    {"preset", "preset", &given.preset},
+    {"credentials", "credentials", &given.credentials},
+    {"fresh", "fresh", &given.fresh},
+    {"rate", "rate", &given.rate, EDIT_SIZE},
+    {"copies", "copies", &given.copies, EDIT_NUMBER, .is_fixed = true},
+    {"direct", "direct", &given.direct, EDIT_YES_NO},
+    {"offline", "offline", &given.offline, EDIT_YES_NO},
+    {"keep-unused", "unused", &given.unused, .in = "keep"},
+    {"keep-bytes", "bytes", &given.bytes, EDIT_SIZE, .in = "keep"},
+    {"keep-gone", "gone", &given.gone, .in = "keep"},
+    {"serves", "serves", .list = &given.serves},
+    {"auth-host", "auth_hosts", .list = &given.auth_hosts},
+    {"fixed", "fixed", .list = &given.fixed},
+    {"allow", "allow", .list = &given.allow},
+    {"deny", "deny", .list = &given.deny},
+    {0},
+};
 
 /* Set an option such as "direct=false" or "keep.unused=90d". true, false, numbers and lists are
  * read as JSON, anything else as text. False: after a message. */
@@ -112,7 +251,7 @@ static void forget_login(json_t *body)
     json_object_del(body, "auth_hosts");
 }
 
-static void set_options(json_t *body)
+static void forget_registry(json_t *body)
 {
     forget_login(body);
     /* A preset and its hosts belong to one registry. */
@@ -124,302 +263,250 @@ static void set_options(json_t *body)
     if (given.preset != NULL && given.upstream == NULL) {
         json_object_del(body, "upstream");
     }
-    cli_add_text(body, "upstream", given.upstream);
-    cli_add_text(body, "preset", given.preset);
-    cli_add_text(body, "credentials", given.credentials);
-    cli_add_text(body, "fresh", given.fresh);
-    cli_add_list(body, "serves", &given.serves);
-    cli_add_list(body, "fixed", &given.fixed);
-    cli_add_list(body, "allow", &given.allow);
-    cli_add_list(body, "deny", &given.deny);
 }
 
-static void print_put(const json_t *remote)
+void remote_warn_of_logins(const json_t *remote)
 {
-    const json_t *state = json_object_get(remote, "state");
     const char *name = cli_text(remote, "name");
 
-    cli_line("%s/... is %s", name, cli_text(remote, "upstream"));
-    if (json_array_size(json_object_get(remote, "serves")) > 0 &&
-        !json_is_false(json_object_get(remote, "direct"))) {
-        remote_warn_of_logins(name, state);
+    if (json_array_size(json_object_get(remote, "serves")) == 0 ||
+        json_is_false(json_object_get(remote, "direct")) ||
+        !json_is_false(json_object_get(json_object_get(remote, "state"), "anonymous"))) {
+        return;
     }
+    (void)fflush(stdout);
+    cli_note("%s needs a login, which engines do not send to a mirror", name);
+    cli_note("only if everybody who reaches this cluster may pull all its images%s:",
+             json_object_get(remote, "credentials") != NULL ? ", also private ones" : "");
+    cli_note("  caisson access grant anonymous 'pull:%s/**'", name);
 }
 
-void remote_warn_of_logins(const char *name, const json_t *state)
+static void print_put(const json_t *answer)
 {
-    if (json_is_false(json_object_get(state, "anonymous"))) {
-        fprintf(stderr,
-                "caisson: clients send no login to a mirror, so that they cannot pull from %s "
-                "yet:\n    caisson access grant anonymous 'pull:%s/**'\n",
-                name, name);
-    }
+    cli_line("%s/... is %s", cli_text(answer, "name"), cli_text(answer, "upstream"));
+    remote_warn_of_logins(answer);
 }
 
-/* The remote's name, from the command line or else from the file. "": after a message. */
-static const char *name_of(const struct cli_args *args, const json_t *file)
+static void warn_of_losses(struct setting_call *call, const json_t *body)
 {
-    const char *name = args->n == 1 ? args->items[0] : cli_text(file, "remote");
+    const json_t *before = json_object_get(call->current, "keep");
+    const json_t *after = json_object_get(body, "keep");
+    int64_t used = json_member_int(json_object_get(call->current, "state"), "bytes", 0);
+    const char *unused = json_member_string(after, "unused"),
+               *gone = json_member_string(after, "gone");
 
-    name = name[0] == '\0' ? cli_text(file, "name") : name;
-    if (!remote_is_name(name)) {
-        (void)cli_fail(CLI_USAGE, "name one remote: lower-case letters, digits, '.', '_' and '-'");
-        return "";
+    if (used == 0) {
+        return;
     }
-    return name;
+    edit_warn_of_size(call, json_object_get(before, "bytes"), json_object_get(after, "bytes"),
+                      used);
+    edit_warn_of_copies(call, json_member_int(call->current, "copies", 0),
+                        json_member_int(body, "copies", INT64_MAX));
+    if (edit_is_shorter(unused, json_member_string(before, "unused"))) {
+        edit_warn(call, "images that nobody has pulled for %s then go", unused);
+    }
+    if (edit_is_shorter(gone, json_member_string(before, "gone"))) {
+        edit_warn(call, "tags then go %s after the other registry has deleted them", gone);
+    }
 }
 
-static const struct cli_option put_options[] = {
-    CLI_OPTION("-f", given.file),
-    CLI_OPTION("--upstream", given.upstream),
-    CLI_OPTION("--preset", given.preset),
-    CLI_OPTION("--serves", given.serves),
-    CLI_OPTION("--credentials", given.credentials),
-    CLI_OPTION("--fresh", given.fresh),
-    CLI_OPTION("--fixed", given.fixed),
-    CLI_OPTION("--allow", given.allow),
-    CLI_OPTION("--deny", given.deny),
-    CLI_OPTION("--set", given.set),
-    {0},
-};
+static void prepare_delete(struct setting_call *call)
+{
+    const json_t *state = json_object_get(call->current, "state");
+    int64_t tags = json_member_int(state, "tags", 0), bytes = json_member_int(state, "bytes", 0);
+
+    call->change.call.timeout_ms = REMOTE_LONG_MS;
+    edit_done(call, "%s %s and its images.",
+              call->args->spelling == CLI_NEW ? "Deleted the remote" : "removed", call->name);
+    if (tags > 0 || bytes > 0) {
+        edit_warn(call, "its cached images go for good: %" PRId64 " tag%s, %s", tags,
+                  cli_plural(tags), CLI_SIZE((uint64_t)bytes));
+    }
+}
+
+static int prepare(struct setting_call *call)
+{
+    json_t *body = call->change.call.body;
+    int code;
+
+    if (call->verb == SETTING_DELETE) {
+        prepare_delete(call);
+        return CLI_OK;
+    }
+    if (given.file == NULL) {
+        json_object_del(edit_keep(call), "state"); /* All other members are settings. */
+    }
+    forget_registry(body);
+    code = edit_apply(call, members);
+    for (size_t i = 0; i < given.set.n && code == CLI_OK; i++) {
+        code = set_other(body, given.set.items[i]) ? CLI_OK : CLI_USAGE;
+    }
+    warn_of_losses(call, body);
+    call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
+    return code;
+}
+
+static const struct cli_setting remote = {"remote", REMOTES_PATH, .prepare = prepare};
+
+/* After a change of the registry. The change is made, so a failure here is none of the command. */
+static void advise(const struct cli_args *args)
+{
+    const char *name = args->items[0];
+    const struct cli_call call = {.method = "GET", .path = CLI_PATH(REMOTE_PATH, name)};
+    const char *barred;
+    json_t *answer;
+
+    if (args->is_dry_run || cli_fetch(args->client, &call, &answer) != CLI_OK) {
+        return;
+    }
+    barred = json_member_string(json_object_get(answer, "state"), "barred");
+    (void)fflush(stdout);
+    if (barred != NULL) {
+        cli_note("pulls from %s will fail: %s", cli_text(answer, "upstream"), barred);
+        cli_note("remote_networks is in each node's configuration file, and needs a restart");
+    } else if (!cli_wants_data() && !cli_is_quiet()) {
+        cli_line("Try it: caisson remote test %s/REPOSITORY:TAG", name);
+    }
+    json_decref(answer);
+}
+
+static int run_create(const struct cli_args *args)
+{
+    int code = cli_setting_create(args);
+
+    if (code == CLI_OK) {
+        advise(args);
+    }
+    return code;
+}
+
+static int run_update(const struct cli_args *args)
+{
+    int code = cli_setting_update(args);
+
+    if (code == CLI_OK && given.upstream != NULL) {
+        advise(args);
+    }
+    return code;
+}
 
 static int run_put(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT"};
-    const char *name;
+    json_t *file = given.file != NULL ? cli_read_yaml(given.file) : NULL;
+    const char *name = args->n == 1 ? args->items[0] : cli_text(file, "remote");
 
-    if (args->n == 0 && given.file == NULL) {
-        return cli_usage(args);
+    if (file == NULL && (given.file != NULL || args->n == 0)) {
+        return given.file != NULL ? CLI_USAGE : cli_usage(args);
     }
-    call.body = given.file != NULL ? cli_read_yaml(given.file) : NULL;
-    if (given.file != NULL && call.body == NULL) {
-        return CLI_USAGE;
+    name = name[0] == '\0' ? cli_text(file, "name") : name;
+    if (!remote_is_name(name)) {
+        json_decref(file);
+        return cli_fail(CLI_USAGE, "name one remote: lower-case letters, digits, '.', '_' and '-'");
     }
-    name = name_of(args, call.body);
-    if (name[0] == '\0') {
-        json_decref(call.body);
-        return CLI_USAGE;
-    }
-    call.path = CLI_PATH(REMOTE_PATH, name);
-    if (call.body == NULL) {
-        int code = cli_fetch_or_new(args->client, call.path, &call.body);
-
-        if (code != CLI_OK) {
-            return code;
-        }
-        json_object_del(call.body, "state"); /* All other members are settings. */
-    }
-    set_options(call.body);
-    for (size_t i = 0; i < given.set.n; i++) {
-        if (!set_other(call.body, given.set.items[i])) {
-            json_decref(call.body);
-            return CLI_USAGE;
-        }
-    }
-    return cli_show(args->client, &call, print_put, NULL);
+    return cli_setting_change(args, SETTING_PUT, name, file);
 }
 
-/* --- list, show, remove ----------------------------------------------------------------------- */
+/* --- the commands ----------------------------------------------------------------------------- */
 
-static const char *state_of(const json_t *remote)
-{
-    const json_t *state = json_object_get(remote, "state");
+#define FIRST_OPTIONS                                                                              \
+    CLI_OPTION("--upstream", given.upstream), CLI_OPTION("--preset", given.preset),                \
+        CLI_OPTION("--credentials", given.credentials), CLI_OPTION("--fresh", given.fresh)
+#define MORE_OPTIONS                                                                               \
+    CLI_OPTION("--rate", given.rate), CLI_OPTION("--copies", given.copies),                        \
+        CLI_OPTION("--direct", given.direct), CLI_OPTION("--offline", given.offline),              \
+        CLI_OPTION("--keep-unused", given.unused), CLI_OPTION("--keep-bytes", given.bytes),        \
+        CLI_OPTION("--keep-gone", given.gone)
+#define LIST_OPTIONS                                                                               \
+    CLI_OPTION("--serves", given.serves.all), CLI_OPTION("--fixed", given.fixed.all),              \
+        CLI_OPTION("--allow", given.allow.all), CLI_OPTION("--deny", given.deny.all)
+#define OPTIONS_HELP                                                                               \
+    "  --upstream URL            the registry; not needed if NAME is a preset\n"                   \
+    "  --preset NAME             docker-hub, ghcr, quay, mcr, ecr, ecr-public, acr,\n"             \
+    "                            gar, gitlab, k8s, caisson or generic; default: the\n"             \
+    "                            one of the URL\n"                                                 \
+    "  --credentials NAME        the login: a file in the nodes' remote_credentials\n"             \
+    "  --fresh DURATION          how long a cached tag counts as current; default: 1m\n"           \
+    "  --rate SIZE               bytes per second from the registry, such as 50MB\n"               \
+    "  --copies N                nodes that store each image; default: 2\n"                        \
+    "  --direct yes|no           no: people get its images by promotions only\n"                   \
+    "  --offline yes|no          yes: never contact the registry\n"                                \
+    "  --keep-unused DURATION    remove images that nobody has pulled for this long\n"             \
+    "  --keep-bytes SIZE         above this, remove the least recently pulled images\n"            \
+    "  --keep-gone DURATION      how long tags stay that the registry has deleted\n"
 
-    if (json_is_true(json_object_get(state, "ending"))) {
-        return "is being removed";
-    }
-    if (json_object_get(state, "frozen") != NULL) {
-        return "frozen";
-    }
-    if (json_is_true(json_object_get(remote, "offline"))) {
-        return "offline";
-    }
-    if (json_object_get(state, "up") == NULL) {
-        return "not asked lately";
-    }
-    return json_is_false(json_object_get(state, "up")) ? cli_text(state, "trouble") : "ok";
-}
+static const struct cli_option create_options[] = {FIRST_OPTIONS,
+                                                   MORE_OPTIONS,
+                                                   LIST_OPTIONS,
+                                                   CLI_OPTION("--auth-host", given.auth_hosts.all),
+                                                   {0}};
+static const struct cli_option update_options[] = {
+    FIRST_OPTIONS,
+    MORE_OPTIONS,
+    EDIT_LIST_OPTIONS("serves", given.serves),
+    EDIT_LIST_OPTIONS("auth-host", given.auth_hosts),
+    EDIT_LIST_OPTIONS("fixed", given.fixed),
+    EDIT_LIST_OPTIONS("allow", given.allow),
+    EDIT_LIST_OPTIONS("deny", given.deny),
+    EDIT_UNSET_OPTION,
+    {0},
+};
+static const struct cli_option put_options[] = {
+    CLI_OPTION("-f", given.file), FIRST_OPTIONS, LIST_OPTIONS, CLI_OPTION("--set", given.set), {0}};
 
-static void state_cell(struct cli_table *table, const json_t *remote)
-{
-    cli_table_cell(table, "%s", state_of(remote));
-}
+static const char create_usage[] =
+    "Usage: caisson remote create NAME [OPTIONS]\n"
+    "\n" OPTIONS_HELP "  --serves HOST             a host in image names whose mirror this is\n"
+    "  --auth-host HOST          another host that may get the login\n"
+    "  --fixed PATTERN           tags that never move, such as 'v#.#.#' (#: digits)\n"
+    "  --allow PATTERN           names that may be pulled; default: all\n"
+    "  --deny PATTERN            names that may not, whatever --allow says\n"
+    "\n"
+    "Serves the images of another registry as NAME/..., to all who may pull that, and\n"
+    "caches them. The last five options may be repeated. A registry with a private\n"
+    "address must be in remote_networks, in the configuration of every node.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson remote create hub --preset docker-hub --credentials hub\n"
+    "  caisson remote create ghcr --allow 'our-company/**'\n";
 
-static void print_remotes(const json_t *body)
-{
-    static const struct cli_column columns[] = {
-        {"REMOTE", "name"},
-        {"UPSTREAM", "upstream"},
-        {"SERVES", "serves", cli_cell_list, .blank = "-"},
-        {"SIZE", "bytes", cli_cell_size, .in = "state"},
-        {"STATE", .cell = state_cell},
-        {0},
-    };
-
-    cli_table_list(columns, json_object_get(body, "remotes"));
-}
-
-static int run_list(const struct cli_args *args)
-{
-    return cli_get(args->client, "/api/v1/remotes?nodes=all", print_remotes);
-}
-
-/* Add a row for each member of an object; nested members get the outer name as a prefix. */
-static void add_members(struct cli_table *table, const json_t *object, const char *prefix)
-{
-    const char *key;
-    json_t *value;
-
-    json_object_foreach((json_t *)(uintptr_t)object, key, value)
-    {
-        char text[512], name[128];
-
-        snprintf(name, sizeof name, "%.60s%.60s", prefix, key);
-        if (json_is_object(value)) {
-            snprintf(text, sizeof text, "%s ", name);
-            add_members(table, value, text);
-            continue;
-        }
-        cli_table_cell(table, "%s", name);
-        if (json_is_array(value)) {
-            cli_join(value, ", ", text, sizeof text);
-            cli_table_cell(table, "%s", json_array_size(value) > 0 ? text : "-");
-        } else if (json_is_integer(value) && strcmp(key, "bytes") == 0) {
-            cli_cell_size(table, value);
-        } else if (json_is_integer(value)) {
-            cli_cell_number(table, value);
-        } else if (json_is_boolean(value)) {
-            cli_cell_yes(table, value);
-        } else {
-            cli_table_cell(table, "%s", json_is_string(value) ? json_string_value(value) : "-");
-        }
-    }
-}
-
-static void print_remote(const json_t *remote)
-{
-    struct cli_table table;
-
-    cli_table_init(&table, 2, NULL);
-    add_members(&table, remote, "");
-    cli_table_print(&table);
-}
-
-static int run_show(const struct cli_args *args)
-{
-    return cli_get(args->client, CLI_PATH(REMOTE_PATH "?nodes=all", args->items[0]), print_remote);
-}
-
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH(REMOTE_PATH, args->items[0]),
-                                  .timeout_ms = REMOTE_LONG_MS};
-
-    return cli_send_and_say(args->client, &call, "removed %s and its images", args->items[0]);
-}
-
-/* --- check, refresh --------------------------------------------------------------------------- */
-
-/* {"repository", "tag"} for "library/nginx:1.27". NULL: after a message. */
-static json_t *image_body(const char *image)
-{
-    const char *colon = strrchr(image, ':');
-    json_t *body = colon == NULL ? json_pack("{s:s}", "repository", image)
-                                 : json_pack("{s:s#, s:s}", "repository", image,
-                                             (int)(colon - image), "tag", colon + 1);
-
-    if (body == NULL) {
-        (void)cli_fail(CLI_USAGE, "the name is not UTF-8");
-    }
-    return body;
-}
-
-static void ok_cell(struct cli_table *table, const json_t *is_ok)
-{
-    cli_table_cell(table, "%s", json_is_true(is_ok) ? "ok" : "FAILED");
-}
-
-static void print_check(const json_t *body)
-{
-    static const struct cli_column columns[] = {
-        {"STEP", "step"},
-        {"", "ok", ok_cell},
-        {"RESULT", "text"},
-        {0},
-    };
-
-    cli_table_list(columns, json_object_get(body, "steps"));
-}
-
-static int judge_check(const json_t *reply)
-{
-    return json_is_true(json_object_get(reply, "ok")) ? CLI_OK : CLI_FAILED;
-}
-
-static void print_refresh(const json_t *reply)
-{
-    const char *warning = json_member_string(reply, "warning");
-
-    cli_line("%s:%s is %s", cli_text(reply, "repository"), cli_text(reply, "tag"),
-             cli_text(reply, "digest"));
-    if (warning != NULL) {
-        cli_note("not confirmed: %s", warning);
-    }
-}
-
-#define REMOTE_AND_IMAGE                                                                           \
-    {2, 2, "name a remote, and an image there such as library/nginx:1.27", remote_is_name}
-
-static int ask_upstream(const struct cli_args *args, const char *end, void (*print)(const json_t *),
-                        int (*judge)(const json_t *))
-{
-    const struct cli_call call = {.method = "POST",
-                                  .path = CLI_PATH(REMOTE_PATH "%s", args->items[0], end),
-                                  .body = image_body(args->items[1]),
-                                  .timeout_ms = REMOTE_LONG_MS};
-
-    return call.body != NULL ? cli_show(args->client, &call, print, judge) : CLI_USAGE;
-}
-
-static int run_check(const struct cli_args *args)
-{
-    return ask_upstream(args, "/check", print_check, judge_check);
-}
-
-static int run_refresh(const struct cli_args *args)
-{
-    return ask_upstream(args, "/refresh", print_refresh, NULL);
-}
+static const char update_usage[] =
+    "Usage: caisson remote update NAME [OPTIONS]\n"
+    "\n" OPTIONS_HELP "  --add-serves HOST         a host in image names whose mirror this is\n"
+    "  --remove-serves HOST      remove one\n"
+    "  --add-auth-host HOST      another host that may get the login\n"
+    "  --remove-auth-host HOST   remove one\n"
+    "  --add-fixed PATTERN       tags that never move, such as 'v#.#.#' (#: digits)\n"
+    "  --remove-fixed PATTERN    remove such a pattern\n"
+    "  --add-allow PATTERN       names that may be pulled; without any, all may\n"
+    "  --remove-allow PATTERN    remove such a pattern\n"
+    "  --add-deny PATTERN        names that may not be pulled\n"
+    "  --remove-deny PATTERN     remove such a pattern\n"
+    "  --unset NAME              return an option to its default: --unset keep-bytes\n"
+    "\n"
+    "Another registry does not get the login of the old one.\n"
+    "\n"
+    "Example:\n  caisson remote update hub --add-allow 'grafana/**' --keep-unused 90d\n";
 
 const struct cli_command cli_remote_commands[] = {
-    {"remote put", CLI_KEPT, "serve and cache the images of another registry", put_usage,
-     CLI_ACTION(run_put, {0, 1, "name one remote, or a file with -f"}, put_options)},
     {"remote list", CLI_KEPT, "list the registries that are cached here",
-     "Usage: caisson remote list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson remote list\n",
-     CLI_ACTION(run_list)},
-    {"remote show", CLI_KEPT, "show the settings and the state of a remote",
-     "Usage: caisson remote show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson remote show hub\n",
-     CLI_ACTION(run_show, ONE_REMOTE)},
-    {"remote remove", CLI_KEPT, "remove a remote and its cached images",
-     "Usage: caisson remote remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson remote remove hub\n",
-     CLI_ACTION(run_remove, ONE_REMOTE)},
-    {"remote check", CLI_KEPT, "try a registry: login, tag, manifest, content, attachments",
-     "Usage: caisson remote check NAME IMAGE[:TAG] [CLIENT OPTIONS]\n"
+     "Usage: caisson remote list\n\nExample:\n  caisson remote list\n", CLI_ACTION(run_list)},
+    {"remote show", CLI_KEPT, "show a remote's settings, state and blocked digests",
+     "Usage: caisson remote show NAME\n\nExample:\n  caisson remote show hub\n",
+     CLI_SETTING_SHOW(shown, ONE_REMOTE)},
+    {"remote create", CLI_NEW, "serve and cache the images of another registry", create_usage,
+     CLI_ACTION(run_create, ONE_REMOTE, create_options, .changes = true, .setting = &remote)},
+    {"remote update", CLI_NEW, "change the settings of a remote", update_usage,
+     CLI_ACTION(run_update, ONE_REMOTE, update_options, .changes = true, .setting = &remote)},
+    {"remote delete", CLI_NEW, "delete a remote and its cached images",
+     "Usage: caisson remote delete NAME\n"
      "\n"
-     "Goes through the steps of a pull, and stores nothing. A registry with limits may count\n"
-     "it as two pulls. The exit code is 1 if a step failed.\n"
+     "The images cannot be restored. Those that were promoted stay in their stages.\n"
      "\n"
-     "Example:\n  caisson remote check hub library/nginx\n",
-     CLI_ACTION(run_check, REMOTE_AND_IMAGE)},
-    {"remote refresh", CLI_KEPT, "check a tag at the registry now",
-     "Usage: caisson remote refresh NAME IMAGE[:TAG] [CLIENT OPTIONS]\n"
-     "\n"
-     "Otherwise a cached tag is used for the time in `fresh`, or forever if it matches `fixed`.\n"
-     "\n"
-     "Example:\n  caisson remote refresh hub library/nginx:1.27\n",
-     CLI_ACTION(run_refresh, REMOTE_AND_IMAGE)},
+     "Example:\n  caisson remote delete hub\n",
+     CLI_SETTING(delete, remote, ONE_REMOTE)},
+    CLI_OLD_SPELLING("remote put", "remote create", "",
+                     CLI_ACTION(run_put, {0, 1, "name one remote, or a file with -f"}, put_options,
+                                .changes = true, .setting = &remote)),
+    CLI_OLD_SPELLING("remote remove", "remote delete", "", CLI_SETTING(delete, remote, ONE_REMOTE)),
     {0},
 };

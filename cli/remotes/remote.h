@@ -1,20 +1,22 @@
 #ifndef CLI_REMOTES_REMOTE_H
 #define CLI_REMOTES_REMOTE_H
 
-#include "cli/cli.h"
-#include "cli/client.h"
-
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Shared by the commands about remotes. */
 
 #define REMOTE_LONG_MS 300000u /* For requests that wait for another registry, or delete much. */
-#define REMOTE_PATH    "/api/v1/remotes/%s"
-#define ONE_REMOTE     {1, 1, "name one remote", remote_is_name}
+#define REMOTES_PATH   "/api/v1/remotes"
+#define REMOTE_PATH    REMOTES_PATH "/%s"
+#define ONE_REMOTE     {1, 1, "name one remote: lower-case letters, digits and '._-'", remote_is_name}
+/* Also for the names of mirrors and virtual repositories. */
 bool remote_is_name(const char *text);
 
-/* If the remote's mirror refuses clients without a login, print the remedy on stderr. state: as in
- * the API. */
-void remote_warn_of_logins(const char *name, const json_t *state);
+/* If the remote refuses engines that use it as their mirror, print on stderr what would open it,
+ * and to whom. remote: as in the API. */
+void remote_warn_of_logins(const json_t *remote);
+/* Print the "drops" of the API as a table. */
+void remote_print_blocked(const json_t *list);
 
 #endif

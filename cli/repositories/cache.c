@@ -1,106 +1,170 @@
-/* `caisson cache`. */
+/* `caisson cache`: repositories for content that builds can make again. */
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "base/json.h"
-#include "base/text/byte_size.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
 #include "cli/options.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "store/catalog/name.h"
+
+#include <stdio.h>
+
+#define PATH "/api/v1/caches"
 
 static struct {
     const char *size;
     bool is_forced;
 } given;
 
-/* Can the name or pattern stand in a query without encoding? */
-static bool is_plain(const char *text)
-{
-    return cli_is_plain(text, "*/", NAME_MAX_SIZE);
-}
+/* --- showing ---------------------------------------------------------------------------------- */
 
-static void print_cache(const json_t *body)
-{
-    char size[BYTE_SIZE_TEXT_MAX];
-
-    byte_size_format((uint64_t)json_member_int(body, "max_bytes", 0), size);
-    cli_line("%s: one copy, and at most %s together", cli_text(body, "repositories"), size);
-}
-
-static const struct cli_option cache_options[] = {
-    CLI_OPTION("--bytes", given.size),
-    CLI_OPTION("--force", given.is_forced),
+static const struct cli_column columns[] = {
+    {"REPOSITORIES", "repositories"},
+    {"SIZE", "bytes", cli_cell_size, .absent = "-"},
+    {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
+    {"TAGS", "tags", cli_cell_number},
     {0},
 };
 
-static int run_cache_put(const struct cli_args *args)
+static void print_cache(const json_t *cache)
 {
-    struct cli_call call = {.method = "PUT", .path = "/api/v1/caches"};
-    struct reason why;
-    uint64_t bytes = 0;
-
-    if (given.size == NULL) {
-        return cli_usage(args);
-    }
-    if (byte_size_parse(bytes_of_string(given.size), INT64_MAX, &bytes, &why) != OK) {
-        return cli_fail(CLI_USAGE, "--bytes: %s", why.text);
-    }
-    call.body =
-        json_pack("{s:s, s:I}", "repositories", args->items[0], "max_bytes", (json_int_t)bytes);
-    cli_add_force(call.body, given.is_forced);
-    return cli_show(args->client, &call, print_cache, NULL);
+    cli_fields_print(columns, cache);
 }
 
 static void print_caches(const json_t *body)
 {
-    static const struct cli_column columns[] = {
-        {"REPOSITORIES", "repositories"},
-        {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
-        {"TAGS", "tags", cli_cell_number},
-        {0},
-    };
-
     cli_table_list(columns, json_object_get(body, "caches"));
 }
 
-static int run_cache_list(const struct cli_args *args)
+static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/caches", print_caches);
+    return cli_get(args->client, PATH, print_caches);
 }
 
-static int run_cache_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {
-        .method = "DELETE", .path = CLI_PATH("/api/v1/caches?repositories=%s", args->items[0])};
+/* --- changing --------------------------------------------------------------------------------- */
 
-    return cli_send_and_say(args->client, &call, "%s is no longer a cache; its images stay",
-                            args->items[0]);
+/* The repositories that a new cache would take in. */
+struct present {
+    const char *glob;
+    char first[NAME_MAX_SIZE + 1];
+    size_t n;
+    uint64_t bytes;
+};
+
+static bool count_page(void *data, const json_t *page)
+{
+    struct present *present = data;
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(page, "repositories"), i, one)
+    {
+        if (!repository_glob_match(bytes_of_string(present->glob),
+                                   json_member_bytes(one, "name"))) {
+            continue;
+        }
+        if (present->n++ == 0) {
+            snprintf(present->first, sizeof present->first, "%s", cli_text(one, "name"));
+        }
+        present->bytes += (uint64_t)json_member_int(one, "bytes", 0);
+    }
+    return true;
 }
+
+/* The server refuses existing repositories unless forced. A person's yes counts as that. */
+static int warn_of_content(struct setting_call *call)
+{
+    struct present present = {.glob = call->name};
+    const struct cli_call usage = {
+        .method = "GET", .path = "/api/v1/usage", .page_cb = count_page, .data = &present};
+    int code = cli_fetch(call->args->client, &usage, NULL);
+
+    if (code == CLI_OK && present.n > 0) {
+        edit_warn(call, "%s has %zu repositor%s with %s, such as %s", call->name, present.n,
+                  present.n == 1 ? "y" : "ies", CLI_SIZE(present.bytes), present.first);
+        edit_warn(call, "their images then have one copy, and go when there is no room");
+        cli_add_force(call->change.call.body, cli_asks(call->args));
+    }
+    return code;
+}
+
+static int prepare(struct setting_call *call)
+{
+    static const struct edit_member members[] = {
+        {"bytes", "max_bytes", &given.size, EDIT_SIZE, .is_needed = true},
+        {0},
+    };
+    json_t *body = call->change.call.body;
+    int code = edit_by_pattern(call);
+
+    if (code != CLI_OK || call->verb == SETTING_DELETE) {
+        edit_done(call, "%s is no longer a cache; its images stay.", call->name);
+        return code;
+    }
+    code = edit_apply(call, members);
+    cli_add_force(body, given.is_forced);
+    edit_done(call, "%s: one copy, and at most %s together.", call->name,
+              CLI_SIZE((uint64_t)json_member_int(body, "max_bytes", 0)));
+    edit_warn_of_size(call, json_object_get(call->current, "max_bytes"),
+                      json_object_get(body, "max_bytes"),
+                      json_member_int(call->current, "bytes", 0));
+    return code == CLI_OK && call->verb == SETTING_CREATE ? warn_of_content(call) : code;
+}
+
+static const struct cli_setting cache = {
+    "cache", PATH, "caches", "repositories", .prepare = prepare, .print = print_cache};
+
+static int run_put(const struct cli_args *args)
+{
+    return given.size != NULL ? cli_setting_put(args) : cli_usage(args);
+}
+
+#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'cache/**'"}
+#define BYTES_HELP  "  --bytes SIZE   the size of all of them together, such as 200GiB\n"
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--bytes", given.size), CLI_OPTION("--force", given.is_forced), {0}};
+static const struct cli_option update_options[] = {CLI_OPTION("--bytes", given.size), {0}};
 
 const struct cli_command cli_cache_commands[] = {
-    {"cache put", CLI_KEPT, "turn repositories into caches, for content of builds",
-     "Usage: caisson cache put GLOB --bytes SIZE [--force] [CLIENT OPTIONS]\n"
-     "\n"
-     "Caches have one copy of their content. When they are full, the least recently used images\n"
-     "are deleted.\n"
-     "\n"
-     "  --bytes SIZE    the size of all of them together, such as 200GiB\n"
-     "  --force         include existing repositories, whose images may then be deleted\n"
-     "\n"
-     "Example:\n  caisson cache put 'cache/**' --bytes 200GiB\n",
-     CLI_ACTION(run_cache_put, {1, 1, "name a pattern of repositories, and its size with --bytes"},
-                cache_options)},
     {"cache list", CLI_KEPT, "list the caches and their sizes",
-     "Usage: caisson cache list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson cache list\n",
-     CLI_ACTION(run_cache_list)},
-    {"cache remove", CLI_KEPT, "turn caches back into ordinary repositories",
-     "Usage: caisson cache remove GLOB [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson cache remove 'cache/**'\n",
-     CLI_ACTION(run_cache_remove, {1, 1, "name one pattern: see caisson cache list", is_plain})},
+     "Usage: caisson cache list\n\nExample:\n  caisson cache list\n", CLI_ACTION(run_list)},
+    {"cache show", CLI_NEW, "show a cache and its size",
+     "Usage: caisson cache show PATTERN\n\nExample:\n  caisson cache show 'cache/**'\n",
+     CLI_SETTING_SHOW(cache, ONE_PATTERN)},
+    {"cache create", CLI_NEW, "turn repositories into a cache, for content of builds",
+     "Usage: caisson cache create PATTERN --bytes SIZE [OPTIONS]\n"
+     "\n" BYTES_HELP
+     "  --force        include existing repositories, whose images may then be deleted\n"
+     "\n"
+     "A cache has one copy of its content. When it is full, the least recently used\n"
+     "images are deleted.\n"
+     "\n"
+     "Example:\n  caisson cache create 'cache/**' --bytes 200GiB\n",
+     CLI_SETTING(create, cache, ONE_PATTERN, create_options)},
+    {"cache update", CLI_NEW, "change the size of a cache",
+     "Usage: caisson cache update PATTERN --bytes SIZE\n"
+     "\n" BYTES_HELP "\n"
+     "Example:\n  caisson cache update 'cache/**' --bytes 500GiB\n",
+     CLI_SETTING(update, cache, ONE_PATTERN, update_options)},
+    {"cache delete", CLI_NEW, "turn a cache back into ordinary repositories",
+     "Usage: caisson cache delete PATTERN\n"
+     "\n"
+     "Its images stay.\n"
+     "\n"
+     "Example:\n  caisson cache delete 'cache/**'\n",
+     CLI_SETTING(delete, cache, ONE_PATTERN)},
+    CLI_OLD_SPELLING("cache put", "cache create", "",
+                     CLI_ACTION(run_put,
+                                {1, 1, "name a pattern of repositories, and its size with --bytes"},
+                                create_options, .changes = true, .setting = &cache)),
+    CLI_OLD_SPELLING("cache remove", "cache delete", "", CLI_SETTING(delete, cache, ONE_PATTERN)),
     {0},
 };

@@ -1,13 +1,18 @@
+/* `caisson retention`: rules for the tags to keep. */
+
 #include "base/json.h"
-#include "base/text/byte_size.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/image_argument.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/retention/image_name.h"
 #include "cli/table.h"
 #include "node/api/retention/rule_body.h"
 
@@ -16,18 +21,22 @@
 #include <string.h>
 #include <unistd.h>
 
-/* `caisson retention ...`: rules for the tags to keep. */
-
 #define POLL_MS      250u
 #define WAIT_MS      60000u
 #define SEARCH_MS    300000u /* Checking a million tags takes a while. */
 #define ROWS_MAX     10000u  /* To list of a run that removes them. */
+#define NAMED_MAX    20u     /* Tags to name in a warning. */
 #define PREVIEW_PATH "/api/v1/retention-preview"
-#define RULE_PATH    "/api/v1/retention/"
+#define PATH         "/api/v1/retention"
 
 static struct {
-    bool is_dry;
+    struct edit_list repositories, tags, kinds, stages;
+    const char *newest, *images, *versions, *within, *pulled, *undo;
+    bool keeps_all;
 } given;
+
+static const struct cli_call preview = {
+    .method = "GET", .path = PREVIEW_PATH, .timeout_ms = SEARCH_MS};
 
 static bool is_rule_name(const char *text)
 {
@@ -54,7 +63,11 @@ static bool print_page(void *data, const json_t *page)
     const json_t *list = json_object_get(page, "remove");
     json_t **first = data;
 
-    if (json_array_size(list) > 0) {
+    for (size_t i = 0; cli_is_quiet() && i < json_array_size(list); i++) {
+        cli_line("%s:%s", cli_text(json_array_get(list, i), "repository"),
+                 cli_text(json_array_get(list, i), "tag"));
+    }
+    if (json_array_size(list) > 0 && !cli_is_quiet()) {
         cli_table_list(columns, list);
     }
     if (first != NULL && *first == NULL) {
@@ -86,22 +99,20 @@ static void print_unranked(const json_t *body)
 static void print_totals(const json_t *body, const char *label)
 {
     int64_t n = json_member_int(body, "tags", 0), bytes = json_member_int(body, "bytes", 0);
-    char size[BYTE_SIZE_TEXT_MAX];
 
+    if (cli_is_quiet()) {
+        return;
+    }
     print_unranked(body);
-    byte_size_format(bytes > 0 ? (uint64_t)bytes : 0, size);
-    cli_line("%s %" PRId64 " tag%s, %s%s", label, n, cli_plural(n), size,
+    cli_line("%s %" PRId64 " tag%s, %s%s", label, n, cli_plural(n),
+             CLI_SIZE(bytes > 0 ? (uint64_t)bytes : 0),
              json_is_true(json_object_get(body, "is_complete")) ? "" : " at least");
 }
 
-/* List what the rules would remove, together with a draft (NULL: none) of this name. */
-static int dry_run(const struct cli_client *client, json_t *draft_taken, const char *name)
+/* List all tags of a preview. name: of its draft; NULL: it has none. */
+static int list_removals(const struct cli_client *client, struct cli_call call, const char *name)
 {
     json_t *first = NULL;
-    struct cli_call call = {.method = draft_taken != NULL ? "POST" : "GET",
-                            .path = PREVIEW_PATH,
-                            .body = draft_taken,
-                            .timeout_ms = SEARCH_MS};
     int code;
 
     if (cli_wants_data()) {
@@ -113,7 +124,7 @@ static int dry_run(const struct cli_client *client, json_t *draft_taken, const c
     if (code == CLI_OK) {
         print_totals(first, "Would go:");
     }
-    if (code == CLI_OK && name != NULL) {
+    if (code == CLI_OK && name != NULL && !cli_is_quiet()) {
         cli_line("%" PRId64 " of them by %s. Nothing was changed",
                  json_member_int(first, "removes", 0), name);
     }
@@ -121,74 +132,7 @@ static int dry_run(const struct cli_client *client, json_t *draft_taken, const c
     return code;
 }
 
-static const struct cli_option dry_options[] = {CLI_OPTION("--dry-run", given.is_dry), {0}};
-
-/* --- put -------------------------------------------------------------------------------------- */
-
-static const char *const put_usage =
-    "Usage: caisson retention put FILE.yaml [--dry-run] [-o json] [CLIENT OPTIONS]\n"
-    "\n"
-    "The rule takes effect at once, and other tags are removed within minutes. Images stay in\n"
-    "any case if they have a lease, are in a later stage, are under a channel, are needed for a\n"
-    "rollback, or are frozen. If several rules match a tag, the one with the longest patterns\n"
-    "applies. A rule for a stage of a pipeline with \"changes\" waits for approval: exit code 3.\n"
-    "\n"
-    "  --dry-run                    change nothing; list what would go with the rule in force\n"
-    "\n"
-    "  retention: builds            the rule's name\n"
-    "  repositories: dev/**         a pattern, or a list of them\n"
-    "  tags: \"pr-*\"                 likewise; without it, all\n"
-    "  kinds: [image, chart]        likewise; also artifact types and media types of configs\n"
-    "  keep:                        a tag stays if one of these applies\n"
-    "    newest: 5                  it is among the last ones that were pushed (default: 1)\n"
-    "    images: 5                  in place of newest: an image with five tags counts once\n"
-    "    versions: 10               it is among the highest releases of its variant\n"
-    "    within: 30d                it was pushed within this time\n"
-    "    pulled: 90d                it was pushed or pulled within this time\n"
-    "  stages: [prod]               only in promotion-only repositories of these stages\n"
-    "  undo: 3d                     how long `caisson undelete` can restore an image\n"
-    "\n"
-    "Examples:\n"
-    "  caisson retention put builds.yaml --dry-run\n"
-    "  caisson retention put builds.yaml\n";
-
-static void print_put(const json_t *rule)
-{
-    int64_t n = json_member_int(rule, "removes", 0);
-
-    cli_line("%s is in force: it removes %" PRId64 " tag%s", cli_text(rule, "retention"), n,
-             cli_plural(n));
-    print_unranked(rule);
-}
-
-static int run_put(const struct cli_args *args)
-{
-    struct cli_call call = {.method = "PUT", .timeout_ms = SEARCH_MS};
-    const char *name;
-
-    call.body = cli_read_yaml(args->items[0]);
-    if (call.body == NULL) {
-        return CLI_USAGE;
-    }
-    name = json_member_string(call.body, "retention");
-    if (name == NULL || !is_rule_name(name)) {
-        json_decref(call.body);
-        return cli_fail(CLI_USAGE, "%s: retention must be the rule's name, such as builds",
-                        args->items[0]);
-    }
-    rule_body_expand(call.body);
-    if (given.is_dry) {
-        json_t *rule = json_incref(call.body); /* Has the name. */
-        int code = dry_run(args->client, call.body, name);
-
-        json_decref(rule);
-        return code;
-    }
-    call.path = CLI_PATH(RULE_PATH "%s", name);
-    return cli_show(args->client, &call, print_put, NULL);
-}
-
-/* --- list, remove ----------------------------------------------------------------------------- */
+/* --- showing ---------------------------------------------------------------------------------- */
 
 /* "newest 5, within 30d" */
 static void keep_cell(struct cli_table *table, const json_t *keep)
@@ -230,29 +174,155 @@ static void print_rules(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/retention", print_rules);
+    return cli_get(args->client, PATH, print_rules);
 }
 
-static int run_remove(const struct cli_args *args)
+static void print_rule(const json_t *rule)
 {
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH(RULE_PATH "%s", args->items[0])};
+    static const struct cli_column columns[] = {
+        {"NAME", "retention"},
+        {"REPOSITORIES", "repositories", cli_cell_list},
+        {"TAGS", "tags", cli_cell_list},
+        {"KINDS", "kinds", cli_cell_list},
+        {"STAGES", "stages", cli_cell_list},
+        {"KEEPS", "keep", keep_cell},
+        {"UNDO", "undo"},
+        {"CHANGED", "changed", cli_cell_time},
+        {"BY", "by"},
+        {0},
+    };
 
-    return cli_send_and_say(args->client, &call, "removed the rule %s; it removes no more tags",
-                            args->items[0]);
+    cli_fields_print(columns, rule);
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static const struct edit_member members[] = {
+    {"repositories", "repositories", .list = &given.repositories, .is_needed = true},
+    {"tags", "tags", .list = &given.tags},
+    {"kind", "kinds", .list = &given.kinds},
+    {"stage", "stages", .list = &given.stages},
+    {"keep-newest", "newest", &given.newest, EDIT_NUMBER, .in = "keep"},
+    {"keep-images", "images", &given.images, EDIT_NUMBER, .in = "keep"},
+    {"keep-versions", "versions", &given.versions, EDIT_NUMBER, .in = "keep"},
+    {"keep-within", "within", &given.within, .in = "keep"},
+    {"keep-pulled", "pulled", &given.pulled, .in = "keep"},
+    {"keep-all", "all", .flag = &given.keeps_all, .in = "keep"},
+    {"undo", "undo", &given.undo},
+    {0},
+};
+
+static int read_options(struct setting_call *call)
+{
+    json_t *body = edit_keep(call);
+    int code;
+
+    /* Each of these two replaces the other. */
+    if (given.newest != NULL || given.images != NULL) {
+        json_object_del(json_object_get(body, "keep"), "newest");
+        json_object_del(json_object_get(body, "keep"), "images");
+    }
+    cli_add_text(body, "retention", call->name);
+    code = edit_apply(call, members);
+    return code == CLI_OK && json_object_size(json_object_get(body, "keep")) == 0
+               ? cli_fail(CLI_USAGE, "say what stays, such as --keep-newest 5 or --keep-within 30d")
+               : code;
+}
+
+/* Warn of all that goes after the change: a rule that changes or ends may leave tags to another.
+ * The call's body is taken over. */
+static int warn_of_removals(struct setting_call *call, struct cli_call request)
+{
+    static json_t *found; /* The change borrows it. */
+    const json_t *list;
+    int64_t n;
+    int code;
+
+    json_decref(found);
+    request.most = call->args->is_dry_run ? 0 : NAMED_MAX;
+    code = cli_fetch(call->args->client, &request, &found);
+    call->change.details = found;
+    list = json_object_get(found, "remove");
+    n = json_member_int(found, "tags", 0);
+    if (n > 0) {
+        edit_warn(call, "%" PRId64 " tag%s (%s) then go%s within seconds:", n, cli_plural(n),
+                  CLI_SIZE((uint64_t)json_member_int(found, "bytes", 0)), n == 1 ? "es" : "");
+    }
+    for (size_t i = 0; i < json_array_size(list) && i < NAMED_MAX; i++) {
+        const json_t *row = json_array_get(list, i);
+
+        edit_warn(call, "  %s:%s, by the rule %s%s", cli_text(row, "repository"),
+                  cli_text(row, "tag"), cli_text(row, "retention"),
+                  json_is_true(json_object_get(row, "is_unranked")) ? " (it is no version)" : "");
+    }
+    if (n > NAMED_MAX) {
+        edit_warn(call, "  ... and %" PRId64 " more, which --dry-run -o json lists", n - NAMED_MAX);
+    }
+    return code;
+}
+
+static void print_put(const json_t *rule)
+{
+    int64_t n = json_member_int(rule, "removes", 0);
+
+    cli_line("%s is in force: it removes %" PRId64 " tag%s", cli_text(rule, "retention"), n,
+             cli_plural(n));
+    print_unranked(rule);
+}
+
+static int prepare(struct setting_call *call)
+{
+    struct cli_call request = preview;
+    int code;
+
+    call->change.call.timeout_ms = SEARCH_MS;
+    if (call->args->spelling != CLI_NEW) {
+        call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
+        return CLI_OK;
+    }
+    if (call->verb == SETTING_DELETE) {
+        request.path = CLI_PATH(PREVIEW_PATH "?without=%s", call->name);
+        return warn_of_removals(call, request);
+    }
+    code = read_options(call);
+    if (code != CLI_OK) {
+        return code;
+    }
+    request.method = "POST";
+    request.body = json_incref(call->change.call.body);
+    return warn_of_removals(call, request);
+}
+
+static const struct cli_setting retention = {"retention", PATH, .prepare = prepare,
+                                             .print = print_rule};
+
+static int run_put(const struct cli_args *args)
+{
+    json_t *file = cli_read_yaml(args->items[0]);
+    const char *name = cli_text(file, "retention");
+    struct cli_call draft = preview;
+    int code;
+
+    if (file == NULL) {
+        return CLI_USAGE;
+    }
+    if (!is_rule_name(name)) {
+        json_decref(file);
+        return cli_fail(CLI_USAGE, "%s: retention must be the rule's name, such as builds",
+                        args->items[0]);
+    }
+    rule_body_expand(file);
+    if (!args->is_dry_run) {
+        return cli_setting_change(args, SETTING_PUT, name, file);
+    }
+    draft.method = "POST";
+    draft.body = json_incref(file); /* Has the name. */
+    code = list_removals(args->client, draft, name);
+    json_decref(file);
+    return code;
 }
 
 /* --- run -------------------------------------------------------------------------------------- */
-
-static const char *const run_usage =
-    "Usage: caisson retention run [--dry-run] [-o json] [CLIENT OPTIONS]\n"
-    "\n"
-    "Removes all tags that no rule keeps, now instead of within minutes, and lists them.\n"
-    "\n"
-    "  --dry-run       only list the tags and their size\n"
-    "\n"
-    "Example:\n"
-    "  caisson retention run --dry-run\n";
 
 static void print_removed(const json_t *body)
 {
@@ -260,7 +330,7 @@ static void print_removed(const json_t *body)
                    (int64_t)json_array_size(json_object_get(body, "remove"));
 
     (void)print_page(NULL, body);
-    if (more > 0) {
+    if (more > 0 && !cli_is_quiet()) {
         cli_line("... and %" PRId64 " more", more);
     }
     print_totals(body, "Removed:");
@@ -293,14 +363,14 @@ static int run_now(const struct cli_client *client)
 
 static int run_run(const struct cli_args *args)
 {
-    const struct cli_call call = {
-        .method = "GET", .path = PREVIEW_PATH, .timeout_ms = SEARCH_MS, .most = ROWS_MAX};
+    struct cli_call call = preview;
     struct cli_reply reply;
     int code;
 
-    if (given.is_dry) {
-        return dry_run(args->client, NULL, NULL);
+    if (args->is_dry_run) {
+        return list_removals(args->client, preview, NULL);
     }
+    call.most = ROWS_MAX;
     code = cli_send(args->client, &call, &reply);
     if (code != CLI_OK) {
         return code;
@@ -319,64 +389,157 @@ static int run_run(const struct cli_args *args)
 
 /* --- why -------------------------------------------------------------------------------------- */
 
-static const char *const why_usage =
-    "Usage: caisson retention why REPOSITORY:TAG [-o json] [CLIENT OPTIONS]\n"
-    "\n"
-    "Says which rule keeps or removes the tag, why, and until when.\n"
-    "\n"
-    "Example:\n"
-    "  caisson retention why dev/web:pr-42\n";
-
 static void print_why(const json_t *body)
 {
-    const char *rule = cli_text(body, "retention"), *until = cli_text(body, "until");
-    const char *ends = cli_text(body, "ends"), *waits = cli_text(body, "waits_until");
+    const char *rule = cli_text(body, "retention");
+    uint64_t until_ms = cli_time_of(json_object_get(body, "until"));
+    uint64_t ends_ms = cli_time_of(json_object_get(body, "ends"));
+    uint64_t waits_ms = cli_time_of(json_object_get(body, "waits_until"));
     bool stays = json_is_true(json_object_get(body, "stays"));
 
+    if (cli_is_quiet()) {
+        cli_line("%s", rule);
+        return;
+    }
     cli_line("%s:%s %s: %s", cli_text(body, "repository"), cli_text(body, "tag"),
-             stays              ? "stays"
-             : waits[0] != '\0' ? "is removed by the next run"
-                                : "is removed within minutes",
+             stays           ? "stays"
+             : waits_ms != 0 ? "is removed by the next run"
+                             : "is removed within minutes",
              cli_text(body, "why"));
     if (rule[0] != '\0') {
-        cli_line("The rule %s applies to it%s%s", rule, until[0] != '\0' ? ", until " : "", until);
+        cli_line("The rule %s applies to it%s%s", rule, until_ms != 0 ? ", until " : "",
+                 until_ms != 0 ? CLI_TIME(until_ms) : "");
     }
-    if (ends[0] != '\0') {
-        cli_line("The tag expires at %s", ends);
+    if (ends_ms != 0) {
+        cli_line("The tag expires at %s", CLI_TIME(ends_ms));
     }
-    if (waits[0] != '\0') {
+    if (waits_ms != 0) {
         cli_line("This cluster was restored: until %s, only `caisson retention run` removes tags",
-                 waits);
+                 CLI_TIME(waits_ms));
     }
 }
 
 static int run_why(const struct cli_args *args)
 {
     struct cli_call call = {.method = "GET", .timeout_ms = SEARCH_MS};
-    struct image_name name;
+    struct cli_image name;
+    int code = cli_image_split(args->client, args->items[0], &name);
 
-    if (!image_name_read(args->items[0], &name) || name.tag[0] == '\0') {
-        return cli_usage(args);
+    if (code != CLI_OK || name.tag[0] == '\0') {
+        return code != CLI_OK ? code : cli_usage(args);
     }
     call.path = CLI_PATH("/api/v1/retention-why?repository=%s&tag=%s", name.repository, name.tag);
     return cli_show(args->client, &call, print_why, NULL);
 }
 
+/* --- the commands ----------------------------------------------------------------------------- */
+
+#define ONE_RULE {1, 1, "name one rule: letters, digits and '._-'", is_rule_name}
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--keep-newest", given.newest), CLI_OPTION("--keep-images", given.images),          \
+        CLI_OPTION("--keep-versions", given.versions), CLI_OPTION("--keep-within", given.within),  \
+        CLI_OPTION("--keep-pulled", given.pulled), CLI_OPTION("--keep-all", given.keeps_all),      \
+        CLI_OPTION("--undo", given.undo)
+#define OPTIONS_HELP                                                                               \
+    "  --keep-newest N                 keep the last N pushed tags; default: 1\n"                  \
+    "  --keep-images N                 the same, but an image's tags count as one\n"               \
+    "  --keep-versions N               keep the N highest releases of each variant\n"              \
+    "  --keep-within DURATION          keep tags that were pushed within this time\n"              \
+    "  --keep-pulled DURATION          keep tags that were pushed or pulled within it\n"           \
+    "  --keep-all                      keep all: an exception from a wider rule\n"                 \
+    "  --undo DURATION                 how long `caisson tag restore` can bring an\n"              \
+    "                                  image back; default: 3d\n"
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--repositories", given.repositories.all),
+    CLI_OPTION("--tags", given.tags.all),
+    CLI_OPTION("--kind", given.kinds.all),
+    CLI_OPTION("--stage", given.stages.all),
+    OPTIONS,
+    {0},
+};
+static const struct cli_option update_options[] = {
+    EDIT_LIST_OPTIONS("repositories", given.repositories),
+    EDIT_LIST_OPTIONS("tags", given.tags),
+    EDIT_LIST_OPTIONS("kind", given.kinds),
+    EDIT_LIST_OPTIONS("stage", given.stages),
+    OPTIONS,
+    EDIT_UNSET_OPTION,
+    {0},
+};
+
+static const char create_usage[] =
+    "Usage: caisson retention create NAME --repositories PATTERN... [OPTIONS]\n"
+    "\n"
+    "  --repositories PATTERN          where the rule applies, such as 'dev/**'\n"
+    "  --tags PATTERN                  only these tags, such as 'pr-*'; default: all\n"
+    "  --kind KIND                     only image, chart, or this artifact type\n"
+    "  --stage STAGE                   only promotion-only repositories of this "
+    "stage\n" OPTIONS_HELP "\n"
+    "The first four options may be repeated. A tag stays if any option keeps it; the\n"
+    "others go within seconds, and are listed first. Images stay in any case if they\n"
+    "have a lease, are in a later stage, are under a channel, are needed for a\n"
+    "rollback, or are frozen. If several rules match a tag, the one with the longest\n"
+    "patterns applies. A rule for a stage of a pipeline with \"changes\" waits for\n"
+    "approval: exit code 3.\n"
+    "\n"
+    "Example:\n"
+    "  caisson retention create builds --repositories 'dev/**' --keep-newest 5\n";
+
+static const char update_usage[] =
+    "Usage: caisson retention update NAME [OPTIONS]\n"
+    "\n"
+    "  --add-repositories PATTERN      apply the rule to these, too\n"
+    "  --remove-repositories PATTERN   no longer\n"
+    "  --add-tags PATTERN              apply it to these tags; '*' stands for all\n"
+    "  --remove-tags PATTERN           remove such a pattern\n"
+    "  --add-kind KIND                 apply it to image, chart, or this type\n"
+    "  --remove-kind KIND              remove one\n"
+    "  --add-stage STAGE               apply it to this stage\n"
+    "  --remove-stage STAGE            remove one\n" OPTIONS_HELP
+    "  --unset NAME                    return an option to its default: --unset tags\n"
+    "\n"
+    "The tags that then go are listed first.\n"
+    "\n"
+    "Example:\n  caisson retention update builds --keep-within 30d --dry-run\n";
+
 const struct cli_command cli_retention_commands[] = {
-    {"retention put", CLI_KEPT, "set a rule for the tags to keep", put_usage,
-     CLI_ACTION(run_put, {1, 1, "name the file with the rule: caisson retention put builds.yaml"},
-                dry_options)},
     {"retention list", CLI_KEPT, "list the retention rules",
-     "Usage: caisson retention list [-o json] [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson retention list\n",
-     CLI_ACTION(run_list)},
-    {"retention remove", CLI_KEPT, "remove a retention rule",
-     "Usage: caisson retention remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson retention remove builds\n",
-     CLI_ACTION(run_remove, {1, 1, "name one rule: see caisson retention list", is_rule_name})},
-    {"retention run", CLI_KEPT, "remove tags that no rule keeps, or list them", run_usage,
-     CLI_ACTION(run_run, CLI_NONE("run"), dry_options)},
-    {"retention why", CLI_KEPT, "show which rule keeps or removes a tag, and when", why_usage,
+     "Usage: caisson retention list\n\nExample:\n  caisson retention list\n", CLI_ACTION(run_list)},
+    {"retention show", CLI_NEW, "show a retention rule",
+     "Usage: caisson retention show NAME\n\nExample:\n  caisson retention show builds\n",
+     CLI_SETTING_SHOW(retention, ONE_RULE)},
+    {"retention create", CLI_NEW, "set a rule for the tags to keep", create_usage,
+     CLI_SETTING(create, retention, ONE_RULE, create_options)},
+    {"retention update", CLI_NEW, "change a retention rule", update_usage,
+     CLI_SETTING(update, retention, ONE_RULE, update_options)},
+    {"retention delete", CLI_NEW, "delete a retention rule",
+     "Usage: caisson retention delete NAME\n"
+     "\n"
+     "A wider rule may then apply to its tags. Those that it removes are listed first.\n"
+     "\n"
+     "Example:\n  caisson retention delete builds\n",
+     CLI_SETTING(delete, retention, ONE_RULE)},
+    {"retention run", CLI_KEPT, "remove the tags that no rule keeps, now",
+     "Usage: caisson retention run\n"
+     "\n"
+     "Removes them now instead of within minutes, and lists them with their size.\n"
+     "\n"
+     "Example:\n  caisson retention run --dry-run\n",
+     CLI_ACTION(run_run, CLI_NONE("run"), .changes = true)},
+    {"retention why", CLI_KEPT, "show which rule keeps or removes a tag, and when",
+     "Usage: caisson retention why REPOSITORY:TAG\n"
+     "\n"
+     "For a tag that is gone, it says when and by what it was removed, and the exit\n"
+     "code is 1.\n"
+     "\n"
+     "Example:\n  caisson retention why dev/web:pr-42\n",
      CLI_ACTION(run_why, {1, 1, "name one tag: caisson retention why dev/web:pr-42"})},
+    CLI_OLD_SPELLING("retention put", "retention create",
+                     "A rule that waits for approval gives the exit code 3.\n",
+                     CLI_ACTION(run_put, {1, 1, "name the file with the rule"}, .changes = true,
+                                .setting = &retention)),
+    CLI_OLD_SPELLING("retention remove", "retention delete", "",
+                     CLI_SETTING(delete, retention, ONE_RULE)),
     {0},
 };

@@ -1,41 +1,105 @@
+/* `caisson virtual`: one name for the repositories of several members. */
+
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/output.h"
 #include "cli/remotes/remote.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-/* `caisson virtual ...`: virtual repositories, one name for the repositories of several members. */
-
-/* --- put -------------------------------------------------------------------------------------- */
-
-static const char *const put_usage =
-    "Usage: caisson virtual put NAME --members A,B,C [--claims A='acme/**']... [--push A]\n"
-    "                           [CLIENT OPTIONS]\n"
-    "\n"
-    "NAME/acme/web is then A/acme/web, B/acme/web or C/acme/web, from the first member that\n"
-    "has it. Members are remotes, or the first part of repository names. Settings that you do\n"
-    "not give stay unchanged.\n"
-    "\n"
-    "  --members A,B,C        the members in their order, local ones before remotes\n"
-    "  --claims A=PATTERN     names that always belong to the member A, even if others have\n"
-    "                         them; adds to its claims, and may be given more than once. 'A='\n"
-    "                         removes all claims of A\n"
-    "  --push A               the member for pushes to NAME/...; without it, pushes are\n"
-    "                         refused\n"
-    "\n"
-    "Examples:\n"
-    "  caisson virtual put all --members apps,base,hub --claims apps='acme/**' --push apps\n"
-    "  caisson virtual put all --claims base='library/nginx'\n";
+#define PATH "/api/v1/virtuals"
 
 static struct {
-    const char *members, *push;
-    struct cli_list claims;
+    const char *push;
+    struct edit_list members, claims;
+    const char *old_members; /* "a,b,c" */
+    struct cli_list old_claims;
 } given;
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+/* The API has claims by member, {"apps": ["acme/web"]}; options write them as "apps=acme/web". */
+static json_t *claims_as_list(const json_t *claims)
+{
+    json_t *list = json_array(), *patterns;
+    const char *member;
+
+    json_object_foreach((json_t *)(uintptr_t)claims, member, patterns)
+    {
+        for (size_t i = 0; i < json_array_size(patterns); i++) {
+            const char *pattern = json_string_value(json_array_get(patterns, i));
+
+            json_array_append_new(list,
+                                  json_sprintf("%s=%s", member, pattern != NULL ? pattern : ""));
+        }
+    }
+    return list;
+}
+
+/* "apps=" removes all claims of apps. CLI_OK, or the exit code after a message. */
+static int add_claim(json_t *claims, const char *text)
+{
+    const char *end = strchr(text, '=');
+    size_t size = end != NULL ? (size_t)(end - text) : 0;
+
+    if (size > 0 && end[1] == '\0') {
+        json_object_deln(claims, text, size);
+        return CLI_OK;
+    }
+    if (size > 0 && json_object_getn(claims, text, size) == NULL) {
+        json_object_setn_new(claims, text, size, json_array());
+    }
+    return size > 0 && json_array_append_new(json_object_getn(claims, text, size),
+                                             json_string(end + 1)) == 0
+               ? CLI_OK
+               : cli_fail(CLI_USAGE, "a claim is written as MEMBER='PATTERN', not \"%s\"", text);
+}
+
+static bool has_member(const json_t *setting, const char *name)
+{
+    json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(setting, "members"), i, member)
+    {
+        if (json_is_string(member) && strcmp(json_string_value(member), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Turn the list back into the API's form, without the claims of members that leave. */
+static int write_claims(json_t *body, const json_t *current)
+{
+    const json_t *list = json_object_get(body, "claims");
+    json_t *claims = json_object(), *patterns;
+    const char *member;
+    int code = CLI_OK;
+    void *next;
+
+    for (size_t i = 0; i < json_array_size(list) && code == CLI_OK; i++) {
+        code = add_claim(claims, json_string_value(json_array_get(list, i)));
+    }
+    json_object_foreach_safe(claims, next, member, patterns)
+    {
+        if (has_member(current, member) && !has_member(body, member)) {
+            json_object_del(claims, member);
+        }
+    }
+    for (size_t i = 0; i < given.old_claims.n && code == CLI_OK; i++) {
+        code = add_claim(claims, given.old_claims.items[i]);
+    }
+    json_object_set_new(body, "claims", claims);
+    return code;
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
 
 /* Split "a,b,c" into a list. */
 static json_t *split(const char *text)
@@ -51,74 +115,6 @@ static json_t *split(const char *text)
     return list;
 }
 
-/* CLI_OK, or the exit code after a message. */
-static int add_claim(json_t *claims, const char *text)
-{
-    const char *end = strchr(text, '=');
-    char member[64];
-    json_t *list;
-
-    if (end == NULL || end == text || (size_t)(end - text) >= sizeof member) {
-        return cli_fail(CLI_USAGE, "a claim is written as MEMBER='PATTERN', not \"%s\"", text);
-    }
-    snprintf(member, sizeof member, "%.*s", (int)(end - text), text);
-    if (end[1] == '\0') {
-        json_object_del(claims, member);
-        return CLI_OK;
-    }
-    list = json_object_get(claims, member);
-    if (list == NULL) {
-        list = json_array();
-        json_object_set_new(claims, member, list);
-    }
-    json_array_append_new(list, json_string(end + 1));
-    return CLI_OK;
-}
-
-/* Drop the claims of removed members. */
-static void drop_claims(json_t *claims, const json_t *members)
-{
-    const char *name;
-    json_t *list, *member;
-    void *next;
-    size_t i;
-
-    json_object_foreach_safe(claims, next, name, list)
-    {
-        bool is_member = false;
-
-        json_array_foreach(members, i, member)
-        {
-            is_member = is_member || strcmp(json_string_value(member), name) == 0;
-        }
-        if (!is_member) {
-            json_object_del(claims, name);
-        }
-    }
-}
-
-static int set_options(json_t *body)
-{
-    json_t *claims = json_object_get(body, "claims");
-    int code = CLI_OK;
-
-    if (!json_is_object(claims)) {
-        claims = json_object();
-        json_object_set_new(body, "claims", claims);
-    }
-    if (given.members != NULL) {
-        json_object_set_new(body, "members", split(given.members));
-        drop_claims(claims, json_object_get(body, "members"));
-    }
-    if (given.push != NULL) {
-        json_object_set_new(body, "push", json_string(given.push));
-    }
-    for (size_t i = 0; i < given.claims.n && code == CLI_OK; i++) {
-        code = add_claim(claims, given.claims.items[i]);
-    }
-    return code;
-}
-
 static void print_put(const json_t *reply)
 {
     char members[1200];
@@ -127,35 +123,38 @@ static void print_put(const json_t *reply)
     cli_line("%s/... has the repositories of %s, in this order", cli_text(reply, "name"), members);
 }
 
-static const struct cli_option put_options[] = {
-    CLI_OPTION("--members", given.members),
-    CLI_OPTION("--claims", given.claims),
-    CLI_OPTION("--push", given.push),
-    {0},
-};
-
-static int run_put(const struct cli_args *args)
+static int prepare(struct setting_call *call)
 {
-    struct cli_call call = {.method = "PUT",
-                            .path = CLI_PATH("/api/v1/virtuals/%s", args->items[0])};
-    int code = cli_fetch_or_new(args->client, call.path, &call.body);
+    static const struct edit_member members[] = {
+        {"member", "members", .list = &given.members, .is_needed = true},
+        {"claim", "claims", .list = &given.claims},
+        {"push", "push", &given.push},
+        {0},
+    };
+    json_t *body;
+    int code;
 
-    if (code != CLI_OK) {
-        return code;
+    if (call->verb == SETTING_DELETE) {
+        call->change.call.timeout_ms = REMOTE_LONG_MS;
+        edit_done(call, "%s %s; its members stay.",
+                  call->args->spelling == CLI_NEW ? "Deleted the virtual repository" : "removed",
+                  call->name);
+        return CLI_OK;
     }
-    if (given.members == NULL && json_object_get(call.body, "members") == NULL) {
-        json_decref(call.body);
+    body = edit_keep(call);
+    json_object_set_new(body, "claims", claims_as_list(json_object_get(call->current, "claims")));
+    if (given.old_members != NULL) {
+        json_object_set_new(body, "members", split(given.old_members));
+    }
+    code = edit_apply(call, members);
+    if (code == CLI_OK && json_object_get(body, "members") == NULL) {
         return cli_fail(CLI_USAGE, "a new virtual repository needs --members A,B,C");
     }
-    code = set_options(call.body);
-    if (code != CLI_OK) {
-        json_decref(call.body);
-        return code;
-    }
-    return cli_show(args->client, &call, print_put, NULL);
+    call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
+    return code != CLI_OK ? code : write_claims(body, call->current);
 }
 
-/* --- list, show, remove ----------------------------------------------------------------------- */
+/* --- showing ---------------------------------------------------------------------------------- */
 
 static const struct cli_column virtual_columns[] = {
     {"VIRTUAL", "name"},
@@ -171,45 +170,27 @@ static void print_virtuals(const json_t *reply)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/virtuals", print_virtuals);
+    return cli_get(args->client, PATH, print_virtuals);
 }
 
 static void print_virtual(const json_t *reply)
 {
-    struct cli_table table;
     const char *member;
     json_t *list, *claim;
     size_t i;
 
-    cli_table_open(&table, virtual_columns);
-    cli_table_row(&table, virtual_columns, reply);
-    cli_table_print(&table);
+    cli_fields_print(virtual_columns, reply);
     json_object_foreach(json_object_get(reply, "claims"), member, list)
     {
         json_array_foreach(list, i, claim)
         {
-            cli_line("%s claims %s", member, json_string_value(claim));
+            cli_line("%s claims %s", member,
+                     json_is_string(claim) ? json_string_value(claim) : "?");
         }
     }
 }
 
-#define ONE_VIRTUAL {1, 1, "name one virtual repository", remote_is_name}
-
-static int run_show(const struct cli_args *args)
-{
-    return cli_get(args->client, CLI_PATH("/api/v1/virtuals/%s", args->items[0]), print_virtual);
-}
-
-static int run_remove(const struct cli_args *args)
-{
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/virtuals/%s", args->items[0]),
-                                  .timeout_ms = REMOTE_LONG_MS};
-
-    return cli_send_and_say(args->client, &call, "removed %s; its members stay", args->items[0]);
-}
-
-/* --- explain ---------------------------------------------------------------------------------- */
+/* --- why -------------------------------------------------------------------------------------- */
 
 static void print_explanation(const json_t *reply)
 {
@@ -222,6 +203,10 @@ static void print_explanation(const json_t *reply)
     };
     const char *repository = cli_text(reply, "repository");
 
+    if (cli_is_quiet()) {
+        cli_line("%s", repository);
+        return;
+    }
     cli_line("%s is %s: %s", cli_text(reply, "name"),
              repository[0] != '\0' ? repository : "nowhere", cli_text(reply, "because"));
     cli_table_list(columns, json_object_get(reply, "members"));
@@ -235,36 +220,91 @@ static bool is_virtual_name(const char *text)
            text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789._-/")] == '\0';
 }
 
-static int run_explain(const struct cli_args *args)
+static int run_why(const struct cli_args *args)
 {
     const char *name = args->items[0];
     int slash = (int)strcspn(name, "/");
 
-    return cli_get(
-        args->client,
-        CLI_PATH("/api/v1/virtuals/%.*s/explain?repository=%s", slash, name, name + slash + 1),
-        print_explanation);
+    return cli_get(args->client,
+                   CLI_PATH(PATH "/%.*s/explain?repository=%s", slash, name, name + slash + 1),
+                   print_explanation);
 }
 
+/* --- the commands ----------------------------------------------------------------------------- */
+
+static const struct cli_setting virtual = {"virtual", PATH, .prepare = prepare,
+                                           .print = print_virtual};
+
+#define ONE_VIRTUAL {1, 1, "name one virtual repository", remote_is_name}
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--member", given.members.all),
+    CLI_OPTION("--claim", given.claims.all),
+    CLI_OPTION("--push", given.push),
+    {0},
+};
+static const struct cli_option update_options[] = {
+    CLI_OPTION("--member", given.members.all),
+    EDIT_LIST_OPTIONS("member", given.members),
+    EDIT_LIST_OPTIONS("claim", given.claims),
+    CLI_OPTION("--push", given.push),
+    EDIT_UNSET_OPTION,
+    {0},
+};
+static const struct cli_option put_options[] = {
+    CLI_OPTION("--members", given.old_members),
+    CLI_OPTION("--claims", given.old_claims),
+    CLI_OPTION("--push", given.push),
+    {0},
+};
+static const struct cli_action why = {
+    run_why,
+    {1, 1, "name a repository by its virtual name, such as all/acme/web", is_virtual_name}};
+
 const struct cli_command cli_virtual_commands[] = {
-    {"virtual put", CLI_KEPT, "serve the repositories of several members under one name", put_usage,
-     CLI_ACTION(run_put, {1, 1, "name one virtual repository, and its --members", remote_is_name},
-                put_options)},
     {"virtual list", CLI_KEPT, "list the virtual repositories",
-     "Usage: caisson virtual list [-o json] [CLIENT OPTIONS]\n\nExample:\n  caisson virtual list\n",
-     CLI_ACTION(run_list)},
+     "Usage: caisson virtual list\n\nExample:\n  caisson virtual list\n", CLI_ACTION(run_list)},
     {"virtual show", CLI_KEPT, "show the members and claims of a virtual repository",
-     "Usage: caisson virtual show NAME [-o json] [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson virtual show all\n",
-     CLI_ACTION(run_show, ONE_VIRTUAL)},
-    {"virtual remove", CLI_KEPT, "remove a virtual repository; its members stay",
-     "Usage: caisson virtual remove NAME [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson virtual remove all\n",
-     CLI_ACTION(run_remove, ONE_VIRTUAL)},
-    {"virtual explain", CLI_KEPT, "show which member a name belongs to, and why",
-     "Usage: caisson virtual explain NAME/REPOSITORY [-o json] [CLIENT OPTIONS]\n\nExample:\n"
-     "  caisson virtual explain all/library/nginx\n",
-     CLI_ACTION(run_explain, {1, 1, "name a repository by its virtual name, such as all/acme/web",
-                              is_virtual_name})},
+     "Usage: caisson virtual show NAME\n\nExample:\n  caisson virtual show all\n",
+     CLI_SETTING_SHOW(virtual, ONE_VIRTUAL)},
+    {"virtual create", CLI_NEW, "serve the repositories of several members as one name",
+     "Usage: caisson virtual create NAME --member MEMBER... [OPTIONS]\n"
+     "\n"
+     "  --member MEMBER          a remote, or the first part of repository names;\n"
+     "                           repeat it in their order, local ones before remotes\n"
+     "  --claim MEMBER=PATTERN   names that always belong to this member, even if\n"
+     "                           others have them; may be repeated\n"
+     "  --push MEMBER            where pushes to NAME/... go; default: refused\n"
+     "\n"
+     "NAME/acme/web is then MEMBER/acme/web of the first member that has it.\n"
+     "\n"
+     "Example:\n"
+     "  caisson virtual create all --member apps --member hub --claim 'apps=acme/**'\n",
+     CLI_SETTING(create, virtual, ONE_VIRTUAL, create_options)},
+    {"virtual update", CLI_NEW, "change the members or claims of a virtual repository",
+     "Usage: caisson virtual update NAME [OPTIONS]\n"
+     "\n"
+     "  --add-member MEMBER             add one at the end\n"
+     "  --remove-member MEMBER          remove one, with its claims\n"
+     "  --member MEMBER                 for a new order: repeat it for all members\n"
+     "  --add-claim MEMBER=PATTERN      names that always belong to this member\n"
+     "  --remove-claim MEMBER=PATTERN   remove such a claim\n"
+     "  --push MEMBER                   where pushes to NAME/... go\n"
+     "  --unset NAME                    push: refuse pushes; claim: remove all claims\n"
+     "\n"
+     "Example:\n  caisson virtual update all --add-claim base=library/nginx\n",
+     CLI_SETTING(update, virtual, ONE_VIRTUAL, update_options)},
+    {"virtual delete", CLI_NEW, "delete a virtual repository; its members stay",
+     "Usage: caisson virtual delete NAME\n\nExample:\n  caisson virtual delete all\n",
+     CLI_SETTING(delete, virtual, ONE_VIRTUAL)},
+    {"virtual why", CLI_NEW, "show which member a name belongs to, and why",
+     "Usage: caisson virtual why NAME/REPOSITORY\n\nExample:\n"
+     "  caisson virtual why all/library/nginx\n",
+     &why},
+    CLI_OLD_SPELLING("virtual put", "virtual create", "",
+                     CLI_SETTING(put, virtual, ONE_VIRTUAL, put_options)),
+    CLI_OLD_SPELLING("virtual remove", "virtual delete", "",
+                     CLI_SETTING(delete, virtual, ONE_VIRTUAL)),
+    CLI_OLD_SPELLING("virtual explain", "virtual why", "", &why),
     {0},
 };

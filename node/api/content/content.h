@@ -11,6 +11,7 @@
  *   GET  /api/v1/scrub            of this node: the pass under way, the one before it,
  *                                 the findings
  *   POST /api/v1/scrub            {"bytes_per_second"}: begin a pass here now; 202
+ *   both with /{node}             the same at that node; POST takes ?bytes_per_second=
  *   GET  /api/v1/blobs/{digest}   size, state, holders, members that should hold it, uses.
  *                                 missing: members without their copy; holders that do not "belong"
  *                                 drop it once none is missing

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/text/document.h"
+#include "node/api/cluster/cluster.h"
 #include "node/api/operation.h"
 #include "node/content/upkeep/scrub.h"
 #include "node/content/upkeep/upkeep.h"
@@ -13,6 +14,7 @@
 #include "node/core/worker.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/forward.h"
 #include "node/http/handler/lost.h"
 #include "node/http/response.h"
 #include "promotion/view.h"
@@ -104,6 +106,44 @@ static enum error scrub_post(struct api_call *call)
         call->answer = scrub_json(call->worker);
     }
     return error;
+}
+
+static void scrub_here(struct exchange *exchange)
+{
+    struct bytes text;
+    uint64_t rate = 0; /* No limit. */
+
+    if (exchange_method(exchange) == HTTP_GET_) {
+        get_scrub(exchange);
+    } else if (exchange_query(exchange, "bytes_per_second", 0, &text) &&
+               (bytes_to_uint(text, &rate) != OK || rate > INT64_MAX)) {
+        exchange_fail(exchange, ERROR_INVALID,
+                      &(struct reason){"bytes_per_second is a whole number"});
+    } else {
+        scrub_start(exchange_worker(exchange)->upkeep->scrub, rate);
+        exchange_answer_json(exchange, 202, scrub_json(exchange_worker(exchange)));
+    }
+}
+
+/* The node is in the path, since an older version would ignore it in the query. */
+static void scrub_at_node(struct exchange *exchange)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct member_record member;
+    struct catalog_txn txn;
+    uint64_t id;
+
+    catalog_read(worker->catalog, &txn);
+    id = member_find(&txn, exchange_parameter(exchange, "node"), &member) ? member.id : 0;
+    catalog_read_end(&txn);
+    if (id == peers_self(worker->peers)) {
+        scrub_here(exchange);
+    } else if (id == 0 || exchange_is_internal(exchange)) {
+        exchange_fail(exchange, ERROR_NOT_FOUND,
+                      &(struct reason){"there is no such node: see `caisson node list`"});
+    } else {
+        proxy_to_member(exchange, id);
+    }
 }
 
 /* --- one blob -------------------------------------------------------------------------------- */
@@ -232,6 +272,7 @@ const struct route routes_storage[] = {
     ROUTE(HTTP_GET_, "/api/v1/scrub", ACCESS_ADMIN, get_scrub),
     API_ROUTE(HTTP_POST_, "/api/v1/scrub", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,
               .change = scrub_post, .status = 202),
+    ROUTE(HTTP_GET_ | HTTP_POST_, "/api/v1/scrub/{node}", ACCESS_ADMIN, scrub_at_node),
     API_ROUTE(HTTP_GET_, "/api/v1/blobs/{digest}", ACCESS_ADMIN, .view = blob_get),
     API_ROUTE(HTTP_GET_, "/api/v1/lost", ACCESS_ADMIN, .view = lost_get, .is_local = true),
     {0},

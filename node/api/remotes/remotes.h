@@ -12,7 +12,7 @@
  *   GET    /api/v1/remotes/{remote}          REMOTE: its settings (node/api/remotes/settings.h) and
  *                                            "state": {"bytes", "tags", "anonymous", "up",
  *                                            "trouble", "limit_remaining", "answered", "frozen":
- *                                            {"since", "by", "reason"}, "ending"}
+ *                                            {"since", "by", "reason"}, "ending", "barred"}
  *   both with ?nodes=all                     "up" to "answered" from all nodes instead of
  *                                            this one (node/api/remotes/health.h)
  *   PUT    /api/v1/remotes/{remote}          settings; 200 with the REMOTE

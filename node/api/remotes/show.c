@@ -1,4 +1,5 @@
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -11,11 +12,14 @@
 #include "node/api/remotes/settings.h"
 #include "node/core/config.h"
 #include "node/core/log_time.h"
+#include "node/core/peers/outbound.h"
+#include "node/core/peers/outbound_rules.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
+#include "node/remotes/upstream/location.h"
 #include "promotion/view.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/cached/blocked.h"
@@ -49,6 +53,37 @@ static bool is_public(struct worker *worker, struct catalog_txn *txn, struct byt
     return access_view_may(&view, ACTION_PULL, bytes_of_string(repository));
 }
 
+/* The real check opens a transaction, and the caller has one open. */
+static bool is_never_own(void *data, const struct sockaddr *address)
+{
+    (void)data;
+    (void)address;
+    return false;
+}
+
+/* Why this node would refuse to connect to the upstream; NULL if it would not, or if only a lookup
+ * of its name can tell. */
+static json_t *barred_json(struct worker *worker, const char *upstream)
+{
+    char host[LOCATION_HOST_MAX], with_port[LOCATION_HOST_MAX + 8];
+    struct sockaddr_storage address;
+    struct outbound_rules rules;
+    struct reason why;
+
+    location_host(upstream, host);
+    snprintf(with_port, sizeof with_port, "%s:%d", host,
+             strncmp(upstream, "https:", 6) == 0 ? 443 : 80);
+    if (address_parse(host, &address, &why) != OK &&
+        address_parse(with_port, &address, &why) != OK) {
+        return NULL;
+    }
+    outbound_rules_remotes(worker->self->config, worker->catalog, &rules);
+    rules.is_own = is_never_own;
+    return outbound_judge(&rules, (const struct sockaddr *)&address, &why) == OK
+               ? NULL
+               : json_string(why.text);
+}
+
 static json_t *state_json(struct worker *worker, struct catalog_txn *txn,
                           const struct remote_record *remote, const json_t *health)
 {
@@ -75,8 +110,13 @@ static json_t *remote_json(struct worker *worker, struct catalog_txn *txn,
                            const struct remote_record *remote, const json_t *health)
 {
     json_t *object = remote_body_write(remote);
+    json_t *state = state_json(worker, txn, remote, health);
+    const char *upstream = json_member_string(object, "upstream");
 
-    json_object_set_new(object, "state", state_json(worker, txn, remote, health));
+    if (upstream != NULL) {
+        json_object_set_new(state, "barred", barred_json(worker, upstream));
+    }
+    json_object_set_new(object, "state", state);
     return object;
 }
 

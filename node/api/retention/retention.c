@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pool.h"
@@ -22,6 +23,9 @@
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/deleted.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/repositories/resolution.h"
@@ -53,7 +57,7 @@ static enum error rule_list(struct api_call *call)
     return OK;
 }
 
-/* With exact times, since rule_json() rounds for people. */
+/* With each time in one unit, as in other files. */
 json_t *retention_rules_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
@@ -251,6 +255,19 @@ static enum error preview_read(struct api_call *call)
     return OK;
 }
 
+/* ?without=NAME: as if that rule were deleted, which a draft without repositories stands for. */
+static enum error without_read(struct api_call *call)
+{
+    struct previewing *previewing = call->state;
+    struct bytes name = api_query(call, "without");
+
+    if (name.size > 0) {
+        previewing->draft.rule.name = name;
+        previewing->preview.draft = &previewing->draft.rule;
+    }
+    return preview_read(call);
+}
+
 static enum error draft_read(struct api_call *call)
 {
     struct previewing *previewing = call->state;
@@ -297,6 +314,40 @@ struct explanation {
     enum error error;
 };
 
+/* For a tag that is missing: if it was there once, its end and the way back. */
+static void explain_removal(struct catalog_txn *txn, struct explanation *explanation)
+{
+    struct bytes repository = explanation->repository, tag = explanation->tag;
+    struct reason *why = &explanation->answer.why;
+    struct tag_interval last;
+
+    (void)fail(why, explanation->error, BYTES_FMT " has no tag " BYTES_FMT, BYTES_ARG(repository),
+               BYTES_ARG(tag));
+    INTERVAL_FOR_EACH_BACK (last, txn, repository, tag, 1) {
+        struct bytes by = last.to_actor, rules = BYTES_LITERAL("retention/");
+        bool is_by_rule = bytes_starts_with(by, rules);
+        struct manifest_record manifest;
+        struct deleted_manifest deleted;
+        char time[CLOCK_TEXT_MAX];
+        struct reason way = {"its image is gone, too"};
+
+        if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
+            catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
+            (void)fail(&way, explanation->error,
+                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` brings it back",
+                       BYTES_ARG(repository), BYTES_ARG(tag));
+        }
+        by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
+             : bytes_equal_string(by, "retention") ? BYTES_LITERAL("its expiry")
+                                                   : by;
+        clock_format(last.to_ms, time);
+        (void)fail(why, explanation->error,
+                   BYTES_FMT " has no tag " BYTES_FMT ": %s" BYTES_FMT " removed it at %s; %s",
+                   BYTES_ARG(repository), BYTES_ARG(tag), is_by_rule ? "the rule " : "",
+                   BYTES_ARG(by), time, way.text);
+    }
+}
+
 static void explain_run(struct pool_work *work)
 {
     struct explanation *explanation = container_of(work, struct explanation, work);
@@ -305,6 +356,9 @@ static void explain_run(struct pool_work *work)
     catalog_read(exchange_worker(explanation->exchange)->catalog, &txn);
     explanation->error = sweep_explain(&txn, explanation->repository, explanation->tag,
                                        explanation->now_ms, &explanation->answer);
+    if (explanation->error != OK) {
+        explain_removal(&txn, explanation);
+    }
     catalog_read_end(&txn);
 }
 
@@ -316,11 +370,7 @@ static void explain_done(struct pool_work *work)
     struct retainer *retainer = exchange_worker(exchange)->upkeep->retainer;
 
     if (explanation->error != OK) {
-        struct reason why;
-
-        (void)fail(&why, explanation->error, BYTES_FMT " has no tag " BYTES_FMT,
-                   BYTES_ARG(explanation->repository), BYTES_ARG(explanation->tag));
-        exchange_fail(exchange, explanation->error, &why);
+        exchange_fail(exchange, explanation->error, &answer->why);
     } else {
         exchange_answer_json(
             exchange, 200,
@@ -366,7 +416,7 @@ const struct route routes_retention[] = {
               .reads_first = true, .state_size = sizeof(struct previewing)),
     API_ROUTE(HTTP_DELETE_, "/api/v1/retention/{retention}", ACCESS_ADMIN,
               .change = retention_rule_delete),
-    API_ROUTE(HTTP_GET_, "/api/v1/retention-preview", ACCESS_ADMIN, .view = preview_read,
+    API_ROUTE(HTTP_GET_, "/api/v1/retention-preview", ACCESS_ADMIN, .view = without_read,
               .then = list_removals, .state_size = sizeof(struct previewing)),
     API_ROUTE(HTTP_POST_, "/api/v1/retention-preview", ACCESS_ADMIN, .body = API_BODY_JSON,
               .view = draft_read, .then = list_removals, .state_size = sizeof(struct previewing),

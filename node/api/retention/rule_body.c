@@ -227,12 +227,18 @@ static json_t *list_json(struct bytes packed)
     return list;
 }
 
+/* Never rounded: a client may change one member of the rule, and put the others back. */
 static void add_time(json_t *object, const char *key, uint64_t ms)
 {
     char text[DURATION_TEXT_MAX];
+    struct reason why;
+    uint64_t shown;
 
     if (ms > 0) {
         duration_format(ms, text);
+        if (duration_parse(bytes_of_string(text), &shown, &why) != OK || shown != ms) {
+            duration_format_exact(ms, text);
+        }
         json_object_set_new(object, key, json_string(text));
     }
 }

@@ -19,7 +19,7 @@ bool goes_to_leader(struct exchange *exchange)
     if (status.leader == 0) {
         exchange_fail(exchange, ERROR_UNAVAILABLE, &(struct reason){"there is no leader now"});
     } else {
-        proxy_to_leader(exchange, status.leader);
+        proxy_to_member(exchange, status.leader);
     }
     return true;
 }

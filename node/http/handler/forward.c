@@ -195,9 +195,9 @@ static struct proxy *proxy_open_same(struct exchange *exchange, uint64_t member)
     return proxy;
 }
 
-void proxy_to_leader(struct exchange *exchange, uint64_t leader)
+void proxy_to_member(struct exchange *exchange, uint64_t member)
 {
-    struct proxy *proxy = proxy_open_same(exchange, leader);
+    struct proxy *proxy = proxy_open_same(exchange, member);
 
     peer_request_start(exchange_worker(exchange)->peers, &proxy->request);
 }

@@ -17,8 +17,8 @@ struct exchange;
 
 void proxy_to_owner(struct exchange *exchange, uint64_t owner);
 /* The same for a request without a body that is not an upload. Does not wait for a restarting
- * leader, since another one takes over. */
-void proxy_to_leader(struct exchange *exchange, uint64_t leader);
+ * member: if it was the leader, another one takes over. */
+void proxy_to_member(struct exchange *exchange, uint64_t member);
 /* The same for a request without a body, with another target between members. header is sent unless
  * value is empty. */
 void proxy_to_target(struct exchange *exchange, uint64_t member, const char *target,

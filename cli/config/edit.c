@@ -1,0 +1,263 @@
+#include "cli/config/edit.h"
+
+#include "base/bytes.h"
+#include "base/text/byte_size.h"
+#include "base/text/duration.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+#include "store/catalog/name.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SENTENCE_MAX 1024
+
+struct cli_list edit_unset;
+
+/* --- values ----------------------------------------------------------------------------------- */
+
+/* The object that has the member; it is made if it is missing. */
+static json_t *place_of(json_t *body, const struct edit_member *member)
+{
+    if (member->in == NULL) {
+        return body;
+    }
+    if (!json_is_object(json_object_get(body, member->in))) {
+        json_object_set_new(body, member->in, json_object());
+    }
+    return json_object_get(body, member->in);
+}
+
+/* NULL: why says what is wrong. */
+static json_t *value_read(enum edit_type type, const char *text, struct reason *why)
+{
+    bool is_yes = strcmp(text, "yes") == 0 || strcmp(text, "true") == 0;
+    uint64_t number = 0;
+
+    switch (type) {
+    case EDIT_NUMBER:
+        (void)fail(why, ERROR_INVALID, "'%.60s' is no whole number", text);
+        return bytes_to_uint(bytes_of_string(text), &number) == OK && number <= INT64_MAX
+                   ? json_integer((json_int_t)number)
+                   : NULL;
+    case EDIT_SIZE:
+        return byte_size_parse(bytes_of_string(text), INT64_MAX, &number, why) == OK
+                   ? json_integer((json_int_t)number)
+                   : NULL;
+    case EDIT_YES_NO:
+        (void)fail(why, ERROR_INVALID, "say yes or no, not '%.60s'", text);
+        return is_yes || strcmp(text, "no") == 0 || strcmp(text, "false") == 0
+                   ? json_boolean(is_yes)
+                   : NULL;
+    case EDIT_TEXT:
+        break;
+    }
+    (void)fail(why, ERROR_INVALID, "it is not UTF-8");
+    return json_string(text);
+}
+
+static int set_value(json_t *place, const struct edit_member *member)
+{
+    struct reason why;
+    json_t *value = member->flag != NULL ? json_true()
+                                         : value_read(member->type, *member->value, &why);
+
+    if (value == NULL) {
+        return cli_fail(CLI_USAGE, "--%s: %s", member->option, why.text);
+    }
+    json_object_set_new(place, member->key, value);
+    return CLI_OK;
+}
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+/* The size of the list if it lacks the text. */
+static size_t index_of(const json_t *list, const char *text)
+{
+    size_t i = 0;
+
+    while (i < json_array_size(list) &&
+           (!json_is_string(json_array_get(list, i)) ||
+            strcmp(json_string_value(json_array_get(list, i)), text) != 0)) {
+        i++;
+    }
+    return i;
+}
+
+static int add_items(json_t *list, const struct cli_list *items, const char *option)
+{
+    for (size_t i = 0; i < items->n; i++) {
+        if (index_of(list, items->items[i]) == json_array_size(list) &&
+            json_array_append_new(list, json_string(items->items[i])) != 0) {
+            return cli_fail(CLI_USAGE, "--%s: it is not UTF-8", option);
+        }
+    }
+    return CLI_OK;
+}
+
+static int set_list(json_t *place, const struct edit_member *member)
+{
+    const struct edit_list *given = member->list;
+    json_t *list = json_object_get(place, member->key);
+    int code;
+
+    if (given->all.n > 0 || !json_is_array(list)) {
+        list = json_array();
+        json_object_set_new(place, member->key, list);
+    }
+    code = add_items(list, &given->all, member->option);
+    for (size_t i = 0; i < given->removed.n && code == CLI_OK; i++) {
+        if (json_array_remove(list, index_of(list, given->removed.items[i])) != 0) {
+            code = cli_fail(CLI_USAGE, "--remove-%s: '%s' is not in the list", member->option,
+                            given->removed.items[i]);
+        }
+    }
+    return code != CLI_OK ? code : add_items(list, &given->added, member->option);
+}
+
+/* --- all options ------------------------------------------------------------------------------ */
+
+static bool is_given(const struct edit_member *member)
+{
+    const struct edit_list *list = member->list;
+
+    return list != NULL           ? list->all.n + list->added.n + list->removed.n > 0
+           : member->flag != NULL ? *member->flag
+                                  : *member->value != NULL;
+}
+
+static int unset(json_t *body, const struct edit_member *members, const char *option)
+{
+    char names[SENTENCE_MAX] = "";
+
+    for (const struct edit_member *member = members; member->option != NULL; member++) {
+        size_t used = strlen(names);
+
+        if (member->is_needed || member->is_fixed) {
+            continue;
+        }
+        if (strcmp(member->option, option) == 0) {
+            json_object_del(place_of(body, member), member->key);
+            return CLI_OK;
+        }
+        snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", member->option);
+    }
+    return cli_fail(CLI_USAGE, "--unset takes one of %s, not '%s'", names, option);
+}
+
+json_t *edit_keep(struct setting_call *call)
+{
+    json_t *copy = json_deep_copy(call->current);
+
+    json_object_update(call->change.call.body, copy);
+    json_decref(copy);
+    return call->change.call.body;
+}
+
+int edit_apply(struct setting_call *call, const struct edit_member *members)
+{
+    const char *noun = call->args->setting->noun;
+    json_t *body = call->change.call.body;
+    bool names_any = edit_unset.n > 0;
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < edit_unset.n && code == CLI_OK; i++) {
+        code = unset(body, members, edit_unset.items[i]);
+    }
+    for (const struct edit_member *one = members; one->option != NULL && code == CLI_OK; one++) {
+        if (is_given(one)) {
+            names_any = true;
+            code = (one->list != NULL ? set_list : set_value)(place_of(body, one), one);
+        } else if (one->is_needed && call->verb == SETTING_CREATE) {
+            code = cli_fail(CLI_USAGE, "--%s is needed: see `caisson %s create --help`",
+                            one->option, noun);
+        }
+    }
+    return code == CLI_OK && !names_any && call->verb == SETTING_UPDATE
+               ? cli_fail(CLI_USAGE, "name what to change: see `caisson %s update --help`", noun)
+               : code;
+}
+
+/* --- the request ------------------------------------------------------------------------------ */
+
+int edit_by_pattern(struct setting_call *call)
+{
+    const char *path = call->args->setting->path, *name = call->name;
+    json_t *body = call->change.call.body;
+
+    /* The only special character of a pattern is '*', which needs no encoding in a query. */
+    if (body == NULL ? !cli_is_plain(name, "*/", NAME_MAX_SIZE)
+                     : name[0] != '\0' &&
+                           json_object_set_new(body, "repositories", json_string(name)) != 0) {
+        return cli_fail(CLI_USAGE, "name a pattern of repositories such as dev/**");
+    }
+    call->change.call.path = body == NULL ? cli_path(call->path, "%s?repositories=%s", path, name)
+                                          : path;
+    return CLI_OK;
+}
+
+void edit_done(struct setting_call *call, const char *format, ...)
+{
+    static char done[SENTENCE_MAX];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(done, sizeof done, format, arguments);
+    va_end(arguments);
+    call->change.done = done;
+}
+
+void edit_warn(struct setting_call *call, const char *format, ...)
+{
+    va_list arguments;
+
+    if (call->change.warnings == NULL) {
+        call->change.warnings = json_array();
+    }
+    va_start(arguments, format);
+    json_array_append_new(call->change.warnings, json_vsprintf(format, arguments));
+    va_end(arguments);
+    call->change.asks_if_removing = false;
+}
+
+void edit_warn_of_size(struct setting_call *call, const json_t *before, const json_t *after,
+                       int64_t used)
+{
+    int64_t limit = json_integer_value(after);
+
+    if (json_is_integer(after) && limit < used &&
+        (!json_is_integer(before) || limit < json_integer_value(before))) {
+        edit_warn(call, "%s holds %s: the least recently used images go until %s are left",
+                  call->name, CLI_SIZE((uint64_t)used), CLI_SIZE((uint64_t)limit));
+    }
+}
+
+void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t after)
+{
+    if (after < before) {
+        edit_warn(call,
+                  "content is then on %" PRId64 " node%s in place of %" PRId64
+                  ": the other copies are deleted",
+                  after, cli_plural(after), before);
+    }
+}
+
+static uint64_t duration_of(const char *text)
+{
+    uint64_t ms = UINT64_MAX;
+    struct reason why;
+
+    return text != NULL &&
+                   duration_parse_as(bytes_of_string(text), DURATION_OR_ZERO, &ms, &why) == OK
+               ? ms
+               : UINT64_MAX;
+}
+
+bool edit_is_shorter(const char *after, const char *before)
+{
+    return duration_of(after) < duration_of(before);
+}

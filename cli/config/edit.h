@@ -1,0 +1,78 @@
+#ifndef CLI_CONFIG_EDIT_H
+#define CLI_CONFIG_EDIT_H
+
+#include "base/error.h"
+#include "cli/cli.h"
+#include "cli/config/setting.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Parts for the `prepare` step of a setting (cli/config/setting.h): options that set members of the
+ * request's body, and warnings of what the change would cost. */
+
+/* --- options ---------------------------------------------------------------------------------- */
+
+/* The values of --X, --add-X and --remove-X. */
+struct edit_list {
+    struct cli_list all, added, removed;
+};
+
+/* The options of `update` for such a list. */
+#define EDIT_LIST_OPTIONS(name, list)                                                              \
+    CLI_OPTION("--add-" name, (list).added), CLI_OPTION("--remove-" name, (list).removed)
+
+/* The option of `update` that takes a member away: --unset bytes. */
+extern struct cli_list edit_unset;
+#define EDIT_UNSET_OPTION CLI_OPTION("--unset", edit_unset)
+
+enum edit_type {
+    EDIT_TEXT,   /* Also durations, which the server reads. */
+    EDIT_NUMBER, /* Whole, and not negative. */
+    EDIT_SIZE,
+    EDIT_YES_NO,
+};
+
+/* A member of the body, and the variable of its option: one of value, flag and list. Tables end
+ * with a row of zeros. */
+struct edit_member {
+    const char *option; /* Without its dashes. */
+    const char *key;
+    const char *const *value;
+    enum edit_type type; /* Of value. */
+    const bool *flag;
+    const struct edit_list *list;
+    const char *in; /* The key belongs to this member of the body. */
+    bool is_needed; /* `create` must name it, and --unset cannot. */
+    bool is_fixed;  /* --unset cannot name it. */
+};
+
+/* Copy the present settings, if there are any, into the body, and return that. */
+json_t *edit_keep(struct setting_call *call);
+/* Change the body as the options say. CLI_USAGE after a message: also for an `update` that names
+ * nothing, and for removing what is not in a list. */
+int edit_apply(struct setting_call *call, const struct edit_member *members) MUST_USE;
+
+/* --- the request ------------------------------------------------------------------------------ */
+
+/* For settings whose name is a pattern of repositories, which stands in the body or the query.
+ * CLI_USAGE after a message. */
+int edit_by_pattern(struct setting_call *call) MUST_USE;
+/* Replace the sentence for a success. */
+void edit_done(struct setting_call *call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Add a warning, and have the question asked. */
+void edit_warn(struct setting_call *call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Warn if images would go because the limit is new or lower, and below what is used. before and
+ * after: sizes; anything else is no limit. */
+void edit_warn_of_size(struct setting_call *call, const json_t *before, const json_t *after,
+                       int64_t used);
+/* Warn if after is less than before. */
+void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t after);
+/* Of two durations; NULL and all that is no duration count as forever. */
+bool edit_is_shorter(const char *after, const char *before);
+
+#endif

@@ -1,0 +1,187 @@
+/* `caisson replication`: how many nodes store each blob, in the cluster and for patterns. */
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "store/catalog/name.h"
+
+#define PATH "/api/v1/settings"
+
+static struct {
+    const char *glob, *copies, *quorum;
+    bool is_forced;
+} given;
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+/* The whole answer is the cluster's own setting: its "repositories" are no text. */
+static const struct cli_column columns[] = {
+    {"REPOSITORIES", "repositories", .blank = "(all others)"},
+    {"COPIES", "copies", cli_cell_number},
+    {"WRITE QUORUM", "write_quorum", cli_cell_number},
+    {0},
+};
+
+static void print_notice(const json_t *body)
+{
+    if (json_member_string(body, "notice") != NULL && !cli_is_quiet()) {
+        cli_line("Note: %s", cli_text(body, "notice"));
+    }
+}
+
+static void print_all(const json_t *body)
+{
+    const json_t *list = json_object_get(body, "repositories");
+    struct cli_table table;
+
+    cli_table_open(&table, columns);
+    if (!cli_is_quiet()) {
+        cli_table_row(&table, columns, body);
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        cli_table_row(&table, columns, json_array_get(list, i));
+    }
+    cli_table_print(&table);
+    print_notice(body);
+}
+
+static void print_one(const json_t *setting)
+{
+    cli_fields_print(columns, setting);
+    print_notice(setting);
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, PATH, print_all);
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+/* The copies that the name of the last find() has without a setting of its own. */
+static int64_t inherited;
+
+static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
+{
+    struct cli_reply reply;
+    int code = cli_send(client, &(struct cli_call){.method = "GET", .path = PATH}, &reply);
+    size_t longest = 0, i;
+    json_t *one;
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    *seen = reply.index;
+    *out = name[0] == '\0' ? json_incref(reply.body) : NULL;
+    inherited = json_member_int(reply.body, "copies", 0);
+    json_array_foreach(json_object_get(reply.body, "repositories"), i, one)
+    {
+        struct bytes glob = json_member_bytes(one, "repositories");
+
+        if (*out == NULL && bytes_equal_string(glob, name)) {
+            *out = json_incref(one);
+        } else if (glob.size > longest && repository_glob_match(glob, bytes_of_string(name))) {
+            longest = glob.size;
+            inherited = json_member_int(one, "copies", 0);
+        }
+    }
+    cli_reply_release(&reply);
+    return CLI_OK;
+}
+
+static void print_set(const json_t *body)
+{
+    cli_line("set");
+    print_notice(body);
+}
+
+/* The server keeps what a request leaves out. */
+static int prepare(struct setting_call *call)
+{
+    static const struct edit_member members[] = {
+        {"copies", "copies", &given.copies, EDIT_NUMBER, .is_needed = true},
+        {"write-quorum", "write_quorum", &given.quorum, EDIT_NUMBER},
+        {0},
+    };
+    int64_t before = json_member_int(call->current, "copies", inherited);
+    json_t *body = call->change.call.body;
+    int code = edit_by_pattern(call);
+
+    if (code != CLI_OK || call->verb == SETTING_DELETE) {
+        edit_warn_of_copies(call, before, inherited);
+        return code;
+    }
+    code = edit_apply(call, members);
+    cli_add_force(body, given.is_forced);
+    edit_warn_of_copies(call, before, json_member_int(body, "copies", before));
+    call->change.print = call->verb == SETTING_PUT ? print_set : NULL;
+    return code;
+}
+
+static const struct cli_setting replication = {"replication", PATH, .find = find,
+                                               .prepare = prepare, .print = print_one};
+
+static int run_set(const struct cli_args *args)
+{
+    return given.copies == NULL && given.quorum == NULL
+               ? cli_usage(args)
+               : cli_setting_change(args, SETTING_PUT, given.glob != NULL ? given.glob : "", NULL);
+}
+
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--copies", given.copies), CLI_OPTION("--write-quorum", given.quorum),              \
+        CLI_OPTION("--force", given.is_forced)
+#define OPTIONS_HELP                                                                               \
+    "  --copies N         nodes that hold the content\n"                                           \
+    "  --write-quorum N   durable copies before a push is answered\n"                              \
+    "  --force            accept a write quorum above the number of nodes that are up\n"
+#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'scratch/**'"}
+#define ONE_OR_NONE {0, 1, "name one pattern of repositories, or none for the cluster"}
+
+static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option set_options[] = {
+    OPTIONS, CLI_OPTION("--repositories", given.glob), {0}};
+
+const struct cli_command cli_replication_commands[] = {
+    {"replication list", CLI_NEW, "list how many nodes store each blob",
+     "Usage: caisson replication list\n\nExample:\n  caisson replication list\n",
+     CLI_ACTION(run_list)},
+    {"replication show", CLI_NEW, "show the copies of a pattern, or of the cluster",
+     "Usage: caisson replication show [PATTERN]\n\nExample:\n"
+     "  caisson replication show 'scratch/**'\n",
+     CLI_SETTING_SHOW(replication, ONE_OR_NONE)},
+    {"replication create", CLI_NEW, "give some repositories their own number of copies",
+     "Usage: caisson replication create PATTERN --copies N [OPTIONS]\n"
+     "\n" OPTIONS_HELP "\n"
+     "The longest matching pattern applies.\n"
+     "\n"
+     "Example:\n  caisson replication create 'scratch/**' --copies 2\n",
+     CLI_SETTING(create, replication, ONE_PATTERN, options)},
+    {"replication update", CLI_NEW, "change the copies of a pattern, or of the cluster",
+     "Usage: caisson replication update [PATTERN] [OPTIONS]\n"
+     "\n" OPTIONS_HELP "\n"
+     "Without a pattern, it changes the setting for all other repositories, which\n"
+     "begins with 3 copies and a write quorum of 2.\n"
+     "\n"
+     "Example:\n  caisson replication update --copies 5 --write-quorum 3\n",
+     CLI_SETTING(update, replication, ONE_OR_NONE, options)},
+    {"replication delete", CLI_NEW, "delete the setting of a pattern",
+     "Usage: caisson replication delete PATTERN\n\nExample:\n"
+     "  caisson replication delete 'scratch/**'\n",
+     CLI_SETTING(delete, replication, ONE_PATTERN)},
+    CLI_OLD_SPELLING("settings show", "replication list", "", CLI_ACTION(run_list)),
+    CLI_OLD_SPELLING("settings set", "replication update", "",
+                     CLI_ACTION(run_set, {0, 0, "say --copies, --write-quorum or both"},
+                                set_options, .changes = true, .setting = &replication)),
+    CLI_OLD_SPELLING("settings reset", "replication delete", "",
+                     CLI_SETTING(delete, replication, ONE_PATTERN)),
+    {0},
+};
