@@ -3935,6 +3935,7 @@ components:
               before: {type: object, nullable: true, description: "The members that differ, as texts for people"}
               after: {type: object, nullable: true}
         more: {type: boolean, description: "Not all is listed: there is too much, the request takes further steps, or the caller may not see the rest"}
+        warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass'}
         waits: {type: object, description: "The request would only wait for a pipeline's vote: its answer 202"}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}
     PastTime: {type: string, description: 'RFC 3339, or a duration such as 2h for so long ago'}

@@ -2,11 +2,13 @@
 #include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/account_argument.h"
+#include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/report.h"
 #include "cli/table.h"
 
 #include <string.h>
@@ -44,6 +46,10 @@ static void print_subject(const json_t *reply)
     static const char *const headings[] = {"GRANT", "ACTIONS", "WHERE", "THROUGH", "NOTE"};
     struct cli_table table;
 
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(reply, "subject"));
+        return;
+    }
     cli_table_init(&table, 5, headings);
     print_rows(&table, json_object_get(reply, "grants"), "allow");
     print_rows(&table, json_object_get(reply, "deny"), "deny");
@@ -53,8 +59,7 @@ static void print_subject(const json_t *reply)
 /* kind: the member of the request that holds the grants. */
 static int change_grants(const struct cli_args *args, const char *kind)
 {
-    struct cli_change change = {
-        {.method = "POST"}, args->items[0], .print = cli_is_quiet() ? NULL : print_subject};
+    struct cli_change change = {{.method = "POST"}, args->items[0], .print = print_subject};
     json_t *grants;
 
     if (cli_subject_check(args) != CLI_OK) {

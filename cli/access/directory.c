@@ -98,7 +98,9 @@ static int prepare_directory(struct setting_call *call)
     json_t *body = call->change.call.body;
 
     if (call->verb == SETTING_DELETE) {
-        losses_warn(&call->change, "its people keep their accounts, but cannot log in");
+        losses_warn(
+            &call->change,
+            CLI_TEXT_OF("the people of %s keep their accounts, but cannot log in", call->name));
         return CLI_OK;
     }
     call->change.done =
@@ -123,7 +125,7 @@ static void print_directory(const json_t *directory)
         {"Servers", "url"},
         {"Uses TLS", "tls", cli_cell_yes, .absent = "yes"},
         {"Trusted CAs", "ca", ca_cell},
-        {"Searches as", "user", .absent = "nobody"},
+        {"Searches as", "user", .absent = "anonymous"},
         {"Base", "base"},
         {"Group base", "group_base"},
         {"Login attribute", "login_attribute"},

@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -107,7 +108,8 @@ static bool is_plain(const char *text)
 
 static int show(const struct cli_args *args, const char *path)
 {
-    return cli_show(args->client, &(struct cli_call){"GET", path}, print_answer, judge);
+    return cli_show(args->client, &(struct cli_call){"GET", path},
+                    cli_is_quiet() ? NULL : print_answer, judge);
 }
 
 static int show_request(const struct cli_args *args, const char *id)

@@ -5,6 +5,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "node/access/bindings.h"
@@ -160,6 +161,14 @@ json_t *cli_grants_lost(const json_t *current, const json_t *body)
         json_decref(names);
     }
     return lost;
+}
+
+bool cli_print_only_names(const json_t *list)
+{
+    for (size_t i = 0; cli_is_quiet() && i < json_array_size(list); i++) {
+        cli_line("%s", cli_text(json_array_get(list, i), "name"));
+    }
+    return cli_is_quiet();
 }
 
 void cli_cell_grants(struct cli_table *table, const json_t *bindings)

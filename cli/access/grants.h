@@ -4,6 +4,7 @@
 #include "base/error.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct cli_list;
@@ -21,6 +22,9 @@ int cli_grants_edit(json_t *body, const json_t *current, const struct cli_list *
  * nothing if body has none. The caller owns the list. */
 json_t *cli_grants_lost(const json_t *current, const json_t *body);
 
+/* For tables with several rows for an object. With -q: print each "name" of the list once, and
+ * return true. */
+bool cli_print_only_names(const json_t *list);
 /* One cell: a list of bindings as ACTIONS:PATTERN texts. */
 void cli_cell_grants(struct cli_table *table, const json_t *bindings);
 /* Two cells of a table: the prefix and the actions, joined by commas; and the pattern. */

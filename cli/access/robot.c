@@ -184,6 +184,9 @@ static void print_robots(const json_t *reply)
     json_t *robot, *key;
     size_t i, k;
 
+    if (cli_print_only_names(json_object_get(reply, "robots"))) {
+        return;
+    }
     cli_table_init(&table, 6, headings);
     json_array_foreach(json_object_get(reply, "robots"), i, robot)
     {

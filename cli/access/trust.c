@@ -242,6 +242,9 @@ static void print_rules(const json_t *reply)
     json_t *rule, *value;
     size_t i;
 
+    if (cli_print_only_names(json_object_get(reply, "rules"))) {
+        return;
+    }
     cli_table_init(&table, 4, headings);
     json_array_foreach(json_object_get(reply, "rules"), i, rule)
     {

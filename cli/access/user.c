@@ -345,6 +345,9 @@ static void print_users(const json_t *reply)
     json_t *user;
     size_t i;
 
+    if (cli_print_only_names(json_object_get(reply, "users"))) {
+        return;
+    }
     cli_table_init(&table, 5, headings);
     json_array_foreach(json_object_get(reply, "users"), i, user)
     {

@@ -112,7 +112,11 @@ static void add_value(struct buffer *text, const json_t *value)
     const char *key, *comma = "";
     json_t *member;
 
-    if (json_is_string(value)) {
+    if (json_is_string(value) && json_string_value(value)[0] == '{' &&
+        json_parse(bytes_of_string(json_string_value(value)), CLI_REPLY_MAX, &member, NULL) == OK) {
+        add_value(text, member); /* The trail has some settings as the text that was stored. */
+        json_decref(member);
+    } else if (json_is_string(value)) {
         buffer_append_string(text, json_string_value(value));
     } else if (json_is_boolean(value)) {
         buffer_append_string(text, json_is_true(value) ? "yes" : "no");
@@ -160,9 +164,9 @@ static void add_member(struct buffer *text, const char *key, const json_t *befor
     }
     buffer_print(text, "%s%s:", start > 0 ? "; " : "", key);
     empty = text->size;
-    if (json_is_array(before) || json_is_array(after)) {
-        add_items(text, before != NULL ? "+" : "", after, before);
-        add_items(text, after != NULL ? "-" : "", before, after);
+    if (json_is_array(before) && json_is_array(after)) {
+        add_items(text, "+", after, before);
+        add_items(text, "-", before, after);
     } else {
         buffer_append_string(text, " ");
         empty++;

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define SHORTFALLS_SHOWN 10u /* So that they leave room for other findings. */
+
 void overlaps_find(const json_t *answer, struct findings *out)
 {
     json_t *overlap;
@@ -28,11 +30,11 @@ void overlaps_find(const json_t *answer, struct findings *out)
 
 void shortfalls_report(const json_t *answer, struct findings *out)
 {
-    json_t *shortfall;
-    size_t i;
+    const json_t *list = json_object_get(answer, "shortfalls");
+    size_t n = json_array_size(list);
 
-    json_array_foreach(json_object_get(answer, "shortfalls"), i, shortfall)
-    {
+    for (size_t i = 0; i < n && i < SHORTFALLS_SHOWN; i++) {
+        const json_t *shortfall = json_array_get(list, i);
         const char *pipeline = cli_text_or(shortfall, "pipeline", "?");
 
         findings_add(out, FINDING_SOON, "gate", "in pipeline %s, %s cannot pass: %s", pipeline,
@@ -42,5 +44,10 @@ void shortfalls_report(const json_t *answer, struct findings *out)
             "Create the accounts, grant them approve (caisson access grant), or name others: "
             "caisson pipeline show %s",
             pipeline);
+    }
+    if (n > SHORTFALLS_SHOWN) {
+        findings_add(out, FINDING_SOON, "gate", "%zu more gates or votes cannot pass",
+                     n - SHORTFALLS_SHOWN);
+        findings_fix(out, "GET /api/v1/access/shortfalls lists them all.");
     }
 }

@@ -63,6 +63,7 @@ def test_a_user_changes_only_as_named(node, name, secret):
     assert "no such grant" in run(node, "user", "update", name, "--remove-grant", "pull,admin:dev/**", code=1)
     run(node, "user", "update", name, "--remove-grant", "push:dev/**")
     assert grants(node, "user", name) == ["pull:dev/**", "approve:prod/**"]
+    assert run(node, "user", "list", "-q").split().count(name) == 1
 
     own = (name, "a long password")
     assert "prod/**" in run(node, "access", "list", auth=own)
@@ -119,10 +120,22 @@ def test_removing_people_names_the_gates_that_need_them(node, name):
         terminal.wait(1)
     assert eyes in said and vote in said
 
-    assert not node.call(1, "/api/v1/access/shortfalls").json()["shortfalls"]
+    assert name not in json.dumps(node.call(1, "/api/v1/access/shortfalls").json())
     assert eyes in stderr_of(node, "user", "remove", bob)
     assert "the gate eyes of stage prod cannot pass" in run(node, "doctor", code=1)
     assert "pass" not in run(node, "group", "delete", name), "it was lost before"
+
+
+def test_approvers_count_as_different_people(node, name):
+    ann, bob = (new_user(node, who + name, "prod/**")[0] for who in ("ann", "bob"))
+    distinct = {"type": "approvals", "distinct": True, "rules": [{"users": [ann]}, {"users": [ann, bob]}]}
+    either = {"id": "either", "type": "any", "gates": [{"id": who, "type": "approvals", "rules": [{"users": [who]}]}
+                                                       for who in (ann, bob)]}
+    document = stages(name, [{"id": "two", **distinct}, either])
+    assert put_json(node, 1, f"/api/v1/pipelines/{name}", document).status == 200
+    for change in (("update", bob, "--person", ann), ("delete", bob)):
+        said = run(node, "user", *change, "--dry-run")
+        assert "the gate two" in said and "the gate either" not in said
 
 
 def test_groups_and_robots(node, name):
@@ -159,6 +172,7 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
     directory = shown(node, "directory", name)
     assert directory["has_password"] and "user_filter" not in directory
     assert (directory["url"], directory["base"]) == (f"{first}, {second}", "dc=example")
+    assert "{" not in run(node, "audit", "list", "--object", name)
 
     new_user(node, name, "a/**")
     run(node, "user", "link", name, "--directory", name)
