@@ -3,6 +3,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/apply.h"
 #include "cli/config/document.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -14,12 +15,12 @@
 #include <string.h>
 #include <unistd.h>
 
-/* `caisson pipeline list`, `show`, `history` and `delete`. */
+/* `caisson pipeline list`, `show`, `history`, `create`, `update` and `delete`. */
 
 #define PATH "/api/v1/pipelines"
 
 static struct {
-    const char *revision, *number;
+    const char *revision, *number, *file;
     bool is_pending;
 } given;
 
@@ -148,6 +149,66 @@ static int run_show(const struct cli_args *args)
     return code;
 }
 
+/* --- create, update --------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson pipeline create [NAME] -f FILE\n"
+    "\n"
+    "  -f, --file FILE  YAML or JSON; '-': standard input\n"
+    "\n"
+    "Like caisson apply, but refuses a pipeline that exists. A file:\n"
+    "\n"
+    "    kind: pipeline\n"
+    "    name: shop\n"
+    "    stages:\n"
+    "    - {name: dev, repositories: dev/shop/*, write: open}\n"
+    "    - name: prod\n"
+    "      repositories: prod/shop/*\n"
+    "      write: promotion-only\n"
+    "      from: dev\n"
+    "      gates:\n"
+    "      - {id: soak, type: soak, min: 24h}\n"
+    "      - {id: 4eyes, type: approvals, rules: [{users: [alice, bob], min: 1}]}\n"
+    "\n"
+    "Example:\n"
+    "  caisson pipeline create -f shop.yaml\n";
+
+static const char update_usage[] =
+    "Usage: caisson pipeline update [NAME] -f FILE\n"
+    "\n"
+    "  -f, --file FILE  the whole new document; '-': standard input\n"
+    "\n"
+    "Like caisson apply, but refuses a pipeline that does not exist. To get the file:\n"
+    "caisson pipeline show NAME -o yaml.\n"
+    "\n"
+    "Example:\n"
+    "  caisson pipeline update -f shop.yaml --dry-run\n";
+
+static const struct cli_option file_options[] = {
+    CLI_OPTION("-f", given.file),
+    CLI_OPTION("--file", given.file),
+    {0},
+};
+
+#define ONE_FILE {0, 1, "name the pipeline's file: -f FILE", cli_is_pipeline_name}
+
+static int apply_file(const struct cli_args *args, enum setting_verb verb)
+{
+    return given.file == NULL ? cli_usage(args)
+                              : config_apply_one(args, verb, "pipeline",
+                                                 args->n > 0 ? args->items[0] : NULL, given.file);
+}
+
+static int run_create(const struct cli_args *args)
+{
+    return apply_file(args, SETTING_CREATE);
+}
+
+static int run_update(const struct cli_args *args)
+{
+    return apply_file(args, SETTING_UPDATE);
+}
+
 /* --- delete ----------------------------------------------------------------------------------- */
 
 static const char delete_usage[] =
@@ -207,6 +268,10 @@ const struct cli_command cli_pipelines_commands[] = {
     {"pipeline history", CLI_NEW, "list the documents that a pipeline has had",
      "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
      CLI_ACTION(run_history, ONE_PIPELINE)},
+    {"pipeline create", CLI_NEW, "create a pipeline from a file", create_usage,
+     CLI_ACTION(run_create, ONE_FILE, file_options, .changes = true)},
+    {"pipeline update", CLI_NEW, "replace a pipeline's document", update_usage,
+     CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},
     {"pipeline delete", CLI_NEW, "delete a pipeline; its images stay", delete_usage,
      CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
     {0},

@@ -1,5 +1,6 @@
 """`caisson pipeline ...`"""
 import json
+import textwrap
 
 import command
 from terminal import Terminal
@@ -46,3 +47,16 @@ def test_a_deletion_waits_for_the_people_of_the_pipeline(cluster):
     assert cluster.call(3, guarded.path).status == 200
     guarded.both_approve()
     assert cluster.call(3, guarded.path).status == 404
+
+
+def test_the_file_in_the_help_creates_a_pipeline_once(cluster, tmp_path):
+    shown = command.run(cluster, "pipeline", "create", "--help")
+    text = textwrap.dedent(shown[shown.index("    kind:"):shown.index("Example:")]).replace("shop", "from-help")
+    file = tmp_path / "pipeline.yaml"
+    file.write_text(text)
+    command.run(cluster, "pipeline", "update", "-f", file, code=1)
+    command.run(cluster, "pipeline", "create", "-f", file)
+    file.write_text(text.replace("24h", "2h"))
+    command.run(cluster, "pipeline", "create", "-f", file, code=4)
+    assert "+ stages[prod].gates[soak].min: 2h" in command.run(cluster, "pipeline", "update", "from-help", "-f", file)
+    command.run(cluster, "pipeline", "delete", "from-help")
