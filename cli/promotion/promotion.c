@@ -10,10 +10,12 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 bool cli_is_digest(const char *text)
 {
@@ -160,6 +162,20 @@ void cli_promotion_print_items(const json_t *promotion)
         }
     }
     cli_table_print(&table);
+}
+
+const char *cli_promotion_mark(const json_t *promotion)
+{
+    const char *kind = cli_text(promotion, "kind");
+
+    return strcmp(kind, "rollback") == 0 ? " rollback" : strcmp(kind, "sync") == 0 ? " sync" : "";
+}
+
+bool cli_promotion_is_narrow(void)
+{
+    size_t columns = terminal_columns(STDOUT_FILENO);
+
+    return columns > 0 && columns < 100;
 }
 
 void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion)

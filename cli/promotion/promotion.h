@@ -34,6 +34,12 @@ void cli_promotion_print_gates(const json_t *promotion);
     cli_promotion_image(promotion, (char[CLI_PROMOTION_TEXT_MAX]){""})
 const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
 const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
+/* " rollback" or " sync" for these kinds of a promotion or a revision, else "": to follow its
+ * images. */
+const char *cli_promotion_mark(const json_t *promotion);
+/* Is stdout a terminal at which a list of promotions or revisions has no room for its last column?
+ * It would take a second line in each row. */
+bool cli_promotion_is_narrow(void);
 /* Add a cell with the promotion's two stages. */
 void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion);
 /* The exit code for the promotion's state. */

@@ -107,11 +107,7 @@ static bool add_filter(char *path, size_t size, const char *key, const char *val
 
 static void image_cell(struct cli_table *table, const json_t *promotion)
 {
-    const char *kind = cli_text(promotion, "kind");
-    bool is_special = strcmp(kind, "rollback") == 0 || strcmp(kind, "sync") == 0;
-
-    cli_table_cell(table, "%s%s%s", CLI_PROMOTION_IMAGE(promotion), is_special ? " " : "",
-                   is_special ? kind : "");
+    cli_table_cell(table, "%s%s", CLI_PROMOTION_IMAGE(promotion), cli_promotion_mark(promotion));
 }
 
 static void waits_cell(struct cli_table *table, const json_t *promotion)
@@ -121,14 +117,14 @@ static void waits_cell(struct cli_table *table, const json_t *promotion)
 
 static void print_list(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"PROMOTION", "id"},
         {"IMAGE", .cell = image_cell},
         {"STATE", "state"},
         {"AGE", "created", cli_cell_age},
         {"WAITS FOR", .cell = waits_cell},
         {"BY", "requester"},
-        {"REASON", "reason"},
+        {cli_promotion_is_narrow() ? NULL : "REASON", "reason"},
         {0},
     };
     const json_t *list = json_object_get(body, "promotions");

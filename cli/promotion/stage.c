@@ -158,7 +158,7 @@ static void moved_cell(struct cli_table *table, const json_t *revision)
             buffer_print(&text, "=%s", version);
         }
     }
-    cli_table_cell(table, "%s", buffer_string(&text));
+    cli_table_cell(table, "%s%s", buffer_string(&text), cli_promotion_mark(revision));
     buffer_release(&text);
 }
 
@@ -181,14 +181,13 @@ static void print_revisions(const struct cli_column *columns, const json_t *body
 
 static void print_history(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REVISION", "revision", cli_cell_number},
         {"TIME", "time", cli_cell_time},
-        {"KIND", "kind"},
         {"IMAGES", .cell = moved_cell},
         {"BY", "requester"},
-        {"PROMOTION", "promotion"},
         {"REASON", "reason"},
+        {cli_promotion_is_narrow() ? NULL : "PROMOTION", "promotion"},
         {0},
     };
 
