@@ -2,8 +2,8 @@
 include(GNUInstallDirs)
 set(PACKAGING ${CMAKE_SOURCE_DIR}/scripts/packaging)
 
-# After each link, the program writes its own manual page and completions, so the build provides everything to
-# install. A program for another processor cannot run here, and uses those in build/.
+# After each link, the program writes its own manual page, completions and schema, so the build provides everything
+# to install. A program for another processor cannot run here, and uses those in build/.
 if(CMAKE_CROSSCOMPILING)
     set(MADE ${CMAKE_SOURCE_DIR}/build/install)
 else()
@@ -14,6 +14,7 @@ else()
         COMMAND caisson completion bash > ${MADE}/caisson
         COMMAND caisson completion zsh > ${MADE}/_caisson
         COMMAND caisson completion fish > ${MADE}/caisson.fish
+        COMMAND caisson config schema > ${MADE}/caisson.schema.json
         VERBATIM)
 endif()
 
@@ -28,8 +29,8 @@ install(FILES ${MADE}/_caisson DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-c
 install(FILES ${MADE}/caisson.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 # In its own folder, as in the source, so that links between pages work.
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN openapi.yaml
-        PATTERN caisson.schema.json)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN openapi.yaml)
+install(FILES ${MADE}/caisson.schema.json DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs)
 install(FILES ${PACKAGING}/caisson.yaml ${PACKAGING}/logrotate DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY ${PACKAGING}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 

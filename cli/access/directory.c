@@ -5,6 +5,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
@@ -223,7 +224,7 @@ static bool take_file(json_t *body, const char *from, const char *to, edit_file_
 
 static int run_put(const struct cli_args *args)
 {
-    json_t *body = cli_read_yaml(args->items[0]);
+    json_t *body = config_file_as("directory", args->items[0]);
     const char *name = CLI_TEXT_OF("%s", cli_text(body, "directory"));
 
     if (body == NULL) {

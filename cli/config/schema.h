@@ -6,7 +6,7 @@
 /* The JSON Schema (draft 7) of a document of settings, made from node/api/forms/form.h. It offers
  * only the new spellings. */
 
-/* Its name in an exported folder, and in docs/. */
+/* Its name in an exported folder, and among the installed docs. */
 #define CONFIG_SCHEMA_FILE "caisson.schema.json"
 
 /* The caller owns it. */

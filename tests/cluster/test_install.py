@@ -43,6 +43,7 @@ def test_everything_is_in_its_place_and_works_there(installed, tmp_path):
         "lib/systemd/system/caisson.service",
         "share/bash-completion/completions/caisson", "share/zsh/vendor-completions/_caisson",
         "share/fish/vendor_completions.d/caisson.fish", "share/doc/caisson/README.md",
+        "share/doc/caisson/docs/caisson.schema.json",
         "share/doc/caisson/examples/caisson.yaml", "share/doc/caisson/examples/logrotate",
         "share/doc/caisson/examples/monitoring/caisson.rules.yml",
         "share/doc/caisson/examples/monitoring/dashboard.json"}

@@ -4,9 +4,30 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "node/api/forms/form.h"
 #include "node/api/yaml_json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* As a document of every kind. Translating a good pipeline leaves it good. */
+static void translate(const json_t *document)
+{
+    FORM_KIND_FOR_EACH (kind) {
+        bool is_good;
+        struct reason why = {""};
+        json_t *object, *written;
+
+        is_good = form_check(kind, document, &why) == OK;
+        form_reword(&why);
+        if (form_read(kind, document, &object, &why) == OK) {
+            written = form_write(kind, object);
+            CHECK(written != NULL);
+            CHECK(!is_good || !kind->is_verbatim || form_check(kind, written, &why) == OK);
+            json_decref(written);
+            json_decref(object);
+        }
+    }
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -19,6 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     plain_text_decode(&text);
     if (yaml_to_json(buffer_view(&text), &value, &why) == OK) {
         CHECK(value != NULL);
+        translate(value);
         json_decref(value);
     }
     if (yaml_all_to_json(buffer_view(&text), &value, &why) == OK) {

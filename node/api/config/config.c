@@ -96,7 +96,7 @@ static enum error write_bundle(struct api_call *call, const struct config_plan *
                ? OK
                : fail(call->why, ERROR_TOO_LARGE,
                       "these changes take more than 512 KiB together, and one entry of the log has "
-                      "no room for them: take some kinds at a time (--only)");
+                      "no room for them: take some kinds at a time (--kind)");
 }
 
 static enum error make_plan(struct api_call *call, struct config_plan *plan)

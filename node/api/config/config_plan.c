@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/config/kinds.h"
+#include "node/api/mirrors/mirrors.h"
 #include "node/http/handler/propose.h"
 #include "promotion/view.h"
 #include "store/catalog/access/groups.h"
@@ -115,7 +116,7 @@ static enum error refuse_more(struct reason *why)
 {
     return fail(why, ERROR_TOO_LARGE,
                 "these are more than %u changes, the most that can be made at once: take some "
-                "kinds at a time (--only)",
+                "kinds at a time (--kind)",
                 BUNDLE_MAX);
 }
 
@@ -317,13 +318,15 @@ static enum error check_kinds(const json_t *wanted, struct reason *why)
 enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool prune,
                             struct bytes actor, struct config_plan *out, struct reason *why)
 {
-    struct planning planning = {.plan = out, .txn = txn, .actor = actor, .all = wanted, .why = why};
+    struct planning planning = {.plan = out, .txn = txn, .actor = actor, .why = why};
     enum error error = check_kinds(wanted, why);
+    json_t *all;
 
     *out = (struct config_plan){0};
     if (error != OK) {
         return error;
     }
+    planning.all = all = mirrors_with_remotes(txn, wanted);
     command_id_make(&planning.id);
     out->seen = catalog_settings_index(txn);
     for (size_t i = 0; i < 2 * setting_kinds_n && error == OK; i++) {
@@ -331,11 +334,14 @@ enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool 
         const json_t *list;
 
         planning.kind = &setting_kinds[removes ? 2 * setting_kinds_n - 1 - i : i];
-        list = json_object_get(wanted, planning.kind->name);
-        if (list != NULL && (!removes || prune)) {
+        list = json_object_get(all, planning.kind->name);
+        /* Only kinds that the files themselves have are pruned. */
+        if (removes ? prune && json_object_get(wanted, planning.kind->name) != NULL
+                    : list != NULL) {
             error = plan_kind(&planning, list, removes);
         }
     }
+    json_decref(all);
     return error;
 }
 

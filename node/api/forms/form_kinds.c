@@ -69,6 +69,7 @@ static const struct form_field trust[] = {
     {"issuer", FORM_TEXT, "The issuer of the jobs' tokens"},
     {"claims", FORM_ANY, "Patterns that the claims of a token must match"},
     GRANTS,
+    DENY,
     {"expires", FORM_DURATION, "How long the key of a job lasts", .usual = "\"60m\""},
     {"person", FORM_TEXT, "The user who answers for it"},
     {"person_claim", FORM_TEXT, "The claim that names who started a job"},

@@ -180,8 +180,33 @@ static enum error mirror_status(struct api_call *call)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* A mirror that follows a cluster has a remote of its own. Files must list it with their remotes; a
- * request makes it first, in place of the mirror's command. */
+json_t *mirrors_with_remotes(struct catalog_txn *txn, const json_t *settings)
+{
+    const json_t *mirrors = json_object_get(settings, "mirrors");
+    json_t *all = json_copy((json_t *)(uintptr_t)settings), *remotes = json_array();
+    const struct api_call files = {.together = settings};
+
+    (void)json_array_extend(remotes, json_object_get(settings, "remotes"));
+    for (size_t i = 0; i < json_array_size(mirrors) && i < MIRRORS_MAX; i++) {
+        const json_t *mirror = json_array_get(mirrors, i);
+        struct bytes name = json_member_bytes(mirror, "name");
+        json_t *remote = NULL;
+        struct reason unused; /* mirror_put() reports it. */
+
+        if (name.size > 0 && json_member_bytes(mirror, "follow").size > 0 &&
+            api_in_same_files(&files, "remotes", name) == NULL &&
+            mirror_followed_remote(txn, name, mirror, &remote, &unused) == OK) {
+            json_array_append(remotes, remote);
+            json_object_set(all, "remotes", remotes);
+        }
+        json_decref(remote);
+    }
+    json_decref(remotes);
+    return all;
+}
+
+/* A mirror that follows a cluster has a remote of its own. For files, mirrors_with_remotes() has
+ * added it; a request makes it first, in place of the mirror's command. */
 static enum error put_remote_first(struct api_call *call, const struct mirror_body *body)
 {
     enum error error;
@@ -189,9 +214,8 @@ static enum error put_remote_first(struct api_call *call, const struct mirror_bo
     if (call->exchange == NULL) {
         return api_in_same_files(call, "remotes", call->name) != NULL
                    ? OK
-                   : fail(call->why, ERROR_INVALID,
-                          "it follows another cluster by a remote of the same name: write that "
-                          "into the files, too, or use caisson mirror put");
+                   : fail(call->why, ERROR_INVALID, "these are more than %u mirrors",
+                          (unsigned)MIRRORS_MAX);
     }
     /* No remote for a mirror that some members do not support. */
     error = catalog_may_propose(call->worker->catalog, buffer_view(call->command), call->why);

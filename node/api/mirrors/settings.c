@@ -50,22 +50,30 @@ static enum error begin_remote(struct catalog_txn *txn, struct bytes name, struc
                       BYTES_ARG(name), upstream != NULL ? upstream : "another registry");
 }
 
-/* The remote of a mirror that follows a cluster may only provide the mirror's repositories. */
+/* It may only provide the mirror's repositories. */
+enum error mirror_followed_remote(struct catalog_txn *txn, struct bytes name, const json_t *body,
+                                  json_t **out, struct reason *why)
+{
+    json_t *credentials = json_object_get(body, "credentials");
+    enum error error = begin_remote(txn, name, json_member_bytes(body, "follow"), out, why);
+
+    json_object_set_new(*out, "name", view_text(name));
+    json_object_set(*out, "allow", json_object_get(body, "repositories"));
+    json_object_set_new(*out, "preset", json_string("caisson"));
+    if (json_is_string(credentials)) {
+        json_object_set(*out, "credentials", credentials);
+    }
+    return error;
+}
+
 static enum error read_followed(struct catalog_txn *txn, struct bytes name, const json_t *body,
                                 struct buffer *out, struct reason *why)
 {
-    json_t *remote = NULL, *credentials = json_object_get(body, "credentials");
+    json_t *remote;
     struct remote_record old;
-    enum error error = begin_remote(txn, name, json_member_bytes(body, "follow"), &remote, why);
+    enum error error = mirror_followed_remote(txn, name, body, &remote, why);
 
-    if (error == OK) {
-        json_object_set(remote, "allow", json_object_get(body, "repositories"));
-        json_object_set_new(remote, "preset", json_string("caisson"));
-        if (json_is_string(credentials)) {
-            json_object_set(remote, "credentials", credentials);
-        }
-        error = remote_body_read(txn, name, remote, out, why);
-    }
+    error = error != OK ? error : remote_body_read(txn, name, remote, out, why);
     if (error == OK && catalog_remote(txn, name, &old) == OK &&
         bytes_equal(old.settings, buffer_view(out))) {
         buffer_clear(out);

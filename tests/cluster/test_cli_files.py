@@ -1,0 +1,262 @@
+"""`caisson apply` and `caisson config`, with documents that have a kind. These tests have nodes of their own, because
+they compare all settings."""
+import json
+import subprocess
+
+import jsonschema
+import pytest
+import yaml
+
+import caisson
+import command
+from caisson import Cluster, wait_until
+from terminal import Terminal
+
+EVERY_KIND = """\
+{kind: directory, name: corp, url: "ldaps://127.0.0.1:9", base: "dc=example", recheck: 20m}
+---
+{kind: issuer, name: ci, url: "https://127.0.0.1:9", audience: caisson}
+---
+{kind: user, name: ann, grants: ["pull,push:dev/**", "approve:prod/**"], deny: ["push:dev/secret"]}
+---
+{kind: link, name: "corp:ann"}
+---
+{kind: robot, name: bot, person: ann, grants: ["pull:dev/**"]}
+---
+{kind: trust, name: jobs, issuer: ci, claims: {sub: main, max_age: x}, grants: ["push:dev/**"]}
+---
+{kind: group, name: web, members: [ann, bot]}
+---
+{kind: everybody, name: anonymous, grants: ["pull:public/**"]}
+---
+{kind: remote, name: hub, upstream: "http://127.0.0.1:9", preset: generic, serves: [], rate: 50MB, keep: {bytes: 2GiB}}
+---
+{kind: virtual, name: all, members: [apps, hub], push: apps}
+---
+kind: pipeline
+name: shop
+stages:
+- {name: dev, repositories: "dev/shop/*", write: open}
+- name: prod
+  repositories: "prod/shop/*"
+  write: promotion-only
+  from: dev
+  tags: {version: numbers, keep_revisions: 7}
+  gates:
+  - {id: young, type: age, max_age: 30d}
+  - {id: labels, type: annotations, require: {max_age: x}}
+  - {id: 4eyes, type: approvals, requester_may_approve: true, rules: [{users: [ann]}]}
+---
+{kind: replication, name: "scratch/**", copies: 1, write_quorum: 1}
+---
+{kind: quota, name: "dev/**", max_bytes: 1TiB}
+---
+{kind: gc, lease: 2h, untagged: 30d, audit: 400d}
+---
+{kind: gc, name: "scratch/**", untagged: 1d}
+---
+{kind: cache, name: "cache/**", max_bytes: 20GiB}
+---
+{kind: mirror, name: base, remote: hub, repositories: [library/debian], tags: {newest: 2}}
+---
+{kind: retention, name: builds, repositories: [builds/**], keep: {newest: 5, within: 30d}}
+---
+{kind: scanner, name: bot}
+---
+{kind: signing-key, name: hq, key: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789}
+"""
+DOCUMENTS = list(yaml.safe_load_all(EVERY_KIND))
+SHOP = next(document for document in DOCUMENTS if document["kind"] == "pipeline")
+SAME = "The cluster has the settings in the files."
+
+
+def one_node():
+    node = Cluster(nodes=1)
+    wait_until(lambda: node.status(1)["level"] >= 7, 60, "the node knows all commands")
+    return node
+
+
+def ask(node, *arguments, text=None, code=0, auth=None):
+    done = subprocess.run([caisson.BINARY, *map(str, arguments)], input=text, capture_output=True, text=True,
+                          env=command.environment(node, auth, 1) if node else None, timeout=120, check=False)
+    assert done.returncode == code, done
+    return done
+
+
+def apply(node, text, *more, code=0):
+    done = ask(node, "apply", "-f", "-", *more, text=text if isinstance(text, str) else json.dumps(text), code=code)
+    return done.stdout + done.stderr
+
+
+@pytest.fixture(scope="module")
+def filled(binary):
+    assert binary
+    node = one_node()
+    try:
+        apply(node, EVERY_KIND)
+        yield node
+    finally:
+        node.close()
+
+
+@pytest.fixture
+def node(filled):
+    """Has the same settings again after each test."""
+    before = ask(filled, "config", "export").stdout
+    yield filled
+    apply(filled, before, "--prune", "--kind", "all")
+
+
+@pytest.fixture(scope="module")
+def schema(binary):
+    assert binary
+    document = json.loads(ask(None, "config", "schema").stdout)
+    jsonschema.Draft7Validator.check_schema(document)
+    return jsonschema.Draft7Validator(document)
+
+
+def test_an_export_is_what_was_written_and_sets_up_an_empty_cluster(node, schema):
+    stream = ask(node, "config", "export").stdout
+    exported = list(yaml.safe_load_all(stream))
+    assert [document for document in exported if document.get("name") != "admin"] == DOCUMENTS
+    assert {document["kind"] for document in exported} == set(schema.schema["properties"]["kind"]["enum"])
+    assert stream.startswith("kind: directory\nname: corp\n") and "- id: young\n        type: age\n" in stream
+    for document in exported:
+        schema.validate(document)
+        assert not schema.is_valid({**document, "unknown": 1})
+    assert SAME in apply(node, stream, "--prune", "--kind", "all")
+    empty = one_node()
+    try:
+        apply(empty, stream)
+        assert ask(empty, "config", "export").stdout == stream
+    finally:
+        empty.close()
+
+
+def test_the_server_knows_every_key_of_the_schema(node, schema):
+    for case in schema.schema["allOf"]:
+        kind = case["if"]["properties"]["kind"]["const"]
+        if kind == "gc":
+            continue
+        (key, objects), = [(key, objects) for key, objects in node.call(1, "/api/v1/config").json()["settings"].items()
+                           if key in (kind, kind + "s", {"directory": "directories", "replication": "copies"}.get(kind))]
+        answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**objects[-1], "zzz": 1}]}})
+        allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
+        renamed = {"bindings", "pipeline", "link", "retention", "repositories"}
+        shown = {"remote", "mirror", "state", "changed", "by", "removes", "unranked", "force"}
+        ours = {name for name in case["then"]["properties"] if not name.endswith("_file")} - {"kind", "name", "grants"}
+        assert allowed - renamed - shown - {"name"} == ours - renamed - shown, kind
+
+
+def test_a_new_spelling_changes_no_digest(node, tmp_path):
+    before = node.call(1, "/api/v1/pipelines/shop")
+    assert before.json()["stages"][1]["gates"][:2] == [{"id": "young", "type": "age", "maxAge": "30d"},
+                                                       {"id": "labels", "type": "annotations",
+                                                        "require": {"max_age": "x"}}]
+    assert SAME in apply(node, before.json())
+    assert node.call(1, "/api/v1/pipelines/shop", "PUT", SHOP).headers["ETag"] == before.headers["ETag"]
+    (tmp_path / "shop.json").write_text(json.dumps(SHOP))
+    assert "has this document already" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
+
+
+def test_old_forms_mix_with_the_new_one(node, tmp_path):
+    (tmp_path / "a.yaml").write_text(
+        "remote: other\nupstream: http://127.0.0.1:9\nserves: []\n---\n"
+        "mirror: second\nfollow: http://127.0.0.1:9\nrepositories: [prod/**]\n---\n"
+        "retention: old\nrepositories: old/**\nkeep: all\n---\n"
+        "directory: second\nurl: ldaps://127.0.0.1:9\nuser: cn=x\npassword_file: secret\n---\n"
+        "groups: [{name: a, grants: ['pull:a/**']}]\n")
+    (tmp_path / "secret").write_text("not shown\n")
+    said = apply(node, {"kind": "group", "name": "b", "members": ["group:a"]}, "-f", tmp_path / "a.yaml")
+    assert [line for line in said.splitlines() if line[0] in "+~-"] == [
+        "+ directory second", "+ group a", "+ group b", "+ remote other", "+ remote second", "+ mirror second",
+        "+ retention old"]
+    assert "not shown" not in said and "+ grants: pull:a/**" in said
+    assert SAME in ask(node, "apply", "-f", tmp_path / "a.yaml").stdout
+
+
+def test_the_remote_of_a_following_mirror_prunes_no_others(node):
+    mirrors = [document for document in DOCUMENTS if document["kind"] == "mirror"]
+    mirrors.append({"kind": "mirror", "name": "site", "follow": "http://127.0.0.1:9", "repositories": ["a"]})
+    assert ask(node, "apply", "-f", "-", "--prune", "-q", text=yaml.safe_dump_all(mirrors)).stdout.split() == [
+        "remote/site", "mirror/site"]
+
+
+@pytest.mark.parametrize("text, words", [
+    ("{kind: gruop, name: a}", "document 2: there is no kind 'gruop'; did you mean group?"),
+    ("{kind: group, name: a, member: [b]}", "document 2: group a: member: there is no such key; did you mean members?"),
+    ("{kind: group, name: a, grants: [pull,push:a]}", "write it in quotes"),
+    ("{kind: group}", "it has no name"),
+    ("{kind: scanner, name: a}", "it is there twice, also in standard input, document 1"),
+    ("{kind: quota, name: a, max_bytes: much}", "max_bytes: this must be a size"),
+    ("{kind: gc, name: a, lease: 1h}", "only untagged can differ"),
+    ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep says what stays"),
+    ("quota: [{name: a}]", "did you mean quotas?"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: there is no"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "long"'), "gate young: max_age"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "give only max_age")])
+def test_lint_names_the_place_of_a_mistake(binary, text, words):
+    assert binary
+    assert words in ask(None, "config", "lint", "-f", "-", text=f"{{kind: scanner, name: a}}\n---\n{text}", code=64).stderr
+
+
+def test_lint_and_the_schema_take_the_example_of_the_help(schema):
+    text = ask(None, "apply", "--help").stdout.partition("A file:\n\n")[2].partition("\n\n")[0]
+    text = "".join(line[4:] + "\n" for line in text.splitlines())
+    assert json.loads(ask(None, "config", "lint", "-f", "-", "-o", "json", text=text).stdout)["warnings"] == []
+    assert [schema.is_valid(document) for document in yaml.safe_load_all(text)] == [True, True]
+    assert not schema.is_valid(json.loads(json.dumps(SHOP).replace('"type": "age"', '"type": "soak"')))
+
+
+def test_a_dry_run_shows_effects_and_is_refused_like_the_real_one(node):
+    late = {"kind": "group", "name": "late", "members": ["nobody"]}
+    for more in ["--dry-run"], []:
+        assert "standard input: the group late: " in apply(node, late, *more, code=1)
+    node.push_image(1, "dev/shop/web", "1.0", "one")
+    promotion = json.loads(ask(node, "promote", "dev/shop/web:1.0", "--to", "prod", "-o", "json", code=2).stdout)["id"]
+    said = apply(node, {**SHOP, "stages": [SHOP["stages"][0], {**SHOP["stages"][1], "gates": []}]}, "--dry-run")
+    for words in ("~ pipeline shop", "- stages[prod].gates: 4eyes", "stage prod is the last, and needs no approval",
+                  f"the promotion {promotion} to prod is blocked, and would be ready", "nothing was changed"):
+        assert words in said
+    assert SAME in apply(node, SHOP)
+
+
+def test_it_asks_before_it_removes(node, tmp_path):
+    def at_terminal(document, *words):
+        (tmp_path / "a.json").write_text(json.dumps(document))
+        return Terminal(*words, "-f", tmp_path / "a.json", env=command.environment(node, None, 1))
+
+    for tag in "ab":
+        node.push_image(1, "asked/web", tag, tag)
+    rule = {"kind": "retention", "name": "asked", "repositories": ["asked/**"], "keep": {"newest": 1}}
+    smaller = {"kind": "group", "name": "web", "members": ["ann"]}
+    for document, words in (rule, "1 tag will be removed: asked/web:a"), (smaller, "- members: bot"):
+        with at_terminal(document, "apply") as terminal:
+            assert words in terminal.expect("[y/N]")
+            terminal.answer("n")
+            assert "nothing was changed" in terminal.wait(1)
+    for document, words in ({"kind": "group", "name": "new"}, ["apply"]), (smaller, ["config", "apply"]):
+        with at_terminal(document, *words) as terminal:
+            assert "1 change made" in terminal.wait()
+
+
+def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
+    ask(node, "config", "export", tmp_path)
+    assert "leases:" in (tmp_path / "leases.yaml").read_text()
+    apply(node, "scanners: []", "--prune")
+    for arguments in ["--to", tmp_path], [tmp_path]:
+        ask(node, "config", "export", *arguments)
+        assert not {"leases.yaml", "scanners.yaml"} & {path.name for path in tmp_path.iterdir()}
+        assert (tmp_path / "gc.yaml").read_text().startswith("# yaml-language-server: $schema=caisson.schema.json\nkind")
+        assert ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all").stderr == ""
+    apply(node, {"kind": "scanner", "name": "ann"})
+    assert "- scanner ann" in ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all", code=1).stdout
+    ask(node, "config", "diff", "-f", tmp_path, auth=("admin", "wrong"), code=2)
+
+
+def test_show_prints_what_apply_reads_to_whoever_may_see_it(node):
+    reader = ("reader", "a reader's password")
+    assert node.call(1, "/api/v1/users/reader", "PUT", {"password": reader[1]}).status == 201
+    for auth in None, reader:
+        assert yaml.safe_load(ask(node, "pipeline", "show", "shop", "-o", "yaml", auth=auth).stdout) == SHOP
+    ask(node, "config", "export", auth=reader, code=2)
