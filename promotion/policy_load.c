@@ -19,8 +19,9 @@ enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeli
     if (error != OK) {
         return fail(why, error,
                     "there is no pipeline \"%.*s\": see `caisson pipeline list`, or make it with "
-                    "`caisson pipeline apply -f FILE`",
-                    name.size > 64 ? 64 : (int)name.size, (const char *)name.data);
+                    "`caisson %s -f FILE`",
+                    name.size > 64 ? 64 : (int)name.size, (const char *)name.data,
+                    catalog_level(txn) >= LEVEL_GUARANTEES ? "apply" : "pipeline apply");
     }
     return pipeline_parse(record.document, name, out, why);
 }

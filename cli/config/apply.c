@@ -183,7 +183,9 @@ static void print_warnings(const struct applying *applying)
 {
     (void)fflush(stdout);
     for (size_t i = 0; i < json_array_size(applying->warnings); i++) {
-        cli_note("%s", json_string_value(json_array_get(applying->warnings, i)));
+        const char *warning = json_string_value(json_array_get(applying->warnings, i));
+
+        cli_note("%s", warning != NULL ? warning : "?");
     }
 }
 
@@ -201,6 +203,46 @@ static bool adds_refusal(const json_t *changes)
     return false;
 }
 
+/* The server derives these members of a remote if the file omits them, so only the trial knows
+ * whether they change. */
+static void take_derived(json_t *change, const json_t *tried)
+{
+    static const char *const keys[] = {"preset", "serves"}, *const sides[] = {"before", "after"};
+
+    for (size_t i = 0; i < 2; i++) {
+        json_t *side = json_object_get(change, sides[i]);
+
+        for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
+            json_object_del(side, keys[k]);
+            json_object_set(side, keys[k],
+                            json_object_get(json_object_get(tried, sides[i]), keys[k]));
+        }
+    }
+}
+
+static bool changes_remote(const json_t *change)
+{
+    return strcmp(cli_text(change, "kind"), "remote") == 0 &&
+           strcmp(cli_text(change, "action"), "change") == 0;
+}
+
+static void correct_remotes(const json_t *changes, const json_t *trial)
+{
+    json_t *tried, *change;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(trial, "changes"), i, tried)
+    {
+        json_array_foreach(changes_remote(tried) ? changes : NULL, k, change)
+        {
+            if (changes_remote(change) &&
+                strcmp(cli_text(change, "name"), cli_text(tried, "name")) == 0) {
+                take_derived(change, tried);
+            }
+        }
+    }
+}
+
 /* Let the server try the changes, and collect what they would do. */
 static int try_plan(struct applying *applying, bool *destroys)
 {
@@ -213,6 +255,7 @@ static int try_plan(struct applying *applying, bool *destroys)
         return code;
     }
     (void)json_array_extend(applying->warnings, json_object_get(trial, "warnings"));
+    correct_remotes(applying->changes, trial);
     json_decref(trial);
     *destroys =
         config_effects_on_content(args->client, settings, applying->plan, applying->warnings) ||

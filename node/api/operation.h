@@ -49,7 +49,7 @@
  * command, or else ask exchange_is_dry_run(). With X-Settings-Seen, the first command only counts
  * if no setting has changed after that index.
  *
- * `caisson config apply` calls the same change steps without a request (node/api/config/kinds.h).
+ * `caisson apply` calls the same change steps without a request (node/api/config/kinds.h).
  * For pages of lists, see node/api/list_page.h. Only routes that stream, log in or ask other
  * servers have handlers of their own (ROUTE). */
 

@@ -74,7 +74,7 @@ static void refuse_direct_use(struct exchange *exchange)
     } else {
         exchange_fail_as(exchange, 403, "DENIED", NULL,
                          BYTES_FMT " is not for direct use (direct: false), and no stage takes its "
-                                   "images yet: `caisson pipeline apply` makes one",
+                                   "images yet: `caisson apply -f FILE` makes one",
                          BYTES_ARG(name));
     }
     catalog_read_end(&txn);

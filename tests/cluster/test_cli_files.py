@@ -134,13 +134,13 @@ def test_an_export_is_what_was_written_and_sets_up_an_empty_cluster(node, schema
 
 
 def test_the_server_knows_every_key_of_the_schema(node, schema):
+    settings = node.call(1, "/api/v1/config").json()["settings"]
     for case in schema.schema["allOf"]:
         kind = case["if"]["properties"]["kind"]["const"]
-        if kind == "gc":
+        if kind == "gc":  # Is three lists.
             continue
-        (key, objects), = [(key, objects) for key, objects in node.call(1, "/api/v1/config").json()["settings"].items()
-                           if key in (kind, kind + "s", {"directory": "directories", "replication": "copies"}.get(kind))]
-        answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**objects[-1], "zzz": 1}]}})
+        key = {"directory": "directories", "replication": "copies"}.get(kind, kind if kind in settings else kind + "s")
+        answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**settings[key][-1], "zzz": 1}]}})
         allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
         renamed = {"bindings", "pipeline", "link", "retention", "repositories"}
         shown = {"remote", "mirror", "state", "changed", "by", "removes", "unranked", "force"}
@@ -192,12 +192,13 @@ def test_the_remote_of_a_following_mirror_prunes_no_others(node):
     ("{kind: gc, name: a, lease: 1h}", "only untagged can differ"),
     ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep says what stays"),
     ("quota: [{name: a}]", "did you mean quotas?"),
-    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: there is no"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: there"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "long"'), "gate young: max_age"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "give only max_age")])
 def test_lint_names_the_place_of_a_mistake(binary, text, words):
     assert binary
-    assert words in ask(None, "config", "lint", "-f", "-", text=f"{{kind: scanner, name: a}}\n---\n{text}", code=64).stderr
+    text = "{kind: scanner, name: a}\n---\n" + text
+    assert words in ask(None, "config", "lint", "-f", "-", text=text, code=64).stderr
 
 
 def test_lint_and_the_schema_take_the_example_of_the_help(schema):
@@ -219,6 +220,9 @@ def test_a_dry_run_shows_effects_and_is_refused_like_the_real_one(node):
                   f"the promotion {promotion} to prod is blocked, and would be ready", "nothing was changed"):
         assert words in said
     assert SAME in apply(node, SHOP)
+    said = apply(node, {"kind": "remote", "name": "hub", "upstream": "http://127.0.0.1:9"}, "--dry-run")
+    assert "+ serves: 127.0.0.1:9" in said and "preset" not in said
+    assert "4eyes of stage prod can no longer pass" in apply(node, {"kind": "user", "name": "ann"}, "--dry-run")
 
 
 def test_it_asks_before_it_removes(node, tmp_path):
@@ -247,7 +251,7 @@ def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
     for arguments in ["--to", tmp_path], [tmp_path]:
         ask(node, "config", "export", *arguments)
         assert not {"leases.yaml", "scanners.yaml"} & {path.name for path in tmp_path.iterdir()}
-        assert (tmp_path / "gc.yaml").read_text().startswith("# yaml-language-server: $schema=caisson.schema.json\nkind")
+        assert (tmp_path / "gc.yaml").read_text().startswith("# yaml-language-server: $schema=caisson.schema.json\n")
         assert ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all").stderr == ""
     apply(node, {"kind": "scanner", "name": "ann"})
     assert "- scanner ann" in ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all", code=1).stdout

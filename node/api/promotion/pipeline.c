@@ -80,7 +80,7 @@ enum error pipeline_get(struct api_call *call)
                        : policy_find(call->txn, call->name, &record);
     if (error != OK) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no such pipeline; make it with caisson pipeline apply -f FILE");
+                    "there is no such pipeline; make it with caisson apply -f FILE");
     }
     set_etag(call, &record.revision);
     /* The record's text came from json_write(): if nothing is hidden, the answer has the same

@@ -86,7 +86,7 @@ enum error pipeline_list(struct api_call *call) MUST_USE;
 enum error pipeline_get(struct api_call *call) MUST_USE;
 enum error pipeline_list_revisions(struct api_call *call) MUST_USE;
 enum error pipeline_check_name(struct api_call *call) MUST_USE;
-enum error pipeline_put(struct api_call *call) MUST_USE; /* Also for `caisson config apply`. */
+enum error pipeline_put(struct api_call *call) MUST_USE; /* Also for `caisson apply`. */
 enum error pipeline_put_view(struct api_call *call) MUST_USE;
 enum error pipeline_delete(struct api_call *call) MUST_USE;
 /* For files of settings (node/api/config/kinds.h). */

@@ -76,7 +76,7 @@ static enum error survey_then(struct survey *survey, const struct stage *stage,
         digest_format(&interval->digest, digest);
         return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
                     BYTES_FMT ":" BYTES_FMT " cannot go back to %.19s, which the stage no "
-                              "longer has (see its keepRevisions): choose a later "
+                              "longer has (see its keep_revisions): choose a later "
                               "revision, or roll back other images one by one (--repository)",
                     BYTES_ARG(repository), BYTES_ARG(tag), digest);
     }

@@ -20,7 +20,7 @@ const board = {
         if (!name) {
             return [
                 h('h1', {}, 'Releases'),
-                h('p', {}, 'There is no pipeline yet. ', code('caisson pipeline apply -f shop.yaml'), ' makes one.'),
+                h('p', {}, 'There is no pipeline yet. ', code('caisson apply -f shop.yaml'), ' makes one.'),
                 h('p', {}, link('#/images', 'Images'), ' has what was pushed.')];
         }
         return [
