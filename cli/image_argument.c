@@ -48,15 +48,17 @@ static const char *without_host(const char *server, const char *text)
     return strncasecmp(text, host, size) == 0 && text[size] == '/' ? text + size + 1 : text;
 }
 
-static bool split(const char *text, struct cli_image *out)
+bool cli_image_parse(const char *text, struct cli_image *out)
 {
     struct bytes repository = bytes_of(text, strcspn(text, ":@"));
     const char *rest = text + repository.size;
 
+    *out = (struct cli_image){.repository = ""};
     if (!repository_name_is_valid(repository)) {
         return false;
     }
     memcpy(out->repository, repository.data, repository.size);
+    memcpy(out->named, repository.data, repository.size);
     if (rest[0] == ':') {
         struct bytes tag = bytes_of(rest + 1, strcspn(rest + 1, "@"));
 
@@ -82,8 +84,7 @@ int cli_image_split(const struct cli_client *client, const char *text, struct cl
     const char *name = without_host(client->server, text);
     size_t first = strcspn(name, "/");
 
-    *out = (struct cli_image){.repository = ""};
-    if (split(name, out)) {
+    if (cli_image_parse(name, out)) {
         return CLI_OK;
     }
     if (name[first] == '/' && memchr(name, ':', first) != NULL) {
@@ -97,7 +98,7 @@ int cli_image_split(const struct cli_client *client, const char *text, struct cl
                           text);
 }
 
-static int parse(const struct cli_client *client, const char *text, struct cli_image *out)
+static int read_any(const struct cli_client *client, const char *text, struct cli_image *out)
 {
     int code;
 
@@ -222,28 +223,28 @@ static int complete(const struct cli_client *client, enum wish wish, struct cli_
 
 int cli_image_read(const struct cli_client *client, const char *text, struct cli_image *out)
 {
-    int code = parse(client, text, out);
+    int code = read_any(client, text, out);
 
     return code != CLI_OK ? code : complete(client, WISH_DIGEST, out);
 }
 
 int cli_image_locate(const struct cli_client *client, const char *text, struct cli_image *out)
 {
-    int code = parse(client, text, out);
+    int code = read_any(client, text, out);
 
     return code != CLI_OK ? code : complete(client, WISH_REPOSITORY, out);
 }
 
 int cli_image_name(const struct cli_client *client, const char *text, struct cli_image *out)
 {
-    int code = parse(client, text, out);
+    int code = read_any(client, text, out);
 
     return code != CLI_OK || out->digest[0] == '\0' ? code : complete(client, WISH_REPOSITORY, out);
 }
 
 int cli_image_try(const struct cli_client *client, const char *text, struct cli_image *out)
 {
-    int code = parse(client, text, out);
+    int code = read_any(client, text, out);
 
     if (code != CLI_OK) {
         return code;

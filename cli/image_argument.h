@@ -14,7 +14,7 @@
  * may pull begins with them. The server's host may stand in front of a repository, whose name may
  * be a short, virtual or old one. A whole digest needs no request, and need not exist.
  *
- * All functions return CLI_OK, or an exit code after a message: CLI_USAGE if the text has none of
+ * An int is CLI_OK, or an exit code after a message: CLI_USAGE if the text has none of
  * these forms or fits several images, which the message lists. */
 
 struct cli_client;
@@ -22,6 +22,9 @@ struct cli_client;
 /* Parts that are not known are "". */
 struct cli_image {
     char repository[NAME_MAX_SIZE + 1], tag[TAG_MAX_SIZE + 1], digest[DIGEST_TEXT_MAX];
+    /* The repository as it was typed, if it was; a lookup yields its full name. For changes, whose
+     * name the server resolves as for a push. */
+    char named[NAME_MAX_SIZE + 1];
 };
 
 /* Yields a whole digest. The repository is known if it was named, or if a prefix was looked up and
@@ -44,6 +47,8 @@ int cli_image_try(const struct cli_client *client, const char *text,
  * The digest has its algorithm, but may be a prefix. */
 int cli_image_split(const struct cli_client *client, const char *text,
                     struct cli_image *out) MUST_USE;
+/* The same for a text without a host. False, without a message: it has none of the forms. */
+bool cli_image_parse(const char *text, struct cli_image *out) MUST_USE;
 /* Make such a prefix whole, among the repository's images and those that it has lost. */
 int cli_image_recall(const struct cli_client *client, struct cli_image *image) MUST_USE;
 

@@ -3609,7 +3609,7 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [repository, tag, from, to, by, promotion]
+                      required: [repository, stage, tag, from, to, by, promotion]
                   evidence:
                     type: array
                     description: Attachments, as verified with the keys of each pipeline

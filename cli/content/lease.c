@@ -1,66 +1,47 @@
 /* `caisson lease`. */
 
-#include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/image_argument.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
+#include "cli/repositories/repositories.h"
 #include "cli/table.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static struct {
-    const char *holder, *time;
+    const char *holder, *lifetime;
 } given;
 
-/* Can the text stand in a query without encoding? Names, digests and patterns can. */
+/* Can the text stand in a query without encoding? Names, digests and holders can. */
 static bool is_plain(const char *text)
 {
-    return text != NULL && cli_is_plain(text, "*/:@", SIZE_MAX);
+    return text != NULL && cli_is_plain(text, "*/:@", 200);
 }
 
-static bool is_short_and_plain(const char *text)
+/* --- list, show ------------------------------------------------------------------------------- */
+
+static void image_cell(struct cli_table *table, const json_t *lease)
 {
-    return is_plain(text) && strlen(text) <= 200;
+    cli_table_cell(table, "%s@%s", cli_text(lease, "repository"), cli_text(lease, "digest"));
 }
-
-#define ABOUT_LEASES                                                                               \
-    "A lease marks an image as in use: its manifest and content stay, even without a tag.\n"       \
-    "\n"
-
-static const char *const list_usage = "Usage: caisson lease list [REPOSITORY] [CLIENT OPTIONS]\n"
-                                      "\n" ABOUT_LEASES "Example:\n"
-                                      "  caisson lease list prod/web\n";
-
-static const char *const put_usage =
-    "Usage: caisson lease put REPOSITORY DIGEST --holder NAME [--for TIME] [CLIENT OPTIONS]\n"
-    "\n" ABOUT_LEASES "  --holder NAME   the user of the image, such as cluster/prod-eu\n"
-    "  --for TIME      how long the lease lasts; put it again before it ends (default: until it\n"
-    "                  is ended)\n"
-    "\n"
-    "Example:\n"
-    "  caisson lease put prod/web sha256:4f1c... --holder cluster/prod-eu --for 7d\n";
-
-static const char *const end_usage =
-    "Usage: caisson lease end REPOSITORY DIGEST --holder NAME [CLIENT OPTIONS]\n"
-    "\n" ABOUT_LEASES "  --holder NAME   the holder that stopped running it\n"
-    "\n"
-    "Example:\n"
-    "  caisson lease end prod/web sha256:4f1c... --holder cluster/prod-eu\n";
 
 static void print_leases(const json_t *body)
 {
+    static const struct cli_column names[] = {{"IMAGE", NULL, image_cell}, {0}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"HOLDER", "holder"},
-        {"UNTIL", "until", .absent = "(no end)"},
-        {"DIGEST", "digest"},
+        {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
+        {"DIGEST", "digest", cli_cell_digest},
         {0},
     };
 
-    cli_table_list(columns, json_object_get(body, "leases"));
+    cli_table_list(cli_is_quiet() ? names : columns, json_object_get(body, "leases"));
 }
 
 static int run_list(const struct cli_args *args)
@@ -71,58 +52,202 @@ static int run_list(const struct cli_args *args)
                    print_leases);
 }
 
-static void print_put(const json_t *body)
+/* Read the command's image, and get {"leases": [...]} on it; with --holder, only that one. */
+static int fetch_leases(const struct cli_args *args, struct cli_image *image, json_t **out)
 {
-    printf("%s keeps %s until %s\n", cli_text_or(body, "holder", "?"),
-           cli_text_or(body, "digest", "?"), cli_text_or(body, "until", "it ends the lease"));
+    struct cli_call call = {.method = "GET"};
+    json_t *all = NULL, *lease;
+    size_t i;
+    int code;
+
+    *out = json_pack("{s:[]}", "leases");
+    if (given.holder != NULL && !is_plain(given.holder)) {
+        return cli_fail(CLI_USAGE, "--holder takes letters, digits and '._-/:@'");
+    }
+    code = cli_image_locate(args->client, args->items[0], image);
+    call.path = CLI_PATH("/api/v1/leases?repository=%s", image->repository);
+    code = code != CLI_OK ? code : cli_fetch(args->client, &call, &all);
+    json_array_foreach(json_object_get(all, "leases"), i, lease)
+    {
+        if (strcmp(cli_text(lease, "digest"), image->digest) == 0 &&
+            (given.holder == NULL || strcmp(cli_text(lease, "holder"), given.holder) == 0)) {
+            json_array_append(json_object_get(*out, "leases"), lease);
+        }
+    }
+    json_decref(all);
+    return code;
 }
 
-#define LEASE {2, 2, "name a repository, a digest and --holder", is_plain}
-
-static bool names_lease(const struct cli_args *args)
+/* The same, but there must be one at least. */
+static int fetch_present(const struct cli_args *args, struct cli_image *image, json_t **out)
 {
-    return is_plain(args->items[1]) && is_plain(given.holder) &&
-           strlen(args->items[0]) + strlen(args->items[1]) + strlen(given.holder) <= 600;
+    int code = fetch_leases(args, image, out);
+
+    return code == CLI_OK && json_array_size(json_object_get(*out, "leases")) == 0
+               ? cli_fail(CLI_FAILED, "%s has no %slease: see `caisson lease list`",
+                          CLI_IMAGE_TEXT(image), given.holder != NULL ? "such " : "")
+               : code;
 }
 
-static const struct cli_option put_options[] = {
-    CLI_OPTION("--holder", given.holder),
-    CLI_OPTION("--for", given.time),
-    {0},
-};
+static int run_show(const struct cli_args *args)
+{
+    struct cli_image image;
+    json_t *document;
+    int code = fetch_present(args, &image, &document);
+
+    if (code == CLI_OK) {
+        cli_list_print(document, print_leases);
+    }
+    json_decref(document);
+    return code;
+}
+
+/* --- changes ---------------------------------------------------------------------------------- */
+
+typedef int (*lease_change)(const struct cli_args *args, const char *repository, const char *digest,
+                            const char *holder);
+
+static int put_lease(const struct cli_args *args, const char *repository, const char *digest,
+                     const char *holder)
+{
+    bool ends = given.lifetime != NULL && strcmp(given.lifetime, "ever") != 0;
+    json_t *body = json_pack("{s:s, s:s, s:s, s:s*}", "repository", repository, "digest", digest,
+                             "holder", holder, "for", ends ? given.lifetime : NULL);
+
+    return cli_change(
+        args,
+        &(struct cli_change){.call = {.method = "PUT", .path = "/api/v1/leases", .body = body},
+                             .name = CLI_TEXT_OF("%s@%s", repository, digest),
+                             .done = CLI_TEXT_OF("%s keeps %s@%.19s %s%s", holder, repository,
+                                                 digest, ends ? "for " : "until it ends the lease",
+                                                 ends ? given.lifetime : "")});
+}
+
+static int end_lease(const struct cli_args *args, const char *repository, const char *digest,
+                     const char *holder)
+{
+    const char *path =
+        CLI_PATH("/api/v1/leases?repository=%s&digest=%s&holder=%s", repository, digest, holder);
+
+    return cli_change(
+        args, &(struct cli_change){.call = {.method = "DELETE", .path = path},
+                                   .name = CLI_TEXT_OF("%s@%s", repository, digest),
+                                   .done = CLI_TEXT_OF("The lease of %s on %s@%.19s has ended.",
+                                                       holder, repository, digest)});
+}
+
+static int run_create(const struct cli_args *args)
+{
+    struct cli_image image;
+    json_t *document;
+    int code;
+
+    if (given.holder == NULL) {
+        return cli_fail(CLI_USAGE, "say who runs the image: --holder cluster/prod-eu");
+    }
+    code = fetch_leases(args, &image, &document);
+    if (code == CLI_OK && json_array_size(json_object_get(document, "leases")) > 0) {
+        code = cli_fail(CLI_CONFLICT, "%s has a lease on %s: `caisson lease update` renews it",
+                        given.holder, CLI_IMAGE_TEXT(&image));
+    }
+    json_decref(document);
+    return code != CLI_OK ? code : put_lease(args, image.repository, image.digest, given.holder);
+}
+
+/* Change the lease of --holder, or the image's only one. */
+static int change_present(const struct cli_args *args, lease_change change)
+{
+    struct cli_image image;
+    json_t *document;
+    int code = fetch_present(args, &image, &document);
+    const json_t *leases = json_object_get(document, "leases");
+    const char *holder = cli_text(json_array_get(leases, 0), "holder");
+
+    if (code == CLI_OK && (json_array_size(leases) > 1 || !is_plain(holder))) {
+        code = cli_fail(CLI_USAGE, "say whose lease by --holder: see `caisson lease show %s`",
+                        CLI_IMAGE_TEXT(&image));
+    }
+    code = code != CLI_OK ? code : change(args, image.repository, image.digest, holder);
+    json_decref(document);
+    return code;
+}
+
+static int run_update(const struct cli_args *args)
+{
+    return given.lifetime == NULL ? cli_fail(CLI_USAGE, "say how long it lasts from now: --for 7d")
+                                  : change_present(args, put_lease);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    return change_present(args, end_lease);
+}
+
+/* The old spellings take REPOSITORY DIGEST, and do not look whether the lease exists. */
+static int change_named(const struct cli_args *args, lease_change change)
+{
+    return is_plain(args->items[1]) && is_plain(given.holder)
+               ? change(args, args->items[0], args->items[1], given.holder)
+               : cli_usage(args);
+}
 
 static int run_put(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "PUT", .path = "/api/v1/leases"};
-
-    if (!names_lease(args)) {
-        return cli_usage(args);
-    }
-    call.body = json_pack("{s:s, s:s, s:s, s:s*}", "repository", args->items[0], "digest",
-                          args->items[1], "holder", given.holder, "for", given.time);
-    return cli_show(args->client, &call, print_put, NULL);
+    return change_named(args, put_lease);
 }
-
-static const struct cli_option end_options[] = {CLI_OPTION("--holder", given.holder), {0}};
 
 static int run_end(const struct cli_args *args)
 {
-    struct cli_call call = {.method = "DELETE"};
-
-    if (!names_lease(args)) {
-        return cli_usage(args);
-    }
-    call.path = CLI_PATH("/api/v1/leases?repository=%s&digest=%s&holder=%s", args->items[0],
-                         args->items[1], given.holder);
-    return cli_send_and_say(args->client, &call, "ended");
+    return change_named(args, end_lease);
 }
 
+static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {0}};
+static const struct cli_option put_options[] = {
+    CLI_OPTION("--holder", given.holder),
+    CLI_OPTION("--for", given.lifetime),
+    {0},
+};
+
+#define NAMED      {2, 2, "name a repository, a digest and --holder", is_plain}
+#define ABOUT      "A lease marks an image as in use: it stays, even without a tag.\n"
+#define ONE_OF_ALL "  --holder NAME    whose lease; needed if the image has several\n"
+
 const struct cli_command cli_lease_commands[] = {
-    {"lease list", CLI_KEPT, "list the leases: which images are running, and where", list_usage,
-     CLI_ACTION(run_list, {0, 1, "name one repository, or none", is_short_and_plain})},
-    {"lease put", CLI_KEPT, "keep an image while it is running", put_usage,
-     CLI_ACTION(run_put, LEASE, put_options)},
-    {"lease end", CLI_KEPT, "end the lease of an image that no longer runs", end_usage,
-     CLI_ACTION(run_end, LEASE, end_options)},
+    {"lease list", CLI_KEPT, "list the leases: which images are running, and where",
+     "Usage: caisson lease list [REPOSITORY]\n"
+     "\n" ABOUT "\n"
+     "Example:\n  caisson lease list prod/web\n",
+     CLI_ACTION(run_list, {0, 1, "name one repository, or none", is_plain})},
+    {"lease show", CLI_NEW, "show the leases on one image",
+     "Usage: caisson lease show IMAGE [OPTIONS]\n"
+     "\n"
+     "  --holder NAME    only that of this holder\n"
+     "\n"
+     "Example:\n  caisson lease show prod/web:1.0\n",
+     CLI_ACTION(run_show, ONE_IMAGE, holder_options)},
+    {"lease create", CLI_NEW, "keep an image while it is running",
+     "Usage: caisson lease create IMAGE --holder NAME [OPTIONS]\n"
+     "\n"
+     "  --holder NAME    the user of the image, such as cluster/prod-eu\n"
+     "  --for DURATION   how long it lasts; default: until it is deleted\n"
+     "\n" ABOUT "It is on the image, and does not follow a tag that moves.\n"
+     "\n"
+     "Example:\n  caisson lease create prod/web:1.0 --holder cluster/prod-eu --for 7d\n",
+     CLI_ACTION(run_create, ONE_IMAGE, put_options, .changes = true)},
+    {"lease update", CLI_NEW, "renew a lease",
+     "Usage: caisson lease update IMAGE --for DURATION [OPTIONS]\n"
+     "\n"
+     "  --for DURATION   how long it lasts from now on; ever: until it is deleted\n" ONE_OF_ALL "\n"
+     "Example:\n  caisson lease update prod/web:1.0 --for 7d\n",
+     CLI_ACTION(run_update, ONE_IMAGE, put_options, .changes = true)},
+    {"lease delete", CLI_NEW, "end the lease of an image that no longer runs",
+     "Usage: caisson lease delete IMAGE [OPTIONS]\n"
+     "\n" ONE_OF_ALL "\n"
+     "Example:\n  caisson lease delete prod/web:1.0 --holder cluster/prod-eu\n",
+     CLI_ACTION(run_delete, ONE_IMAGE, holder_options, .changes = true)},
+    CLI_OLD_SPELLING("lease put", "lease create", "",
+                     CLI_ACTION(run_put, NAMED, put_options, .changes = true)),
+    CLI_OLD_SPELLING("lease end", "lease delete", "",
+                     CLI_ACTION(run_end, NAMED, holder_options, .changes = true)),
     {0},
 };

@@ -1,85 +1,162 @@
-/* `caisson uploads`: unfinished uploads of clients. */
+/* `caisson upload`: unfinished uploads of clients. */
 
+#include "base/json.h"
+#include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+#include "cli/repositories/preview.h"
 #include "cli/table.h"
 
-#include <stdio.h>
 #include <string.h>
 
-static const char *const list_usage =
-    "Usage: caisson uploads [CLIENT OPTIONS]\n"
-    "\n"
-    "Lists unfinished uploads of blobs on all nodes: your own, or for administrators all.\n"
-    "Abandoned uploads make room for new ones, and expire.\n"
-    "\n"
-    "Example:\n"
-    "  caisson uploads --user admin --password-file pw\n";
+static const struct cli_call list_call = {.method = "GET", .path = "/api/v1/uploads"};
 
-static const char *const cancel_usage =
-    "Usage: caisson uploads cancel ID [CLIENT OPTIONS]\n"
-    "\n"
-    "Ends an upload and frees its space. `caisson uploads` shows the ids.\n"
-    "\n"
-    "Example:\n"
-    "  caisson uploads cancel 5e6f0d3c5a1b2c4d-0f1e2d3c4b5a69788796a5b4c3d2e1f0\n";
-
-static void idle_cell(struct cli_table *table, const json_t *seconds)
-{
-    cli_table_cell(table, "%" JSON_INTEGER_FORMAT " s", json_integer_value(seconds));
-}
+/* --- list ------------------------------------------------------------------------------------- */
 
 static void print_uploads(const json_t *body)
 {
+    static const struct cli_column ids[] = {{"ID", "id"}, {0}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"USER", "user"},
         {"NODE", "node"},
-        {"BEGUN", "begun"},
-        {"BYTES", "bytes", cli_cell_number},
-        {"IDLE", "idle_seconds", idle_cell, .absent = "(sending)"},
+        {"BEGUN", "begun", cli_cell_time},
+        {"BYTES", "bytes", cli_cell_size},
+        {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)"},
         {"ID", "id"},
         {0},
     };
-    json_t *list = json_object_get(body, "uploads"), *row;
-    size_t i;
+    const json_t *list = json_object_get(body, "uploads"),
+                 *missing = json_object_get(body, "missing");
 
-    if (json_array_size(list) == 0) {
-        printf("there are no unfinished uploads\n");
+    if (json_array_size(list) == 0 && !cli_is_quiet()) {
+        cli_line("there are no unfinished uploads");
     } else {
-        cli_table_list(columns, list);
+        cli_table_list(cli_is_quiet() ? ids : columns, list);
     }
-    json_array_foreach(json_object_get(body, "missing"), i, row)
-    {
-        printf("%s did not answer; it may have more.\n", json_string_value(row));
+    for (size_t i = 0; i < json_array_size(missing); i++) {
+        const char *node = json_string_value(json_array_get(missing, i));
+
+        cli_note("%s did not answer; it may have more.", node != NULL ? node : "a node");
     }
+}
+
+static int judge_list(const json_t *body)
+{
+    return json_array_size(json_object_get(body, "missing")) > 0 ? CLI_FAILED : CLI_OK;
 }
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/uploads", print_uploads);
+    return cli_show(args->client, &list_call, print_uploads,
+                    args->spelling == CLI_NEW ? judge_list : NULL);
 }
+
+/* --- delete ----------------------------------------------------------------------------------- */
 
 static bool is_id(const char *text)
 {
     return cli_is_name(text) && text[strspn(text, "0123456789abcdef-")] == '\0';
 }
 
-static int run_cancel(const struct cli_args *args)
+/* The one upload whose id begins with the text. *out is borrowed from the list. */
+static int choose(const json_t *list, const char *text, const json_t **out)
 {
-    const struct cli_call call = {.method = "DELETE",
-                                  .path = CLI_PATH("/api/v1/uploads/%s", args->items[0])};
+    size_t n = 0;
 
-    return cli_wants_data()
-               ? cli_send_and_say(args->client, &call, "{\"canceled\": \"%s\"}", args->items[0])
-               : cli_send_and_say(args->client, &call, "canceled");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *id = cli_text(json_array_get(list, i), "id");
+
+        if (strncmp(id, text, strlen(text)) == 0 && is_id(id)) {
+            *out = json_array_get(list, i);
+            n++;
+        }
+    }
+    if (n > 1) {
+        return cli_fail(CLI_USAGE, "%zu uploads begin with %s: see `caisson upload list`", n, text);
+    }
+    return n == 1 ? CLI_OK
+                  : cli_fail(CLI_FAILED, "there is no upload %s: see `caisson upload list`", text);
 }
 
+/* An upload is not in the log, so the server has no dry run for it. */
+static int preview(const struct cli_args *args, const json_t *upload)
+{
+    json_t *changes = json_pack("[{s:s, s:s, s:s, s:{s:s, s:s, s:s}, s:n}]", "kind", "upload",
+                                "name", cli_text(upload, "id"), "action", "remove", "before",
+                                "repository", cli_text(upload, "repository"), "user",
+                                cli_text(upload, "user"), "size",
+                                CLI_SIZE((uint64_t)json_member_int(upload, "bytes", 0)), "after");
+    int code = cli_preview(args, changes, "Delete this upload, so that its push fails?");
+
+    json_decref(changes);
+    return code;
+}
+
+static int cancel(const struct cli_client *client, const char *id)
+{
+    const struct cli_call call = {.method = "DELETE", .path = CLI_PATH("/api/v1/uploads/%s", id)};
+    int code = cli_fetch(client, &call, NULL);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        json_t *document = json_pack("{s:s}", "canceled", id);
+
+        cli_print_data(document);
+        json_decref(document);
+    } else if (code == CLI_OK) {
+        cli_line(cli_is_quiet() ? "%s" : "The upload %s is canceled.", id);
+    }
+    return code;
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    const json_t *upload = NULL;
+    json_t *body;
+    int code;
+
+    if (args->spelling == CLI_OLD && !args->is_dry_run) {
+        return cancel(args->client, args->items[0]);
+    }
+    code = cli_fetch(args->client, &list_call, &body);
+    code = code != CLI_OK ? code
+                          : choose(json_object_get(body, "uploads"), args->items[0], &upload);
+    code = code != CLI_OK ? code : preview(args, upload);
+    if (code == CLI_OK && !args->is_dry_run) {
+        code = cancel(args->client, cli_text(upload, "id"));
+    }
+    json_decref(body);
+    return code;
+}
+
+static const struct cli_action list_action = {run_list};
+static const struct cli_action delete_action = {
+    run_delete,
+    {1, 1, "name one upload by its id: see caisson upload list", is_id},
+    .changes = true};
+
 const struct cli_command cli_uploads_commands[] = {
-    {"uploads", CLI_KEPT, "list unfinished uploads", list_usage, CLI_ACTION(run_list)},
-    {"uploads cancel", CLI_KEPT, "end an unfinished upload", cancel_usage,
-     CLI_ACTION(run_cancel, {1, 1, "name one upload by its id: see caisson uploads", is_id})},
+    {"upload list", CLI_NEW, "list unfinished uploads",
+     "Usage: caisson upload list\n"
+     "\n"
+     "Lists unfinished uploads of blobs on all nodes: your own, or for administrators\n"
+     "all. Abandoned ones make room for new ones, and expire. It fails if a node does\n"
+     "not answer.\n"
+     "\n"
+     "Example:\n  caisson upload list\n",
+     &list_action},
+    {"upload delete", CLI_NEW, "end an unfinished upload, and free its space",
+     "Usage: caisson upload delete ID\n"
+     "\n"
+     "The start of an id is enough if no other upload has it.\n"
+     "\n"
+     "Example:\n  caisson upload delete 5e6f0d3c5a1b2c4d-0f1e2d\n",
+     &delete_action},
+    CLI_OLD_SPELLING("uploads", "upload list", "", &list_action),
+    CLI_OLD_SPELLING("uploads cancel", "upload delete", "", &delete_action),
     {0},
 };

@@ -12,14 +12,14 @@
     X(cli_drill_commands) X(cli_drill_show_commands) X(cli_scrub_commands) X(cli_user_commands)    \
     X(cli_user_import_commands) X(cli_login_commands) X(cli_key_commands)                          \
     X(cli_provider_commands) X(cli_robot_commands) X(cli_group_commands) X(cli_issuer_commands)    \
-    X(cli_trust_commands) X(cli_directory_commands) \
+    X(cli_trust_commands) X(cli_directory_commands)                                                \
     X(cli_trial_commands) X(cli_user_link_commands) X(cli_access_commands)                         \
-    X(cli_explain_commands) X(cli_promotion_commands) X(cli_promote_commands)                     \
+    X(cli_explain_commands) X(cli_promotion_commands) X(cli_promote_commands)                      \
     X(cli_decision_commands) X(cli_stage_commands) X(cli_lockfile_commands)                        \
     X(cli_rollback_commands) X(cli_hold_commands) X(cli_check_commands) X(cli_candidate_commands)  \
-    X(cli_pipeline_commands) \
-    X(cli_pipelines_commands) X(cli_pipeline_change_commands) X(cli_digest_commands)                                                \
-    X(cli_quota_commands) X(cli_list_commands) X(cli_repository_commands)                          \
+    X(cli_pipeline_commands)                                                                       \
+    X(cli_pipelines_commands) X(cli_pipeline_change_commands)                                      \
+    X(cli_quota_commands) X(cli_repository_commands)                                               \
     X(cli_cache_commands) X(cli_lease_commands) X(cli_replication_commands)                        \
     X(cli_read_only_commands) X(cli_proof_commands) X(cli_gc_commands) X(cli_uploads_commands)     \
     X(cli_audit_commands) X(cli_remote_commands) X(cli_cached_commands)                            \
@@ -27,7 +27,8 @@
     X(cli_signing_key_commands) X(cli_virtual_commands) X(cli_backup_commands)                     \
     X(cli_backups_commands) X(cli_verify_commands) X(cli_restore_commands)                         \
     X(cli_mirror_commands) X(cli_retention_commands) X(cli_scanner_commands)                       \
-    X(cli_undelete_commands)
+    X(cli_alias_commands) X(cli_image_commands) X(cli_image_show_commands) X(cli_tag_commands)     \
+    X(cli_tag_list_commands) X(cli_tag_restore_commands)
 /* clang-format on */
 
 #define DECLARE(table) extern const struct cli_command table[];

@@ -1,12 +1,29 @@
-/* Fuzz target: the file of `caisson import --pinned`. Input: its text. */
+/* Fuzz target: the file of `caisson import --pinned`, and images as arguments. Input: a text. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
 #include "cli/transfer/pinned.h"
 #include "store/catalog/name.h"
 
+#include <stdlib.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check_argument(struct bytes input)
+{
+    char *text = bytes_to_string(input);
+    struct cli_image image;
+
+    if (cli_image_parse(text, &image)) { /* Its parts become paths and queries. */
+        CHECK(repository_name_is_valid(bytes_of_string(image.repository)));
+        CHECK(image.tag[0] == '\0' || tag_is_valid(bytes_of_string(image.tag)));
+        CHECK(image.digest[0] == '\0' || cli_is_plain(image.digest, ":", DIGEST_TEXT_MAX));
+    }
+    free(text);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -20,5 +37,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(pinned_first(&pinned, pinned.items[i].repository) <= i);
     }
     pinned_release(&pinned);
+    check_argument(bytes_of(data, size));
     return 0;
 }

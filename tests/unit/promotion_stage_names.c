@@ -84,7 +84,7 @@ static const struct kind {
     const char *remedy;
 } kinds[] = {{add_virtual, remove_virtual, "`caisson virtual remove live`"},
              {add_remote, remove_remote, "`caisson remote remove live`"},
-             {add_alias, remove_alias, "`caisson repository unalias live/web`"}};
+             {add_alias, remove_alias, "`caisson alias delete live/web`"}};
 #define KINDS_N (sizeof kinds / sizeof kinds[0])
 
 static void take_away(struct catalog_fixture *fixture, const struct kind *kind)

@@ -164,9 +164,10 @@ static void delete_upload(struct exchange *exchange)
     uint64_t owner;
 
     if (upload_uuid_owner(exchange_parameter(exchange, "id"), &owner) != OK) {
-        exchange_fail(exchange, ERROR_UPLOAD_UNKNOWN,
-                      &(struct reason){"that is not the id of an upload: `caisson uploads` lists "
-                                       "those that are open"});
+        exchange_fail(
+            exchange, ERROR_UPLOAD_UNKNOWN,
+            &(struct reason){"that is not the id of an upload: `caisson upload list` lists "
+                             "those that are open"});
     } else if (owner == peers_self(exchange_worker(exchange)->peers)) {
         cancel_here(exchange, user);
     } else {

@@ -15,6 +15,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/origins.h"
@@ -77,7 +78,9 @@ static bool residence_is_cut(const struct about *about)
 static void add_residence(struct about *about, struct bytes repository)
 {
     struct tag_interval interval;
+    struct write_rule rule;
 
+    catalog_write_rule(about->txn, repository, &rule);
     INTERVAL_FOR_EACH (interval, about->txn, repository, BYTES_NONE) {
         if (residence_is_cut(about)) {
             return;
@@ -88,7 +91,8 @@ static void add_residence(struct about *about, struct bytes repository)
         }
         json_array_append_new(
             about->residence,
-            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "repository", view_text(repository), "tag",
+            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "repository", view_text(repository),
+                      "stage", rule.stage.size > 0 ? view_text(rule.stage) : json_null(), "tag",
                       view_text(interval.tag), "from", view_time(interval.from_ms), "to",
                       view_time(interval.to_ms), "by", view_text(interval.from_actor), "promotion",
                       interval.from_promotion.size > 0 ? view_text(interval.from_promotion)

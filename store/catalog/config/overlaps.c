@@ -43,7 +43,7 @@ static const struct name_kind {
 } name_kinds[] = {
     {TABLE_VIRTUALS, "virtual repository", "caisson virtual remove", repository_glob_reaches, NULL},
     {TABLE_REMOTES, "remote", "caisson remote remove", repository_glob_reaches, remote_is_leaving},
-    {TABLE_ALIASES, "alias", "caisson repository unalias", repository_glob_match, alias_is_over},
+    {TABLE_ALIASES, "alias", "caisson alias delete", repository_glob_match, alias_is_over},
 };
 #define NAME_KINDS_N (sizeof name_kinds / sizeof name_kinds[0])
 

@@ -384,7 +384,7 @@ static bool names_are_valid(const struct command_context *context, struct bytes 
     } else if (catalog_alias(txn, to, &alias) == OK && !bytes_equal(alias.repository, from)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
                            BYTES_FMT " still leads to " BYTES_FMT ", whose users would get other "
-                                     "images: end that first (caisson repository unalias)",
+                                     "images: end that first (caisson alias delete)",
                            BYTES_ARG(to), BYTES_ARG(alias.repository));
     } else if (catalog_is_cache(txn, from) != catalog_is_cache(txn, to)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,

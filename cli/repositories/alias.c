@@ -1,0 +1,62 @@
+/* `caisson alias`: old names of repositories that still work. */
+
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/table.h"
+#include "store/catalog/name.h"
+
+static void print_aliases(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"OLD NAME", "name"},
+        {"REPOSITORY", "repository"},
+        {"UNTIL", "until", cli_cell_time, .absent = "-"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "aliases"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, "/api/v1/aliases", print_aliases);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    const char *name = args->items[0];
+
+    return cli_change(
+        args, &(struct cli_change){
+                  .call = {.method = "DELETE", .path = CLI_PATH("/api/v1/aliases?name=%s", name)},
+                  .name = name,
+                  .question = CLI_TEXT_OF("Let pulls and pushes of %s no longer find it?", name),
+                  .done = CLI_TEXT_OF("The name %s no longer works.", name)});
+}
+
+static bool is_plain(const char *text)
+{
+    return cli_is_plain(text, "*/", NAME_MAX_SIZE);
+}
+
+static const struct cli_action list_action = {run_list};
+static const struct cli_action delete_action = {
+    run_delete, {1, 1, "name one old name: see caisson alias list", is_plain}, .changes = true};
+
+const struct cli_command cli_alias_commands[] = {
+    {"alias list", CLI_NEW, "list old names that still work",
+     "Usage: caisson alias list\n"
+     "\n"
+     "`caisson repository rename --for` leaves such a name behind.\n"
+     "\n"
+     "Example:\n  caisson alias list\n",
+     &list_action},
+    {"alias delete", CLI_NEW, "end an old name; its repository stays",
+     "Usage: caisson alias delete NAME\n\nExample:\n  caisson alias delete dev/web\n",
+     &delete_action},
+    CLI_OLD_SPELLING("repository aliases", "alias list", "", &list_action),
+    CLI_OLD_SPELLING("repository unalias", "alias delete", "", &delete_action),
+    {0},
+};

@@ -1,0 +1,328 @@
+/* `caisson image list` and `delete`, and `caisson search`. */
+
+#include "base/bytes.h"
+#include "base/escape.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/repositories/repositories.h"
+#include "cli/table.h"
+#include "store/catalog/content/deleted.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FOUND_MAX 100 /* Of each kind: the most that the server gives. */
+
+static struct {
+    const char *cve, *package;
+    bool is_untagged;
+} given;
+
+/* Append "&key=value" to a query, unless the value is NULL. */
+static void add_query(struct buffer *path, const char *key, const char *value)
+{
+    if (value != NULL) {
+        buffer_print(path, "&%s=", key);
+        escape_append(path, bytes_of_string(value));
+    }
+}
+
+/* Get the path, and release it. */
+static int fetch_query(const struct cli_client *client, struct buffer *path, json_t **out)
+{
+    const struct cli_call call = {.method = "GET", .path = buffer_string(path)};
+    int code;
+
+    *out = NULL;
+    code = buffer_status(path) == OK ? cli_fetch(client, &call, out)
+                                     : cli_fail(CLI_USAGE, "the text to look for is too long");
+    buffer_release(path);
+    return code;
+}
+
+/* A name that other commands take: by the first tag, or else by the digest. */
+static const char *name_of(const json_t *found, char text[CLI_URL_MAX])
+{
+    const char *tag = json_string_value(json_array_get(json_object_get(found, "tags"), 0));
+
+    tag = cli_text_or(found, "tag", tag);
+    return tag != NULL ? cli_path(text, "%s:%s", cli_text(found, "repository"), tag)
+                       : cli_path(text, "%s@%.19s", cli_text(found, "repository"),
+                                  cli_text(found, "digest"));
+}
+
+static void name_cell(struct cli_table *table, const json_t *found)
+{
+    char name[CLI_URL_MAX];
+
+    cli_table_cell(table, "%s", name_of(found, name));
+}
+
+/* --- image list ------------------------------------------------------------------------------- */
+
+static void print_images(const json_t *document)
+{
+    static const struct cli_column columns[] = {
+        {"DIGEST", "digest", cli_cell_digest},
+        {"TAGS", "tags", cli_cell_words, .blank = "-"},
+        {"SIZE", "bytes", cli_cell_size, .absent = "-"},
+        {"PLATFORMS", "platforms", cli_cell_words, .blank = "-"},
+        {"SINCE", "since", cli_cell_age},
+        {"BY", "by", .blank = "-"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(document, "images"));
+}
+
+static int compare_ages(const void *a, const void *b)
+{
+    return strcmp(cli_text(*(json_t *const *)b, "since"), cli_text(*(json_t *const *)a, "since"));
+}
+
+/* A new list of the wanted images, newest first. */
+static json_t *images_chosen(const json_t *list)
+{
+    json_t **images = memory_alloc((json_array_size(list) + 1) * sizeof(json_t *));
+    json_t *sorted = json_array(), *image;
+    size_t n = 0, i;
+
+    json_array_foreach(list, i, image)
+    {
+        if (!given.is_untagged || json_array_size(json_object_get(image, "tags")) == 0) {
+            images[n++] = image;
+        }
+    }
+    qsort(images, n, sizeof(json_t *), compare_ages);
+    for (i = 0; i < n; i++) {
+        json_array_append(sorted, images[i]);
+    }
+    free(images);
+    return sorted;
+}
+
+static int list_images(const struct cli_client *client, const char *repository)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/images?repository=%s", repository)};
+    json_t *document;
+    int code = cli_fetch(client, &call, &document);
+
+    if (code == CLI_OK) {
+        json_object_set_new(document, "images", images_chosen(json_object_get(document, "images")));
+        cli_platforms_fill(client, repository, json_object_get(document, "images"));
+        cli_list_print(document, print_images);
+        json_decref(document);
+    }
+    return code;
+}
+
+static void print_findings(const json_t *document)
+{
+    static const struct cli_column columns[] = {
+        {"IMAGE", NULL, name_cell},
+        {"VULNERABILITY", "vulnerability"},
+        {"SEVERITY", "severity"},
+        {"PACKAGE", "package", .blank = "-"},
+        {"VERSION", "version", .blank = "-"},
+        {"FIXED IN", "fixed_in", .blank = "-"},
+        {"STAGE", "stage", .blank = "-"},
+        {"RUNS IN", "runs_in", cli_cell_words, .blank = "-"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(document, "findings"));
+}
+
+/* repository: its full name; "": all. */
+static int list_findings(const struct cli_client *client, const char *repository)
+{
+    json_t *document, *wanted = json_array(), *finding;
+    struct buffer path;
+    size_t i;
+    int code;
+
+    buffer_init(&path, CLI_URL_MAX);
+    buffer_append_string(&path, "/api/v1/findings?");
+    add_query(&path, "cve", given.cve);
+    add_query(&path, "package", given.package);
+    code = fetch_query(client, &path, &document);
+    json_array_foreach(json_object_get(document, "findings"), i, finding)
+    {
+        if ((repository[0] == '\0' || strcmp(cli_text(finding, "repository"), repository) == 0) &&
+            (!given.is_untagged || json_array_size(json_object_get(finding, "tags")) == 0)) {
+            json_array_append(wanted, finding);
+        }
+    }
+    if (code == CLI_OK) {
+        json_object_set(document, "findings", wanted);
+        cli_list_print(document, print_findings);
+    }
+    json_decref(wanted);
+    json_decref(document);
+    return code;
+}
+
+static const struct cli_option list_options[] = {
+    CLI_OPTION("--untagged", given.is_untagged),
+    CLI_OPTION("--cve", given.cve),
+    CLI_OPTION("--package", given.package),
+    {0},
+};
+
+static int run_list(const struct cli_args *args)
+{
+    bool is_search = given.cve != NULL || given.package != NULL;
+    struct cli_image name;
+    json_t *entry = NULL;
+    int code;
+
+    if (args->n == 0) {
+        return is_search ? list_findings(args->client, "") : cli_usage(args);
+    }
+    code = cli_repository_read(args->client, args->items[0], &name);
+    if (code != CLI_OK || !is_search) {
+        return code != CLI_OK ? code : list_images(args->client, name.repository);
+    }
+    code = cli_repository_fetch(args->client, name.repository, &entry);
+    code = code != CLI_OK ? code : list_findings(args->client, cli_text(entry, "name"));
+    json_decref(entry);
+    return code;
+}
+
+/* --- image delete ----------------------------------------------------------------------------- */
+
+/* For print_deleted(), which only gets the answer. */
+static struct cli_image deleted;
+
+static void print_deleted(const json_t *answer)
+{
+    const char *repository = cli_text(answer, "repository");
+    int64_t tags = json_member_int(answer, "tags", 0);
+
+    if (cli_is_quiet()) {
+        cli_line("%s@%s", repository, deleted.digest);
+        return;
+    }
+    cli_line("Deleted the image %s@%.19s with %lld tag%s.", repository, deleted.digest,
+             (long long)tags, cli_plural(tags));
+    cli_line("Until its content is collected, this restores it:");
+    if (tags <= DELETED_TAGS_MAX) {
+        cli_line("  caisson tag restore %s@%.19s", repository, deleted.digest);
+    } else {
+        cli_line("  caisson tag restore %s --since %s", repository, cli_text(answer, "since"));
+    }
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    struct cli_change change = {.call = {.method = "DELETE"}, .print = print_deleted};
+    int code = cli_image_locate(args->client, args->items[0], &deleted);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    deleted.tag[0] = '\0';
+    change.name = CLI_IMAGE_TEXT(&deleted);
+    change.call.path = CLI_PATH("/api/v1/repositories/%s/images?digest=%s",
+                                deleted.named[0] != '\0' ? deleted.named : deleted.repository,
+                                deleted.digest);
+    change.question = CLI_TEXT_OF("Delete %s with all its tags?", change.name);
+    return cli_change(args, &change);
+}
+
+/* --- search ----------------------------------------------------------------------------------- */
+
+static void add_found(struct cli_table *table, const char *kind, const json_t *list,
+                      const char *detail)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *found = json_array_get(list, i);
+
+        if (json_is_string(found)) {
+            cli_table_cell(table, "%s", json_string_value(found));
+            cli_table_cell(table, "%s", kind);
+            cli_table_cell(table, "-");
+        } else {
+            name_cell(table, found);
+            cli_table_cell(table, "%s", kind);
+            cli_cell_digest(table, json_object_get(found, "digest"));
+        }
+        cli_table_cell(table, "%s", detail != NULL ? cli_text_or(found, detail, "-") : "-");
+    }
+}
+
+static void print_found(const json_t *document)
+{
+    struct cli_table table;
+
+    cli_table_init(&table, 4, (const char *const[]){"NAME", "FOUND AS", "DIGEST", "DETAIL"});
+    add_found(&table, "repository", json_object_get(document, "repositories"), NULL);
+    add_found(&table, "tag", json_object_get(document, "tags"), NULL);
+    add_found(&table, "image", json_object_get(document, "images"), "commit");
+    add_found(&table, "vulnerable", json_object_get(document, "vulnerabilities"), "package");
+    cli_table_print(&table);
+}
+
+static int run_search(const struct cli_args *args)
+{
+    struct buffer path;
+    json_t *document;
+    int code;
+
+    buffer_init(&path, CLI_URL_MAX);
+    buffer_print(&path, "/api/v1/search?n=%d", FOUND_MAX);
+    add_query(&path, "q", args->items[0]);
+    code = fetch_query(args->client, &path, &document);
+    if (code == CLI_OK) {
+        cli_list_print(document, print_found);
+    }
+    if (json_is_true(json_object_get(document, "is_cut"))) {
+        code = cli_fail(CLI_FAILED, "there is more: give a longer text, or use `caisson tag list` "
+                                    "or `caisson image list --cve`");
+    }
+    json_decref(document);
+    return code;
+}
+
+const struct cli_command cli_image_commands[] = {
+    {"image list", CLI_NEW, "list a repository's images, or the vulnerable ones",
+     "Usage: caisson image list [REPOSITORY] [OPTIONS]\n"
+     "\n"
+     "  --untagged       only images without a tag\n"
+     "  --cve ID         images with this vulnerability\n"
+     "  --package NAME   images with a vulnerability in this package\n"
+     "\n"
+     "The last two need no REPOSITORY. They read the scan reports that a pipeline has\n"
+     "verified, so an image without one is not listed.\n"
+     "\n"
+     "Examples:\n  caisson image list dev/web\n  caisson image list --cve CVE-2026-1111\n",
+     CLI_ACTION(run_list, {0, 1, "name one repository, or give --cve or --package"}, list_options)},
+    {"image delete", CLI_NEW, "delete an image of a repository with all its tags",
+     "Usage: caisson image delete IMAGE\n"
+     "\n"
+     "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest that only one repository\n"
+     "has. `caisson tag delete` deletes one tag alone. `caisson tag restore` brings\n"
+     "the image back until it is collected; `caisson gc show` says how soon.\n"
+     "\n"
+     "Example:\n  caisson image delete dev/web@4f53cda18c2b\n",
+     CLI_ACTION(run_delete, ONE_IMAGE, .changes = true)},
+    {"search", CLI_NEW, "find images by name, tag, digest, commit or CVE",
+     "Usage: caisson search TEXT\n"
+     "\n"
+     "TEXT is a part of a repository's name; the start of a tag, also as\n"
+     "REPOSITORY:TAG; the start of a digest or a commit; or a vulnerability's id.\n"
+     "It fails if there are more than the 100 matches of a kind that it shows.\n"
+     "\n"
+     "Examples:\n  caisson search web\n  caisson search CVE-2026-1111\n",
+     CLI_ACTION(run_search, {1, 1, "name one text to look for"})},
+    {0},
+};

@@ -1,0 +1,297 @@
+/* `caisson image show`: what an image is, all its places, and what is known about it. */
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/repositories/repositories.h"
+#include "cli/table.h"
+
+#include <stdio.h>
+
+#define VULNERABILITIES_SHOWN 10u
+
+/* --- its places, and reports about it --------------------------------------------------------- */
+
+/* A signer, or the reason why it does not count. */
+static void print_evidence(const json_t *one)
+{
+    const char *type = cli_text(one, "type"), *signer = cli_text(one, "signer");
+    const char *detail = cli_text(one, "detail");
+
+    cli_line("evidence %.19s of pipeline %s: %s%s%s%s%s%s%s", cli_text(one, "evidence"),
+             cli_text(one, "pipeline"), type, type[0] != '\0' ? ", " : "", cli_text(one, "state"),
+             signer[0] != '\0' ? ", by " : "", signer, detail[0] != '\0' ? ": " : "", detail);
+}
+
+/* The job that pushed it. Some issuers leave out some of these claims. */
+static void print_origin(const json_t *origin)
+{
+    static const char *const names[][2] = {{"repository", "from"}, {"ref", "ref"},
+                                           {"commit", "commit"},   {"run", "run"},
+                                           {"rule", "rule"},       {"person", "started by"}};
+    char text[1024] = "";
+    size_t used = 0;
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0] && used < sizeof text; i++) {
+        const char *value = cli_text(origin, names[i][0]);
+
+        if (value[0] != '\0') {
+            used +=
+                (size_t)snprintf(text + used, sizeof text - used, ", %s %s", names[i][1], value);
+        }
+    }
+    cli_line("pushed by a job of %s%s", cli_text(origin, "issuer"), text);
+}
+
+static void print_reports(const json_t *body)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(body, "origins"), i, one)
+    {
+        print_origin(one);
+    }
+    json_array_foreach(json_object_get(body, "evidence"), i, one)
+    {
+        print_evidence(one);
+    }
+    json_array_foreach(json_object_get(body, "statuses"), i, one)
+    {
+        cli_line("check %s: %s, says %s", cli_text(one, "context"), cli_text(one, "state"),
+                 cli_text(one, "reporter"));
+    }
+    json_array_foreach(json_object_get(body, "holds"), i, one)
+    {
+        cli_line("%s %s by %s: %s", cli_text(one, "kind"), cli_text(one, "id"),
+                 cli_text(one, "actor"), cli_text(one, "reason"));
+    }
+    json_array_foreach(json_object_get(body, "promotions"), i, one)
+    {
+        cli_line("promotion %s to %s: %s", cli_text(one, "id"), cli_text(one, "to"),
+                 cli_text(one, "state"));
+    }
+}
+
+/* A promotion in another cluster, and its approvers there. */
+static void print_followed(const json_t *promotion)
+{
+    const char *key = cli_text(promotion, "known_key");
+    const json_t *one;
+    size_t i;
+
+    cli_line("promotion %s to %s at %s on %s, asked for by %s", cli_text(promotion, "promotion"),
+             cli_text(promotion, "to"), cli_text(promotion, "remote"),
+             cli_text(promotion, "committed"), cli_text(promotion, "requester"));
+    json_array_foreach(json_object_get(promotion, "approvals"), i, one)
+    {
+        const char *comment = cli_text(one, "comment");
+
+        cli_line("    %s by %s%s%s", cli_text(one, "decision"), cli_text(one, "actor"),
+                 comment[0] != '\0' ? ": " : "", comment);
+    }
+    cli_line("    signed with %s%s", key[0] != '\0' ? "the key of " : "an unknown key, ",
+             key[0] != '\0' ? key : cli_text(promotion, "key"));
+}
+
+static void print_places(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"REPOSITORY", "repository"},
+        {"TAG", "tag"},
+        {"FROM", "from", cli_cell_time},
+        {"TO", "to", cli_cell_time, .absent = "now"},
+        {"BY", "by"},
+        {"STAGE", "stage", .blank = "-"},
+        {0},
+    };
+    const json_t *promotion;
+    size_t i;
+
+    cli_table_list(columns, json_object_get(body, "residence"));
+    if (json_is_false(json_object_get(body, "is_complete"))) {
+        cli_line("there are too many tags to list all: see caisson tag history");
+    }
+    print_reports(body);
+    json_array_foreach(json_object_get(body, "followed"), i, promotion)
+    {
+        print_followed(promotion);
+    }
+}
+
+/* --- the image itself ------------------------------------------------------------------------- */
+
+/* Those of an index, or else the one in the config. */
+static void platforms_cell(struct cli_table *table, const json_t *image)
+{
+    json_t *names = json_array(), *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "platforms"), i, one)
+    {
+        if (json_is_string(json_object_get(one, "platform"))) {
+            json_array_append(names, json_object_get(one, "platform"));
+        }
+    }
+    one = json_object_get(json_object_get(image, "config"), "platform");
+    if (json_array_size(names) == 0 && json_is_string(one)) {
+        json_array_append(names, one);
+    }
+    cli_cell_list(table, names);
+    json_decref(names);
+}
+
+/* Of all platforms, as in `tag list`. */
+static void size_cell(struct cli_table *table, const json_t *platforms)
+{
+    json_t *sum = json_integer(0);
+
+    for (size_t i = 0; i < json_array_size(platforms); i++) {
+        json_integer_set(sum, json_integer_value(sum) +
+                                  json_member_int(json_array_get(platforms, i), "bytes", 0));
+    }
+    cli_cell_size(table, sum);
+    json_decref(sum);
+}
+
+static void counts_cell(struct cli_table *table, const json_t *scan)
+{
+    json_t *parts = json_array(), *n;
+    const char *severity;
+
+    json_object_foreach(json_object_get(scan, "counts"), severity, n)
+    {
+        if (json_integer_value(n) > 0) {
+            json_array_append_new(parts, json_sprintf("%" JSON_INTEGER_FORMAT " %s",
+                                                      json_integer_value(n), severity));
+        }
+    }
+    if (json_array_size(json_object_get(scan, "reports")) == 0) {
+        json_array_append_new(parts, json_string("no verified report"));
+    } else if (json_array_size(parts) == 0) {
+        json_array_append_new(parts, json_string("none reported"));
+    }
+    if (json_array_size(json_object_get(scan, "reports")) > 0 &&
+        (json_array_size(json_object_get(scan, "unscanned")) > 0 ||
+         json_is_true(json_object_get(scan, "is_cut")))) {
+        json_array_append_new(parts, json_string("but the reports do not cover all of it"));
+    }
+    cli_cell_list(table, parts);
+    json_decref(parts);
+}
+
+static void print_vulnerabilities(const json_t *list)
+{
+    static const struct cli_column columns[] = {
+        {"VULNERABILITY", "vulnerability"},     {"SEVERITY", "severity"},
+        {"PACKAGE", "package", .blank = "-"},   {"VERSION", "version", .blank = "-"},
+        {"FIXED IN", "fixed_in", .blank = "-"}, {0},
+    };
+    size_t n = json_array_size(list);
+    struct cli_table table;
+
+    cli_line("%s", "");
+    cli_table_open(&table, columns);
+    for (size_t i = 0; i < n && i < VULNERABILITIES_SHOWN; i++) {
+        cli_table_row(&table, columns, json_array_get(list, i));
+    }
+    cli_table_print(&table);
+    if (n > VULNERABILITIES_SHOWN) {
+        cli_line("and %zu more, which -o json lists", n - VULNERABILITIES_SHOWN);
+    }
+}
+
+static void print_image(const json_t *image)
+{
+    static const struct cli_column columns[] = {
+        {"DIGEST", "digest"},
+        {"REPOSITORY", "repository"},
+        {"TAGS", "tags", cli_cell_list},
+        {"PLATFORMS", NULL, platforms_cell},
+        {"SIZE", "platforms", size_cell, .absent = ""},
+        {"BUILT", "created", cli_cell_time, .in = "config", .absent = ""},
+        {"COMMIT", "commit"},
+        {"VULNERABILITIES", "vulnerabilities", counts_cell, .absent = ""},
+        {0},
+    };
+    const json_t *list = json_object_get(json_object_get(image, "vulnerabilities"), "list");
+
+    cli_fields_print(columns, image);
+    if (cli_is_quiet()) {
+        return;
+    }
+    if (json_array_size(list) > 0) {
+        print_vulnerabilities(list);
+    }
+    cli_line("%s", "");
+    print_places(image);
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+/* Add the description from the named repository, or else from the first that has the digest. It
+ * may be that of a blob there, which has none. */
+static int add_description(const struct cli_client *client, const struct cli_image *image,
+                           json_t *about)
+{
+    const char *first =
+        json_string_value(json_array_get(json_object_get(about, "repositories"), 0));
+    bool is_named = image->repository[0] != '\0';
+    struct cli_call call = {.method = "GET"};
+    struct cli_reply reply;
+    int code;
+
+    if (!is_named && (first == NULL || !cli_is_plain(first, "/", NAME_MAX_SIZE))) {
+        return CLI_OK;
+    }
+    call.path = CLI_PATH("/api/v1/repositories/%s/images/%s?vulnerabilities=list",
+                         is_named ? image->repository : first, image->digest);
+    code = cli_request(client, &call, &reply);
+    if (code == CLI_OK && (is_named || reply.status != 404)) {
+        code = cli_reply_check(&reply);
+        json_object_update(about, reply.body);
+    }
+    cli_reply_release(&reply);
+    return code;
+}
+
+static int run_show(const struct cli_args *args)
+{
+    bool is_old = args->spelling == CLI_OLD; /* Its JSON has no description. */
+    struct cli_call call = {.method = "GET"};
+    struct cli_image image;
+    json_t *about = NULL;
+    int code = cli_image_read(args->client, args->items[0], &image);
+
+    call.path = CLI_PATH("/api/v1/digests/%s", image.digest);
+    code = code != CLI_OK ? code : cli_fetch(args->client, &call, &about);
+    if (code == CLI_OK && !is_old) {
+        code = add_description(args->client, &image, about);
+    }
+    if (code == CLI_OK) {
+        (cli_wants_data() ? cli_print_data : is_old ? print_places : print_image)(about);
+    }
+    json_decref(about);
+    return code;
+}
+
+static const struct cli_action show_action = {run_show, ONE_IMAGE};
+
+const struct cli_command cli_image_show_commands[] = {
+    {"image show", CLI_NEW, "show an image, its stages and its evidence",
+     "Usage: caisson image show IMAGE\n"
+     "\n"
+     "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest; six digits of it are\n"
+     "enough. Shows its platforms, size and vulnerabilities, every tag that it has or\n"
+     "had, and its signatures, checks and promotions. -o json adds layers and config.\n"
+     "\n"
+     "Examples:\n  caisson image show dev/shop/web:1.0\n  caisson image show 4f53cda18c2b\n",
+     &show_action},
+    CLI_OLD_SPELLING("digest", "image show", "", &show_action),
+    {0},
+};

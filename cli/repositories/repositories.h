@@ -1,0 +1,42 @@
+#ifndef CLI_REPOSITORIES_REPOSITORIES_H
+#define CLI_REPOSITORIES_REPOSITORIES_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* What the commands on repositories, tags and images share. An int is an exit code, after a
+ * message unless it is CLI_OK. */
+
+struct cli_args;
+struct cli_client;
+struct cli_image;
+struct cli_table;
+
+#define ONE_TAG   {1, 1, "name one tag with its repository, such as dev/web:1.0"}
+#define ONE_IMAGE {1, 1, "name one image, such as dev/web:1.0 or dev/web@4f53cd"}
+
+/* Read an argument that is only a repository, or REPOSITORY:TAG. No request. */
+int cli_repository_read(const struct cli_client *client, const char *text,
+                        struct cli_image *out) MUST_USE;
+int cli_tag_read(const struct cli_client *client, const char *text, struct cli_image *out) MUST_USE;
+/* The entry in the list of repositories that this name stands for. The caller releases it. */
+int cli_repository_fetch(const struct cli_client *client, const char *name, json_t **out) MUST_USE;
+
+/* Print a whole list, without the position of a next page. */
+void cli_list_print(json_t *document, void (*print)(const json_t *document));
+int cli_list_show(const struct cli_client *client, const char *path,
+                  void (*print)(const json_t *document)) MUST_USE;
+
+/* A digest: its start at a terminal, which every command takes, and whole in a pipe. */
+void cli_cell_digest(struct cli_table *table, const json_t *value);
+/* Only the config of an image without an index names its platform. Fill in "platforms" for the
+ * first such images of a list, at a request each, and mark the others. */
+void cli_platforms_fill(const struct cli_client *client, const char *repository, json_t *images);
+
+/* The other lists of `tag list`. since NULL: at any time. */
+int cli_deleted_list(const struct cli_args *args, const char *repository,
+                     const char *since) MUST_USE;
+int cli_expiring_list(const struct cli_args *args) MUST_USE;
+
+#endif

@@ -1,0 +1,309 @@
+/* `caisson tag restore`, and the list of what can be restored. */
+
+#include "base/bytes.h"
+#include "base/escape.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/repositories/preview.h"
+#include "cli/repositories/repositories.h"
+#include "cli/table.h"
+#include "store/catalog/content/deleted.h"
+
+static struct {
+    const char *since;
+    bool is_list;
+} given;
+
+/* --- what was deleted ------------------------------------------------------------------------- */
+
+static int fetch_deleted(const struct cli_client *client, const char *repository, const char *since,
+                         json_t **out)
+{
+    struct cli_call call = {.method = "GET"};
+    struct buffer escaped;
+
+    *out = NULL;
+    if (since != NULL && !cli_is_plain(since, ":+,", 40)) {
+        return cli_fail(CLI_USAGE, "--since takes a time, or a duration such as 7d");
+    }
+    buffer_init(&escaped, CLI_URL_MAX);
+    escape_append(&escaped, bytes_of_string(since != NULL ? since : ""));
+    call.path =
+        CLI_PATH("/api/v1/deleted?repository=%s&since=%s", repository, buffer_string(&escaped));
+    buffer_release(&escaped);
+    return cli_fetch(client, &call, out);
+}
+
+static void print_deleted(const json_t *document)
+{
+    static const struct cli_column columns[] = {
+        {"TAG", "tag", .blank = "-"},
+        {"DIGEST", "digest", cli_cell_digest},
+        {"SINCE", "time", cli_cell_time},
+        {"BY", "by"},
+        {"CAN RETURN", "can_return", cli_cell_yes},
+        {0},
+    };
+    struct cli_table table;
+    json_t *row, *shown = json_object(); /* The digests shown so far, as keys. */
+    size_t i;
+
+    cli_table_open(&table, columns);
+    json_array_foreach(json_object_get(document, "deleted"), i, row)
+    {
+        cli_table_row(&table, columns, row);
+        json_object_set_new(shown, cli_text(row, "digest"), json_true());
+    }
+    json_array_foreach(json_object_get(document, "untagged"), i, row)
+    {
+        if (json_object_get(shown, cli_text(row, "digest")) != NULL) {
+            continue; /* Its deleted tag is in the list already. */
+        }
+        cli_table_cell(&table, "(untagged)");
+        cli_cell_digest(&table, json_object_get(row, "digest"));
+        cli_cell_time(&table, json_object_get(row, "since"));
+        cli_table_cell(&table, "-");
+        cli_table_cell(&table, "is there");
+    }
+    cli_table_print(&table);
+    json_decref(shown);
+}
+
+/* `undelete --list` also has the manifests that are there without a tag. */
+int cli_deleted_list(const struct cli_args *args, const char *repository, const char *since)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/untagged?repository=%s", repository)};
+    json_t *document, *untagged = NULL;
+    int code = fetch_deleted(args->client, repository, since, &document);
+
+    if (code == CLI_OK && args->spelling == CLI_OLD) {
+        code = cli_fetch(args->client, &call, &untagged);
+        json_object_update(document, untagged);
+    }
+    if (code == CLI_OK) {
+        (cli_wants_data() ? cli_print_data : print_deleted)(document);
+    }
+    json_decref(document);
+    json_decref(untagged);
+    return code;
+}
+
+/* --- one tag or image ------------------------------------------------------------------------- */
+
+/* item: {"repository", "tag", "digest"}; the tag may be null. */
+static const char *name_of(const json_t *item, char text[CLI_URL_MAX])
+{
+    const char *tag = cli_text(item, "tag");
+
+    return cli_path(text, "%s%c%s", cli_text(item, "repository"), tag[0] != '\0' ? ':' : '@',
+                    tag[0] != '\0' ? tag : cli_text(item, "digest"));
+}
+
+static void print_restored(const json_t *item)
+{
+    const char *tag = cli_text(item, "tag");
+    char name[CLI_URL_MAX];
+
+    if (cli_is_quiet()) {
+        cli_line("%s", name_of(item, name));
+    } else {
+        cli_line("%s%s%s is restored, at %s", cli_text(item, "repository"),
+                 tag[0] != '\0' ? ":" : "", tag, cli_text(item, "digest"));
+    }
+}
+
+/* The tag or the digest may be "". */
+static struct cli_call call_for(const char *repository, const char *tag, const char *digest)
+{
+    return (struct cli_call){.method = "POST",
+                             .path = "/api/v1/undelete",
+                             .body = json_pack("{s:s, s:s*, s:s*}", "repository", repository, "tag",
+                                               tag[0] != '\0' ? tag : NULL, "digest",
+                                               digest[0] != '\0' ? digest : NULL)};
+}
+
+static int restore_one(const struct cli_args *args, struct cli_image *image)
+{
+    int code = cli_image_recall(args->client, image);
+
+    return code != CLI_OK
+               ? code
+               : cli_change(args, &(struct cli_change){.call = call_for(image->repository,
+                                                                        image->tag, image->digest),
+                                                       .name = CLI_IMAGE_TEXT(image),
+                                                       .print = print_restored});
+}
+
+/* --- all that a repository has lost ----------------------------------------------------------- */
+
+static struct cli_call call_of(const char *repository, const json_t *item)
+{
+    return call_for(repository, cli_text(item, "tag"), cli_text(item, "digest"));
+}
+
+/* Restore the items of a batch, and append to done those that are. If the server refuses the batch,
+ * or is too old for one, each item gets its own chance and its own message. */
+static int restore_batch(const struct cli_client *client, const char *repository, json_t *batch,
+                         json_t *done)
+{
+    const struct cli_call call = {
+        .method = "POST",
+        .path = "/api/v1/undelete/batch",
+        .body = json_pack("{s:s, s:O}", "repository", repository, "images", batch)};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+    bool is_whole = reply.status == 204;
+
+    cli_reply_release(&reply);
+    for (size_t i = 0; i < json_array_size(batch) && code != CLI_NO_QUORUM; i++) {
+        json_t *item = json_array_get(batch, i);
+        int last = CLI_OK;
+
+        if (!is_whole) {
+            const struct cli_call one = call_of(repository, item);
+
+            last = cli_fetch(client, &one, NULL);
+        }
+        if (last != CLI_OK) {
+            code = last;
+            continue;
+        }
+        json_array_append(done, item);
+        if (!cli_wants_data()) {
+            print_restored(item);
+        }
+    }
+    return code;
+}
+
+static int restore_all(const struct cli_client *client, const char *repository, const json_t *items)
+{
+    json_t *document = json_pack("{s:[]}", "restored");
+    size_t n = json_array_size(items);
+    int code = CLI_OK;
+
+    for (size_t from = 0; from < n && code != CLI_NO_QUORUM; from += UNDELETE_MAX) {
+        json_t *batch = json_array();
+        int last;
+
+        for (size_t i = from; i < n && i < from + UNDELETE_MAX; i++) {
+            json_array_append(batch, json_array_get(items, i));
+        }
+        last = restore_batch(client, repository, batch, json_object_get(document, "restored"));
+        code = last != CLI_OK ? last : code;
+        json_decref(batch);
+    }
+    if (cli_wants_data()) {
+        cli_print_data(document);
+    }
+    json_decref(document);
+    return code;
+}
+
+/* The server tries the first item, for the caller's rights and the repository's rules. */
+static int preview_all(const struct cli_args *args, const char *repository, const json_t *items)
+{
+    const struct cli_call first = call_of(repository, json_array_get(items, 0));
+    json_t *trial, *changes = json_array();
+    int code = cli_dry_run(args->client, &first, &trial);
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        char name[CLI_URL_MAX];
+
+        json_array_append_new(changes,
+                              json_pack("{s:s, s:s, s:s, s:n, s:{s:s}}", "kind",
+                                        cli_text(item, "tag")[0] != '\0' ? "tag" : "image", "name",
+                                        name_of(item, name), "action", "add", "before", "after",
+                                        "digest", cli_text(item, "digest")));
+    }
+    code = code != CLI_OK ? code : cli_preview(args, changes, NULL);
+    json_decref(changes);
+    json_decref(trial);
+    json_decref(first.body);
+    return code;
+}
+
+static int restore_repository(const struct cli_args *args, const char *repository,
+                              const char *since)
+{
+    json_t *document, *items = json_array(), *item;
+    int code = fetch_deleted(args->client, repository, since, &document);
+    size_t n_lost = 0, i;
+
+    json_array_foreach(json_object_get(document, "deleted"), i, item)
+    {
+        if (json_is_true(json_object_get(item, "can_return"))) {
+            json_array_append(items, item);
+        } else {
+            n_lost++;
+        }
+    }
+    if (code == CLI_OK && json_array_size(items) == 0) {
+        code = cli_fail(CLI_FAILED, "%s has no recently deleted tags that can be restored",
+                        repository);
+    } else if (code == CLI_OK) {
+        code = args->is_dry_run ? preview_all(args, repository, items)
+                                : restore_all(args->client, repository, items);
+    }
+    if (code == CLI_OK && n_lost > 0 && args->spelling == CLI_NEW) {
+        code = cli_fail(CLI_FAILED,
+                        "%zu more cannot return, as the content was collected: see `caisson tag "
+                        "list %s --deleted`",
+                        n_lost, repository);
+    }
+    json_decref(items);
+    json_decref(document);
+    return code;
+}
+
+static int run_restore(const struct cli_args *args)
+{
+    const char *since = given.since != NULL ? given.since : "1d";
+    struct cli_image image;
+    int code = cli_image_split(args->client, args->items[0], &image);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (image.tag[0] != '\0' || image.digest[0] != '\0') {
+        return given.since != NULL && args->spelling == CLI_NEW
+                   ? cli_fail(CLI_USAGE, "--since goes with a whole repository")
+                   : restore_one(args, &image);
+    }
+    return given.is_list ? cli_deleted_list(args, image.repository, since)
+                         : restore_repository(args, image.repository, since);
+}
+
+static const struct cli_option options[] = {CLI_OPTION("--since", given.since), {0}};
+static const struct cli_option old_options[] = {
+    CLI_OPTION("--since", given.since),
+    CLI_OPTION("--list", given.is_list),
+    {0},
+};
+
+#define ONE_NAME {1, 1, "name a repository, with the tag or digest to restore"}
+
+const struct cli_command cli_tag_restore_commands[] = {
+    {"tag restore", CLI_NEW, "restore deleted tags, images or a repository",
+     "Usage: caisson tag restore REPOSITORY[:TAG|@DIGEST] [OPTIONS]\n"
+     "\n"
+     "  --since TIME   for a repository: all that it has lost since then; default: 1d\n"
+     "\n"
+     "Restores one tag, an image with up to 100 of its tags, or all that a repository\n"
+     "has lost, as long as the content is there. `caisson tag list --deleted` shows\n"
+     "what can return.\n"
+     "\n"
+     "Examples:\n  caisson tag restore dev/web:1.0\n  caisson tag restore dev/web --since 2h\n",
+     CLI_ACTION(run_restore, ONE_NAME, options, .changes = true)},
+    CLI_OLD_SPELLING("undelete", "tag restore", "",
+                     CLI_ACTION(run_restore, ONE_NAME, old_options, .changes = true)),
+    {0},
+};
