@@ -30,7 +30,7 @@ static const char *const list_usage =
     "Lists the complete backups in PLACE, the newest first. To create a cluster from\n"
     "one, use `backup restore --data-dir`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit code 1: one of them is damaged.\n"
+    "Exit codes: 0, or 1 if one of them is damaged.\n"
     "\n"
     "Example:\n"
     "  caisson backup list /mnt/backup\n";

@@ -64,7 +64,7 @@ static const char *const restore_usage =
     "passwords are those of the backup. Further nodes join as usual. To copy images\n"
     "into a running cluster instead, see `caisson help image import`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 1 if some content is missing, 4 if DIR is not empty.\n"
+    "Exit codes: 0, 1 if some content is missing, 4 if DIR is not empty.\n"
     "\n"
     "Example:\n"
     "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1\n";
