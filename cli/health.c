@@ -2,11 +2,11 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,13 +22,14 @@ static const char *const usage =
     "Usage: caisson health [--config FILE | --server URL] [--ca-file FILE]\n"
     "\n"
     "  --config FILE     check the node on this machine that has this configuration\n"
-    "  --server URL      check this node; default: CAISSON_URL, else http://127.0.0.1:5000\n"
+    "  --server URL      check this node; default: CAISSON_URL, or the last login's\n"
     "  --ca-file FILE    the CA of the server's certificate; default: CAISSON_CA_FILE\n"
     "\n"
-    "Reports in one line whether the node is ready to serve clients. Takes at most 3 seconds,\n"
-    "and needs no login. Exit codes: 0 ready, 1 not ready, 5 no quorum, or no answer.\n"
+    "Reports in one line whether the node is ready to serve clients. Takes at most 3\n"
+    "seconds, and needs no login. Exit codes: 0 ready, 1 not ready, 5 no quorum, or\n"
+    "no answer.\n"
     "\n"
-    "Example, the health check of a container:\n"
+    "Example:\n"
     "  caisson health --config /etc/caisson/caisson.yaml\n";
 
 /* The node's URL on its own machine, from its configuration. */
@@ -49,8 +50,20 @@ static int judge(const struct cli_client *client, const struct cli_reply *reply)
 {
     bool has_quorum = strncmp(reply->text, "no quorum", 9) != 0;
 
+    if (cli_wants_data()) {
+        json_t *result =
+            json_pack("{s:s, s:b}", "server", client->server, "ready", reply->status == 200);
+
+        if (reply->status == 503) {
+            json_object_set_new(result, "why",
+                                json_stringn(reply->text, strcspn(reply->text, "\r\n")));
+        }
+        cli_print_data(result);
+        json_decref(result);
+    } else if (reply->status == 200) {
+        cli_line("%s%s", client->server, cli_is_quiet() ? "" : " is ready");
+    }
     if (reply->status == 200) {
-        printf("%s is ready\n", client->server);
         return CLI_OK;
     }
     if (reply->status != 503) {

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
 #include "cli/own_address.h"
@@ -22,7 +23,7 @@
 #define TOKEN_WAIT_MS 60000
 
 /* `caisson cluster init`: creates the first node of a cluster in its own data directory, or makes
- * the installed node reachable for others. `caisson cluster move`: gives the installed node a new
+ * the installed node reachable for others. `caisson node move`: gives the installed node a new
  * address, also if the cluster has other members. */
 
 static struct {
@@ -31,54 +32,63 @@ static struct {
 } given;
 
 static const char *const init_usage =
-    "Usage: caisson cluster init [--address HOST] [--token-ttl DURATION] [--config FILE]\n"
+    "Usage: caisson cluster init [--address HOST] [--config FILE] [OPTIONS]\n"
     "       caisson cluster init --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
-    "The first form opens the registry that is installed on this machine to further nodes, and\n"
-    "keeps its content. It restarts the service and prints the command that joins other machines.\n"
+    "  --address HOST           where other machines reach this one, by name or IP\n"
+    "                           address (default: its only one, or where it listens)\n"
+    "  --token-ttl DURATION     how long the join token works: 30m, 7d, 0: always\n"
+    "                           (default 24h)\n"
     "\n"
-    "  --address HOST             where other machines reach this one, by name or IP address\n"
-    "                             (default: its only address)\n"
-    "  --token-ttl DURATION       how long the join token works: 30m, 24h, 7d, 0: always\n"
-    "                             (default 24h)\n"
-    "  --config FILE              of the installed node (default /etc/caisson/caisson.yaml)\n"
+    "The first form opens the registry that is installed on this machine to further\n"
+    "nodes, and keeps its content. It restarts the service and prints the command\n"
+    "that joins other machines.\n"
     "\n"
-    "The second form creates a cluster in a directory, with a certificate authority, this node's\n"
-    "certificate, the user 'admin' and a join token. Other nodes connect to the addresses that\n"
-    "you give here.\n"
+    "  --config FILE            of that node (default /etc/caisson/caisson.yaml)\n"
     "\n"
-    "  --address HOST             where they reach this node, if not where it listens\n"
-    "  --listen ADDRESS           clients, host:port (default 127.0.0.1:5000)\n"
-    "  --advertise ADDRESS        where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS      the other nodes, for the log (default 127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS      the other nodes, for content (default 127.0.0.1:5200)\n"
-    "  --admin-password-file F    the admin's password ('-': standard input); else one is made\n"
-    "  --token-ttl DURATION       as above\n"
+    "The second form creates a cluster in a directory, with a certificate authority,\n"
+    "this node's certificate, the user 'admin' and a join token. Other nodes connect\n"
+    "to the addresses that you give here.\n"
+    "\n"
+    "  --data-dir DIR           an empty directory for the node\n"
+    "  --name NAME              of the node\n"
+    "  --listen ADDRESS         for clients, host:port (default 127.0.0.1:5000)\n"
+    "  --advertise ADDRESS      where clients reach it, if not at --listen\n"
+    "  --raft-listen ADDRESS    for other nodes, the log (default 127.0.0.1:5100)\n"
+    "  --data-listen ADDRESS    for other nodes, content (default 127.0.0.1:5200)\n"
+    "  --admin-password-file F  the admin's password ('-': stdin); else one is made\n"
     "\n"
     "Examples:\n"
     "  caisson cluster init\n"
-    "  caisson cluster init --data-dir /srv/caisson --name node-1 --listen 10.0.0.1:5000 \\\n"
-    "      --raft-listen 10.0.0.1:5100 --data-listen 10.0.0.1:5200\n";
+    "  caisson cluster init --data-dir /srv/caisson --name node-1 \\\n"
+    "      --listen 10.0.0.1:5000 --raft-listen 10.0.0.1:5100 \\\n"
+    "      --data-listen 10.0.0.1:5200\n";
 
 static const char *const move_usage =
-    "Usage: caisson cluster move [--address HOST] [--config FILE]\n"
+    "Usage: caisson node move [--address HOST] [--config FILE]\n"
     "\n"
-    "  --address HOST             where other machines reach this one from now on, by name or IP\n"
-    "                             address (default: its only address)\n"
-    "  --config FILE              of the installed node (default /etc/caisson/caisson.yaml)\n"
+    "  --address HOST    where other machines reach this one from now on, by name or\n"
+    "                    IP address (default: its only address)\n"
+    "  --config FILE     of the installed node (default /etc/caisson/caisson.yaml)\n"
     "\n"
-    "Run it on the machine whose address has changed. It restarts the service; the node keeps its\n"
-    "content and tells the others where it is. Move one node at a time, and wait until `caisson\n"
-    "cluster status` reports no problem before the next: a node that moved looks for the others\n"
-    "at their old addresses. With a name, no later change of the IP address needs this command.\n"
+    "Run it on the machine whose address has changed. It restarts the service; the\n"
+    "node keeps its content and tells the others where it is. Move one node at a\n"
+    "time, and wait until `caisson status` reports no problem before the next: a\n"
+    "node that moved looks for the others at their old addresses. With a name, no\n"
+    "later change of the IP address needs this command.\n"
     "\n"
     "Example:\n"
-    "  caisson cluster move --address 10.0.0.12\n";
+    "  caisson node move --address 10.0.0.12\n";
 
 /* --- a new cluster ---------------------------------------------------------------------------- */
 
 static void print_init(const struct cluster_init *init)
 {
+    if (cli_node_print_for_scripts(&init->files.identity,
+                                   json_pack("{s:s, s:s*}", "token", init->token, "password",
+                                             init->password[0] != '\0' ? init->password : NULL))) {
+        return;
+    }
     printf("Cluster %s has its first node, %s (%016" PRIx64 ").\n", init->files.identity.cluster,
            init->files.identity.name, init->files.identity.member);
     if (init->password[0] != '\0') {
@@ -107,12 +117,13 @@ struct relocation {
     struct node_identity identity; /* Before the change, then after it. */
     char old_host[HOST_MAX], host[HOST_MAX];
     bool is_move; /* Create no token. */
+    bool is_dry_run;
     uint64_t token_ttl_ms;
     char token[JOIN_TOKEN_MAX]; /* Result. */
 };
 
 /* `cluster init` is only for a single node: in a larger cluster, the other members know its
- * address, and `cluster token create` creates tokens. */
+ * address, and `join-token create` creates tokens. */
 static enum error check_is_alone(const struct installed *node, struct reason *why)
 {
     struct catalog_counts counts;
@@ -120,14 +131,14 @@ static enum error check_is_alone(const struct installed *node, struct reason *wh
 
     if (error == OK && counts.members > 1) {
         error = fail(why, ERROR_EXISTS,
-                     "this node is one of %" PRIu64 " members already; `caisson cluster token "
+                     "this node is one of %" PRIu64 " members already; `caisson join-token "
                      "create` makes a token for another one",
                      counts.members);
     }
     return error;
 }
 
-/* The host of the node, unless given. By default, a name stays; `cluster move` and a node on a
+/* The host of the node, unless given. By default, a name stays; `node move` and a node on a
  * loopback address take the machine's only address; other addresses stay. */
 static enum error find_host(struct relocation *relocation, const char *address, struct reason *why)
 {
@@ -235,6 +246,11 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
 {
     char password[PATH_MAX];
 
+    if (cli_node_print_for_scripts(&relocation->identity,
+                                   json_pack("{s:b, s:s*}", "started", is_started, "token",
+                                             relocation->is_move ? NULL : relocation->token))) {
+        return;
+    }
     printf("%s is reached at %s. Its content stays.\n", relocation->identity.name,
            relocation->host);
     if (!is_started) {
@@ -306,6 +322,12 @@ static int run_installed(struct relocation *relocation, const char *config, cons
     if (error == OK) {
         error = find_host(relocation, address, &why);
     }
+    if (error == OK && relocation->is_dry_run) {
+        return cli_show_local_dry_run(
+            "node", relocation->identity.name, json_pack("{s:s}", "host", relocation->old_host),
+            json_pack("{s:s, s:s*}", "host", relocation->host, "join-token",
+                      relocation->is_move ? NULL : "(new)"));
+    }
     return error == OK ? relocate(relocation, &why) : cli_fail_with(error, &why);
 }
 
@@ -317,15 +339,15 @@ static const struct cli_option move_options[] = {
 
 static int run_move(const struct cli_args *args)
 {
-    struct relocation relocation = {.is_move = true};
+    struct relocation relocation = {.is_move = true, .is_dry_run = args->is_dry_run};
 
-    (void)args;
     return run_installed(&relocation, given.config, given.address);
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static int run_new(const struct cli_place *place, const char *password_file, const char *ttl)
+static int run_new(const struct cli_place *place, const char *password_file, const char *ttl,
+                   bool is_dry_run)
 {
     struct cluster_init init = {0};
     struct reason why = {""};
@@ -343,7 +365,7 @@ static int run_new(const struct cli_place *place, const char *password_file, con
         }
     }
     init.admin_password = password;
-    code = make_cluster(&init, &why);
+    code = is_dry_run ? cli_show_new_node(&init.files) : make_cluster(&init, &why);
     if (password != NULL) {
         memory_wipe(password, strlen(password));
         free(password);
@@ -359,10 +381,9 @@ static const struct cli_option init_options[] = {
 
 static int run_init(const struct cli_args *args)
 {
-    struct relocation relocation = {.is_move = false};
+    struct relocation relocation = {.is_dry_run = args->is_dry_run};
     struct reason why = {""};
 
-    (void)args;
     if (given.password_file == NULL && cli_place_is_empty(&given.place)) {
         return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &relocation.token_ttl_ms,
                                   &why) == OK
@@ -375,13 +396,16 @@ static int run_init(const struct cli_args *args)
                         "other options");
     }
     given.place.address = given.address;
-    return run_new(&given.place, given.password_file, given.ttl);
+    return run_new(&given.place, given.password_file, given.ttl, args->is_dry_run);
 }
+
+static const struct cli_action move_action = {run_move, .options = move_options,
+                                              .is_standalone = true, .changes = true};
 
 const struct cli_command cli_cluster_init_commands[] = {
     {"cluster init", CLI_KEPT, "create a cluster, or open the installed node to others", init_usage,
-     CLI_ACTION(run_init, CLI_NONE("init"), init_options, .is_standalone = true)},
-    {"cluster move", CLI_KEPT, "give this machine's node a new address", move_usage,
-     CLI_ACTION(run_move, CLI_NONE("move"), move_options, .is_standalone = true)},
+     CLI_ACTION(run_init, .options = init_options, .is_standalone = true, .changes = true)},
+    {"node move", CLI_NEW, "give this machine's node a new address", move_usage, &move_action},
+    CLI_OLD_SPELLING("cluster move", "node move", "", &move_action),
     {0},
 };

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
 #include "cli/own_address.h"
@@ -33,33 +34,40 @@ static struct {
 } given;
 
 static const char *const join_usage =
-    "Usage: caisson cluster join --token TOKEN --peer ADDRESS [--address HOST] [--name NAME]\n"
-    "       caisson cluster join --data-dir DIR --name NAME --token TOKEN --peer ADDRESS "
-    "[OPTIONS]\n"
+    "Usage: caisson cluster join --token TOKEN --peer ADDRESS [OPTIONS]\n"
+    "       caisson cluster join --token TOKEN --peer ADDRESS --data-dir DIR\n"
+    "           --name NAME [OPTIONS]\n"
     "\n"
-    "  --token TOKEN | --token-file F   printed by `cluster init` or `cluster token create`\n"
-    "  --peer ADDRESS                   data address of a member; may be given several times\n"
-    "  --timeout DURATION               give up after this (default 30s)\n"
+    "  --token TOKEN          printed by `cluster init` or `join-token create`\n"
+    "  --token-file FILE      the same from a file\n"
+    "  --peer ADDRESS         data address of a member; may be given several times\n"
+    "  --timeout DURATION     give up after this (default 30s)\n"
+    "  --address HOST         where the others reach this machine, by name or IP\n"
+    "                         address (default: the one that reaches the first peer)\n"
+    "  --name NAME            of the node (default: the machine's name)\n"
     "\n"
-    "The first form makes the node that is installed on this machine a member. Its own registry\n"
-    "must be unused: no content, and no users but 'admin'. It restarts the service.\n"
+    "The first form makes the node that is installed on this machine a member, and\n"
+    "restarts the service. Its registry must be unused: no content, and no users but\n"
+    "'admin'.\n"
     "\n"
-    "  --address HOST                   where the others reach this machine, by name or IP "
-    "address\n"
-    "                                   (default: the one from which it reaches the first peer)\n"
-    "  --name NAME                      default: the machine's name\n"
-    "  --config FILE                    of the installed node (default /etc/caisson/caisson.yaml)\n"
+    "  --config FILE          of that node (default /etc/caisson/caisson.yaml)\n"
     "\n"
-    "The second form takes the options --address, --listen, --advertise, --raft-listen and\n"
-    "--data-listen of `cluster init`.\n"
+    "The second form creates a node in a directory.\n"
     "\n"
-    "The node becomes a voter once it has caught up. A member of the same name is replaced.\n"
+    "  --data-dir DIR         an empty directory for the node\n"
+    "  --listen ADDRESS       for clients, host:port (default 127.0.0.1:5000)\n"
+    "  --advertise ADDRESS    where clients reach it, if not at --listen\n"
+    "  --raft-listen ADDRESS  for other nodes, the log (default 127.0.0.1:5100)\n"
+    "  --data-listen ADDRESS  for other nodes, content (default 127.0.0.1:5200)\n"
+    "\n"
+    "The node becomes a voter once it has caught up. A member of the same name is\n"
+    "replaced. A dry run checks this machine, and does not ask the cluster.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
-    "  caisson cluster join --data-dir /srv/caisson --name node-2 --token-file token \\\n"
-    "      --peer 10.0.0.1:5200 --listen 10.0.0.2:5000 --raft-listen 10.0.0.2:5100 \\\n"
-    "      --data-listen 10.0.0.2:5200\n";
+    "  caisson cluster join --peer 10.0.0.1:5200 --token-file token \\\n"
+    "      --data-dir /srv/caisson --name node-2 --listen 10.0.0.2:5000 \\\n"
+    "      --raft-listen 10.0.0.2:5100 --data-listen 10.0.0.2:5200\n";
 
 static enum error join_peers(const struct cli_list *list, struct config *config, struct reason *why)
 {
@@ -79,6 +87,7 @@ struct join_request {
     struct config config; /* Its join_peers hold the checked addresses. */
     struct cluster_files files;
     struct join_options join;
+    bool is_dry_run;
 };
 
 static bool is_installed(void)
@@ -277,6 +286,27 @@ static enum error replace(struct join_request *request, struct installed *node, 
     return error;
 }
 
+static int show_replacement(struct join_request *request, const struct installed *node,
+                            struct reason *why)
+{
+    char host[HOST_MAX];
+    enum error error;
+
+    cluster_files_init(&request->files);
+    request->files.gives_up = true;
+    error = fill_identity(request, node, host, why);
+    return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
+}
+
+static enum error check_token(const char *token, struct reason *why)
+{
+    struct join_token parsed;
+    enum error error = join_token_parse(token, &parsed, why);
+
+    memory_wipe(&parsed, sizeof parsed);
+    return error;
+}
+
 static int join_installed(struct join_request *request, const char *token, struct reason *why)
 {
     const struct node_identity *identity = &request->files.identity;
@@ -290,18 +320,16 @@ static int join_installed(struct join_request *request, const char *token, struc
                         "no node is installed here (%s): --data-dir and --name are needed",
                         why->text);
     }
-    if (error == OK) {
-        struct join_token parsed;
-
-        error = join_token_parse(token, &parsed, why);
-        memory_wipe(&parsed, sizeof parsed);
-    }
+    error = error != OK ? error : check_token(token, why);
     if (error == OK && !is_member_already(&node, token, &request->files.identity)) {
         /* Check before the service stops. */
         error = check_is_unused(&node, why);
     }
     if (error != OK) {
         return cli_fail_with(error, why);
+    }
+    if (request->is_dry_run) {
+        return show_replacement(request, &node, why);
     }
     error = installed_stop(&node, why);
     if (error == OK) {
@@ -312,6 +340,9 @@ static int join_installed(struct join_request *request, const char *token, struc
     }
     if (error != OK) {
         return cli_fail_with(error, why);
+    }
+    if (cli_node_print_for_scripts(identity, json_pack("{s:b}", "started", is_started))) {
+        return CLI_OK;
     }
     printf("%s is member %016" PRIx64 " of cluster %s. Users and passwords are the cluster's.\n",
            identity->name, identity->member, identity->cluster);
@@ -328,9 +359,13 @@ static int join_new(struct join_request *request, const char *token, struct reas
     const struct node_identity *identity = &request->files.identity;
     enum error error;
 
+    if (request->is_dry_run) {
+        error = check_token(token, why);
+        return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
+    }
     request->join.token = token;
     error = join_cluster(&request->files, &request->join, why);
-    if (error == OK) {
+    if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is member %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
         cli_place_print_start(&request->files);
@@ -360,12 +395,11 @@ static const struct cli_option options[] = {
 
 static int run_join(const struct cli_args *args)
 {
-    struct join_request request = {0};
+    struct join_request request = {.is_dry_run = args->is_dry_run};
     struct reason why = {""};
     char *secret;
     int code;
 
-    (void)args;
     if (!is_installed() && given.config_file != NULL) {
         return cli_fail(CLI_USAGE,
                         "--config is for the installed node: leave out --data-dir and its "
@@ -390,6 +424,6 @@ static int run_join(const struct cli_args *args)
 
 const struct cli_command cli_cluster_join_commands[] = {
     {"cluster join", CLI_KEPT, "make this machine a member of a cluster", join_usage,
-     CLI_ACTION(run_join, CLI_NONE("join"), options, .is_standalone = true)},
+     CLI_ACTION(run_join, .options = options, .is_standalone = true, .changes = true)},
     {0},
 };

@@ -1,10 +1,12 @@
 #include "base/clock.h"
-#include "base/json.h"
+#include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/cluster/local_change.h"
+#include "cli/cluster/members.h"
+#include "cli/output.h"
 #include "cli/report.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <uv.h>
 
@@ -14,39 +16,34 @@
 #define POLL_MS 50
 
 static const char *const usage =
-    "Usage: caisson cluster transfer-leader [NAME] [CLIENT OPTIONS]\n"
+    "Usage: caisson cluster transfer-leader [NAME]\n"
     "\n"
-    "Moves leadership to the named node, or to any other that has caught up, for example before\n"
-    "maintenance of the leader. Writes wait for a moment; none is lost.\n"
-    "Exit code 0: another node leads now; 5: no member can take over, or no quorum.\n"
+    "Moves leadership to the named node, or to any other that has caught up, for\n"
+    "example before maintenance of the leader. Writes wait for a moment; none is\n"
+    "lost. Exit codes: 0 another node leads now; 5 no member can take over, or no\n"
+    "quorum.\n"
     "\n"
     "Example:\n"
-    "  caisson cluster transfer-leader node-2 --user admin --password-file pw\n";
+    "  caisson cluster transfer-leader node-2\n";
 
-/* The leader's id as the answering node knows it; "": none. */
-static int read_leader(const struct cli_client *client, char leader[17], char name[64])
+static int read_cluster(const struct cli_client *client, json_t **out)
 {
-    const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
-    struct cli_reply reply;
-    int code = cli_send(client, &call, &reply);
+    return cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/cluster"}, out);
+}
+
+/* The leader as the answering node knows it; NULL: none. */
+static const json_t *leader_of(const json_t *cluster)
+{
     json_t *member;
     size_t i;
 
-    leader[0] = name[0] = '\0';
-    if (code == CLI_OK && json_member_string(reply.body, "leader") != NULL) {
-        snprintf(leader, 17, "%s", json_member_string(reply.body, "leader"));
-    }
-    json_array_foreach(json_object_get(reply.body, "members"), i, member)
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
     {
-        const char *id = json_member_string(member, "id");
-        const char *text = json_member_string(member, "name");
-
-        if (id != NULL && text != NULL && strcmp(id, leader) == 0) {
-            snprintf(name, 64, "%s", text);
+        if (json_equal(json_object_get(member, "id"), json_object_get(cluster, "leader"))) {
+            return member;
         }
     }
-    cli_reply_release(&reply);
-    return code;
+    return NULL;
 }
 
 static int ask(const struct cli_client *client, const char *member)
@@ -59,20 +56,34 @@ static int ask(const struct cli_client *client, const char *member)
     return cli_fetch(client, &call, NULL);
 }
 
+static void print_leader(const char *id, const char *name)
+{
+    json_t *leader = json_pack("{s:s, s:s}", "leader", id, "name", name);
+
+    if (cli_wants_data()) {
+        cli_print_data(leader);
+    } else {
+        cli_line("%s%s", name, cli_is_quiet() ? "" : " leads now.");
+    }
+    json_decref(leader);
+}
+
 static int wait_for_change(const struct cli_client *client, const char *before)
 {
     uint64_t end = clock_monotonic_ms() + WAIT_MS;
-    char leader[17], name[64];
 
     do {
-        int code = read_leader(client, leader, name);
+        json_t *cluster;
+        int code = read_cluster(client, &cluster);
+        const json_t *leader = leader_of(cluster);
+        bool has_moved = leader != NULL && strcmp(cli_text(leader, "id"), before) != 0;
 
-        if (code != CLI_OK) {
-            return code;
+        if (has_moved) {
+            print_leader(cli_text(leader, "id"), cli_text(leader, "name"));
         }
-        if (leader[0] != '\0' && strcmp(leader, before) != 0) {
-            printf("%s leads now.\n", name);
-            return CLI_OK;
+        json_decref(cluster);
+        if (code != CLI_OK || has_moved) {
+            return code;
         }
         uv_sleep(POLL_MS);
     } while (clock_monotonic_ms() < end);
@@ -82,19 +93,44 @@ static int wait_for_change(const struct cli_client *client, const char *before)
                     WAIT_MS / 1000);
 }
 
+/* Whether the other node has caught up, only the leader can tell when it hands over. */
+static int show_dry_run(const json_t *cluster, const char *leader, const char *wanted)
+{
+    const json_t *member = wanted != NULL ? cli_member_find(cluster, wanted) : NULL;
+    const char *next = wanted != NULL ? cli_text(member, "name") : "(any other node)";
+
+    if (wanted != NULL && member == NULL) {
+        return CLI_FAILED;
+    }
+    if (strcmp(next, leader) == 0) {
+        return cli_fail(CLI_CONFLICT, "that member leads already");
+    }
+    if (leader[0] == '\0' || json_array_size(json_object_get(cluster, "members")) < 2) {
+        return cli_fail(CLI_NO_QUORUM, "there is no leader, or no member that can take over");
+    }
+    return cli_show_local_dry_run("cluster", cli_text(cluster, "cluster"),
+                                  json_pack("{s:s}", "leader", leader),
+                                  json_pack("{s:s}", "leader", next));
+}
+
 static int run_transfer(const struct cli_args *args)
 {
-    char before[17], name[64];
-    int code = read_leader(args->client, before, name);
+    const char *wanted = args->n == 1 ? args->items[0] : NULL;
+    json_t *cluster;
+    int code = read_cluster(args->client, &cluster);
 
-    if (code == CLI_OK) {
-        code = ask(args->client, args->n == 1 ? args->items[0] : NULL);
+    if (code == CLI_OK && args->is_dry_run) {
+        code = show_dry_run(cluster, cli_text(leader_of(cluster), "name"), wanted);
+    } else if (code == CLI_OK) {
+        code = ask(args->client, wanted);
+        code = code == CLI_OK ? wait_for_change(args->client, cli_text(cluster, "leader")) : code;
     }
-    return code == CLI_OK ? wait_for_change(args->client, before) : code;
+    json_decref(cluster);
+    return code;
 }
 
 const struct cli_command cli_leader_commands[] = {
     {"cluster transfer-leader", CLI_KEPT, "make another node the leader", usage,
-     CLI_ACTION(run_transfer, {0, 1, "name one node, or none"})},
+     CLI_ACTION(run_transfer, {0, 1, "name one node, or none"}, .changes = true)},
     {0},
 };

@@ -12,6 +12,7 @@
 #include "cli/installed.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/report.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
@@ -29,16 +30,16 @@ static struct {
 } given;
 
 static const char *const usage =
-    "Usage: caisson doctor [--config FILE] [CLIENT OPTIONS]\n"
+    "Usage: caisson doctor [--config FILE]\n"
     "\n"
-    "  --config FILE   of the node on this machine (default: /etc/caisson/caisson.yaml)\n"
+    "  --config FILE   of this machine's node (default /etc/caisson/caisson.yaml)\n"
     "\n"
-    "Checks the machine, before it joins a cluster and afterwards: configuration, ports,\n"
-    "certificates, disk, limits, clock, names, and whether the members that it joins can be\n"
-    "reached. Then it asks the cluster, if this machine has a node or --server names one:\n"
-    "members, clocks, disks, content, quotas, versions; as an administrator also directories,\n"
-    "issuers and remotes. The first line says whether all is well. It changes nothing. Exit code\n"
-    "0: all is well; 1: it is not.\n"
+    "Checks the machine, before it joins a cluster and afterwards: configuration,\n"
+    "ports, certificates, disk, limits, clock, names, and whether the members that\n"
+    "it joins can be reached. Then it asks the cluster, if this machine has a node\n"
+    "or --server names one: members, clocks, disks, content, quotas, versions; as an\n"
+    "administrator also directories, issuers and remotes. The first line says\n"
+    "whether all is well. It changes nothing. Exit codes: 0 all is well; 1 it is not.\n"
     "\n"
     "Examples:\n"
     "  sudo caisson doctor\n"
@@ -212,6 +213,16 @@ static bool check_machine(const char *path, struct config *config, struct findin
     return true;
 }
 
+/* For -q: what has a problem. */
+static void print_subjects(const struct findings *found)
+{
+    for (size_t i = 0; i < found->n; i++) {
+        if (found->list[i].level != FINDING_GOOD) {
+            cli_line("%s", found->list[i].about);
+        }
+    }
+}
+
 static const struct cli_option options[] = {
     CLI_CLIENT_OPTIONS(given.client),
     CLI_OPTION("--config", given.path),
@@ -245,11 +256,11 @@ static int run_doctor(const struct cli_args *args)
     }
     if (cli_wants_data()) {
         json_t *json = findings_json(found);
-        char *text = json_dumps(json, JSON_INDENT(2));
 
-        printf("%s\n", text != NULL ? text : "");
-        free(text);
+        cli_print_data(json);
         json_decref(json);
+    } else if (cli_is_quiet()) {
+        print_subjects(found);
     } else {
         findings_print_sentence(found, ".");
         findings_print(found);

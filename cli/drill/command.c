@@ -1,4 +1,4 @@
-/* `caisson drill`: reads the command line, runs the drill (cli/drill/run.h), writes the reports
+/* `caisson drill run`: reads the command line, runs the drill (cli/drill/run.h), writes the reports
  * and stores the result in the cluster. */
 
 #include "base/bytes.h"
@@ -8,8 +8,11 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/text/duration.h"
+#include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/cluster/local_change.h"
 #include "cli/drill/check.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
@@ -18,6 +21,7 @@
 #include "cli/drill/report.h"
 #include "cli/drill/run.h"
 #include "cli/output.h"
+#include "cli/own_keys.h"
 #include "cli/report.h"
 #include "store/catalog/name.h"
 
@@ -33,11 +37,16 @@ static struct {
     bool is_local, is_unrecorded;
 } given;
 
+#define EXIT_CODES                                                                                 \
+    "Exit codes: 0 passed; 2 over a limit; 6 an acknowledged write was lost, a read\n"             \
+    "was stale, or the history is not linearizable; 1 it could not run; 5 no node\n"               \
+    "answered; 64 the command line is wrong.\n"
+
 static const char *const usage =
-    "Usage: caisson drill [KIND ...] [OPTIONS] [CLIENT OPTIONS]\n"
+    "Usage: caisson drill run [KIND ...] [OPTIONS]\n"
     "\n"
-    "Injects failures while test clients push and read, checks their results, and measures\n"
-    "interruptions.\n"
+    "Injects failures while test clients push and read, checks their results, and\n"
+    "measures interruptions.\n"
     "\n"
     "Kinds, one after the other (default: handover):\n"
     "\n"
@@ -49,26 +58,27 @@ static const char *const usage =
     "  rolling-restart   every node is restarted, the leader last\n"
     "\n"
     "Access to the nodes (not needed for handover):\n"
-    "  --hook COMMAND       called as COMMAND ACTION NODE with ACTION one of kill, start, pause,\n"
-    "                       resume, cut, heal, fill, free, restart; must end with 0 within 60s\n"
-    "  --cluster-dir DIR    the directory of a cluster that scripts/cluster started\n"
-    "  --local              use a temporary cluster; --nodes N: of N nodes (3)\n"
+    "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
+    "                        start, pause, resume, cut, heal, fill, free, restart;\n"
+    "                        must end with 0 within 60s\n"
+    "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
+    "  --local               use a temporary cluster\n"
+    "  --nodes N             the size of that (default 3)\n"
     "\n"
-    "  --repository NAME    the repository of the test clients (default caisson/drill)\n"
-    "  --hold TIME          how long a fault lasts (default 3s)\n"
-    "  --calm TIME          pause before the first fault and after each (default 1s)\n"
-    "  --timeout TIME       timeout of one test request (default 5s)\n"
-    "  --max-write-gap TIME, --max-read-gap TIME, --max-errors N    limits for the verdict\n"
-    "  --report DIR         write report.txt, report.json, report.html and operations.jsonl there\n"
-    "  --no-record          do not store the result in the cluster\n"
-    "\n"
-    "Exit code 0: passed; 2: over a limit; 6: an acknowledged write was lost, a read was stale,\n"
-    "or the history is not linearizable; 1: it could not run; 5: no node answered; 64: the\n"
-    "command line is wrong.\n"
-    "\n"
+    "  --repository NAME     that of the test clients (default caisson/drill)\n"
+    "  --hold TIME           how long a fault lasts (default 3s)\n"
+    "  --calm TIME           pause before the first fault and after each (default 1s)\n"
+    "  --timeout TIME        timeout of one test request (default 5s)\n"
+    "  --max-write-gap TIME  a limit for the verdict: the longest time without writes\n"
+    "  --max-read-gap TIME   the same for reads\n"
+    "  --max-errors N        the same for failed requests\n"
+    "  --report DIR          write report.txt, report.json, report.html and\n"
+    "                        operations.jsonl there\n"
+    "  --no-record           do not store the result in the cluster\n"
+    "\n" EXIT_CODES "\n"
     "Examples:\n"
-    "  caisson drill --local kill-leader pause rolling-restart --max-write-gap 5s --report out\n"
-    "  caisson drill kill-leader --hook /etc/caisson/drill-hook --user admin --password-file pw\n";
+    "  caisson drill run --local kill-leader pause --max-write-gap 5s --report out\n"
+    "  caisson drill run kill-leader --hook /etc/caisson/drill-hook\n";
 
 struct drill_command {
     struct cli_client client;
@@ -79,6 +89,7 @@ struct drill_command {
     struct drill_faults injector;
     struct drill_local local;
     char real_directory[PATH_MAX], *password;
+    bool is_dry_run;
 };
 
 static void tell(const char *sentence)
@@ -324,8 +335,9 @@ static int conclude(struct drill_command *drill, const struct drill_result *resu
     }
     buffer_init(&text, DRILL_REPORT_MAX);
     if (cli_wants_data()) {
-        json_write(&text, report);
-        buffer_append_byte(&text, '\n');
+        cli_print_data(report);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", cli_text_or(report, "id", drill->setup.id));
     } else {
         drill_report_text(report, &text);
     }
@@ -383,6 +395,21 @@ static int run_faults(struct drill_command *drill, struct reason *why)
     return code;
 }
 
+static int show_dry_run(const struct drill_command *drill)
+{
+    json_t *kinds = json_array();
+    size_t n_nodes = given.is_local ? drill->n_local : drill->setup.n_nodes;
+
+    for (size_t i = 0; i < drill->n_faults; i++) {
+        json_array_append_new(kinds, json_string(drill_fault_name(drill->faults[i])));
+    }
+    return cli_show_local_dry_run(
+        "drill", "(new)", NULL,
+        json_pack("{s:o, s:s, s:I, s:s}", "kinds", kinds, "cluster",
+                  given.is_local ? "a temporary one" : drill->client.server, "nodes",
+                  (json_int_t)n_nodes, "repository", drill->setup.repository));
+}
+
 static int run_drill_command(struct drill_command *drill)
 {
     struct reason why = {""};
@@ -392,7 +419,7 @@ static int run_drill_command(struct drill_command *drill)
     drill->injector.setup = &drill->setup;
     drill->injector.hook = given.hook;
     drill->setup.ca_file = drill->client.ca_file;
-    drill->client.ignores_login = true; /* The test clients have only the login given here. */
+    drill->client.ignores_login = true; /* The test clients have only the login found by now. */
     if (given.directory != NULL) {      /* scripts/cluster identifies its nodes by full path. */
         drill->injector.directory = realpath(given.directory, drill->real_directory);
         if (drill->injector.directory == NULL) {
@@ -415,7 +442,7 @@ static int run_drill_command(struct drill_command *drill)
         }
     }
     if (code == CLI_OK) {
-        code = run_faults(drill, &why);
+        code = drill->is_dry_run ? show_dry_run(drill) : run_faults(drill, &why);
     }
     if (given.is_local) {
         drill_local_stop(&drill->local, &drill->injector);
@@ -455,26 +482,56 @@ static const struct cli_option options[] = {
     {0},
 };
 
+/* A handover only makes writes wait for a moment. */
+static int confirm(const struct cli_args *args, const struct drill_command *drill)
+{
+    for (size_t i = 0; !given.is_local && i < drill->n_faults; i++) {
+        if (drill->faults[i] != DRILL_HANDOVER) {
+            return cli_confirm(args, CLI_TEXT_OF("Make nodes of the cluster at %s fail on purpose?",
+                                                 drill->client.server));
+        }
+    }
+    return CLI_OK;
+}
+
 static int run_drill(const struct cli_args *args)
 {
     struct drill_command *drill = memory_zero(sizeof *drill);
     struct reason why = {""};
-    int code = CLI_OK;
+    struct own_key key;
+    bool has_key = args->spelling == CLI_NEW && !given.is_local && args->client->user == NULL &&
+                   own_key_find_at(args->client->server, &key);
+    int code;
 
     drill->client = *args->client;
+    drill->is_dry_run = args->is_dry_run;
+    if (has_key) {
+        drill->client.user = key.user;
+        drill->client.password = key.password;
+    }
     if (read_options(drill, &why) != OK || read_faults(drill, args->n, args->items, &why) != OK) {
         code = cli_fail(CLI_USAGE, "%s", why.text);
+    } else {
+        code = confirm(args, drill);
     }
-    if (code == CLI_OK) {
+    if (code == CLI_OK && given.is_local && args->is_dry_run) {
+        code = show_dry_run(drill);
+    } else if (code == CLI_OK) {
         block_signals();
         code = run_drill_command(drill);
+    }
+    if (has_key) {
+        own_key_release(&key);
     }
     free(drill);
     return code;
 }
 
+static const struct cli_action action = {
+    run_drill, {0, CLI_ANY, "name kinds of drills"}, options, .changes = true};
+
 const struct cli_command cli_drill_commands[] = {
-    {"drill", CLI_KEPT, "cause failures under load, and measure their effects", usage,
-     CLI_ACTION(run_drill, {0, CLI_ANY, "name kinds of drills"}, options)},
+    {"drill run", CLI_NEW, "cause failures under load, and measure their effects", usage, &action},
+    CLI_OLD_SPELLING("drill", "drill run", EXIT_CODES, &action),
     {0},
 };

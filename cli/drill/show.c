@@ -4,42 +4,41 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/drill/report.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* `caisson drill list|show|report`: the results stored in the cluster. */
+/* `caisson drill list` and `show`: the results stored in the cluster. */
 
 static struct {
-    const char *format;
+    const char *output;
+    const char *format; /* Of `drill report`. */
 } given = {.format = "text"};
 
 static const char *const list_usage =
-    "Usage: caisson drill list [CLIENT OPTIONS]\n"
+    "Usage: caisson drill list\n"
     "\n"
-    "Lists the stored drills, newest first. SIGNATURE is \"valid\" if the cluster signed the\n"
-    "result.\n"
+    "Lists the stored drills, newest first. SIGNATURE is \"valid\" if the cluster\n"
+    "signed the result.\n"
     "\n"
     "Example:\n"
     "  caisson drill list\n";
 
 static const char *const show_usage =
-    "Usage: caisson drill show ID [CLIENT OPTIONS]\n"
+    "Usage: caisson drill show ID [-o FORMAT]\n"
     "\n"
-    "One drill with its figures. ID: as `drill list` shows it; \"latest\" for the newest.\n"
+    "  -o, --output FORMAT    text (the default), html, json or yaml\n"
     "\n"
-    "Example:\n"
-    "  caisson drill show latest\n";
-
-static const char *const report_usage =
-    "Usage: caisson drill report ID [--format text|json|html] [CLIENT OPTIONS]\n"
+    "Shows the report of a drill, and who recorded it. ID: as `drill list` shows it,\n"
+    "or its start; \"latest\" for the newest.\n"
     "\n"
-    "The report of a drill on stdout. ID: as `drill list` shows it; \"latest\" for the newest.\n"
-    "\n"
-    "Example:\n"
-    "  caisson drill report latest --format html > drill.html\n";
+    "Examples:\n"
+    "  caisson drill show latest\n"
+    "  caisson drill show latest -o html > drill.html\n";
 
 static void gap_cell(struct cli_table *table, const json_t *ms)
 {
@@ -55,7 +54,7 @@ static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"ID", "id", .absent = "-"},
-        {"RECORDED", "recorded", cli_cell_short, .absent = "-"},
+        {"RECORDED", "recorded", cli_cell_time, .absent = "-"},
         {"BY", "actor", .absent = "-"},
         {"KINDS", "kinds", cli_cell_words},
         {"GAP", "write_gap_ms", gap_cell},
@@ -114,11 +113,15 @@ static void print_json(const json_t *body)
 
 static void print_show(const json_t *body)
 {
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(body, "id"));
+        return;
+    }
     print_text(body);
     printf("\nRecorded %s by %s, at log index %" PRId64 ". Signature: %s (Ed25519 key %.16s...)\n",
-           cli_text_or(body, "recorded", "-"), cli_text_or(body, "actor", "-"),
-           json_member_int(body, "index", 0), cli_text_or(body, "signature", "-"),
-           cli_text_or(body, "key", "-"));
+           CLI_TIME(cli_time_of(json_object_get(body, "recorded"))),
+           cli_text_or(body, "actor", "-"), json_member_int(body, "index", 0),
+           cli_text_or(body, "signature", "-"), cli_text_or(body, "key", "-"));
 }
 
 #define ONE_DRILL {1, 1, "name one drill, or \"latest\"", is_id}
@@ -130,8 +133,17 @@ static int show(const struct cli_args *args, void (*print)(const json_t *))
 
 static int run_show(const struct cli_args *args)
 {
-    return show(args, print_show);
+    int code = cli_output_take(given.output, "text, html");
+    bool is_html = given.output != NULL && strcmp(given.output, "html") == 0;
+
+    return code == CLI_OK ? show(args, is_html ? print_html : print_show) : code;
 }
+
+static const struct cli_option show_options[] = {
+    CLI_OPTION("--output", given.output),
+    CLI_OPTION("-o", given.output),
+    {0},
+};
 
 static const struct cli_option report_options[] = {CLI_OPTION("--format", given.format), {0}};
 
@@ -152,8 +164,8 @@ static int run_report(const struct cli_args *args)
 const struct cli_command cli_drill_show_commands[] = {
     {"drill list", CLI_KEPT, "list the stored drills", list_usage, CLI_ACTION(run_list)},
     {"drill show", CLI_KEPT, "show a drill, and who recorded it", show_usage,
-     CLI_ACTION(run_show, ONE_DRILL)},
-    {"drill report", CLI_KEPT, "print a drill's report as text, JSON or a page", report_usage,
-     CLI_ACTION(run_report, ONE_DRILL, report_options)},
+     CLI_ACTION(run_show, ONE_DRILL, show_options)},
+    CLI_OLD_SPELLING("drill report", "drill show", "",
+                     CLI_ACTION(run_report, ONE_DRILL, report_options)),
     {0},
 };

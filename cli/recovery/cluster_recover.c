@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
+#include "cli/output.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/recovery/lost.h"
@@ -27,28 +28,27 @@ static struct {
 } given;
 
 static const char *const usage =
-    "Usage: caisson cluster recover --data-dir DIR [--check] [--address IP] [--token-ttl "
-    "DURATION]\n"
+    "Usage: caisson cluster recover --data-dir DIR [OPTIONS]\n"
     "\n"
-    "For a cluster that has lost a majority of its nodes for good. Creates a new cluster of one\n"
-    "node from the data of this node: images, users, rights, promotions. Other nodes join it as\n"
-    "usual, with empty data directories.\n"
+    "  --data-dir DIR          of the stopped node\n"
+    "  --address IP            where other machines reach this one, if it has changed\n"
+    "  --token-ttl DURATION    how long the join token works: 30m, 7d, 0: always\n"
+    "                          (default 24h)\n"
     "\n"
-    "First stop all remaining nodes, and run this with --check on each: the node whose last\n"
-    "entry has the highest term, then the highest number, has the most data. Recover only that\n"
-    "one. If the old nodes can still come back, start them instead: then nothing is lost.\n"
+    "For a cluster that has lost a majority of its nodes for good. Creates a new\n"
+    "cluster of one node from the data of this node: images, users, rights,\n"
+    "promotions. Other nodes join it as usual, with empty data directories.\n"
     "\n"
-    "The command reports what may be missing, and lists changes that the lost nodes may never\n"
-    "have agreed to. The report is saved as DIR/recovered.json.\n"
+    "First stop all remaining nodes, and make a dry run on each: the node whose last\n"
+    "entry has the highest term, then the highest number, has the most data. Recover\n"
+    "only that one. If the old nodes can still come back, start them instead: then\n"
+    "nothing is lost.\n"
     "\n"
-    "  --data-dir DIR             of the stopped node\n"
-    "  --check                    only report, and change nothing\n"
-    "  --address IP               where other machines reach this one, if that has changed\n"
-    "  --token-ttl DURATION       how long the join token works: 30m, 24h, 7d, 0: always\n"
-    "                             (default 24h)\n"
+    "The command reports what may be missing, and lists changes that the lost nodes\n"
+    "may never have agreed to. The report is saved as DIR/recovered.json.\n"
     "\n"
     "Examples:\n"
-    "  caisson cluster recover --data-dir /var/lib/caisson --check\n"
+    "  caisson cluster recover --data-dir /var/lib/caisson --dry-run\n"
     "  caisson cluster recover --data-dir /var/lib/caisson\n";
 
 /* --- reports ---------------------------------------------------------------------------------- */
@@ -125,11 +125,34 @@ static void print_end(const struct cluster_recovery *recovery)
     if (recovery->token[0] != '\0') {
         printf("Join token, not shown again:  %s\n", recovery->token);
     } else {
-        printf("`caisson cluster token create` makes a join token.\n");
+        printf("`caisson join-token create` makes a join token.\n");
     }
     cli_line("Other nodes join at %s, with empty data directories.", identity.data_address);
     printf(
         "Start no node of the old cluster again: its clients would not see what happens here.\n");
+}
+
+static void print_result(const struct cluster_recovery *recovery)
+{
+    if (cli_wants_data()) {
+        json_t *result = json_pack("{s:O, s:s*}", "report", recovery->report, "token",
+                                   recovery->token[0] != '\0' ? recovery->token : NULL);
+
+        cli_print_data(result);
+        json_decref(result);
+        return;
+    }
+    if (cli_is_quiet()) {
+        cli_line("%s", cli_text(recovery->report, "node"));
+        return;
+    }
+    if (recovery->is_continued) {
+        printf("The interrupted recovery is now complete. Its report:\n\n");
+    }
+    print_missing(recovery->report);
+    print_uncommitted(recovery->report);
+    print_lost(recovery->report);
+    print_end(recovery);
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
@@ -162,13 +185,7 @@ static int recover(struct cluster_recovery *recovery)
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
-    if (recovery->is_continued) {
-        printf("The interrupted recovery is now complete. Its report:\n\n");
-    }
-    print_missing(recovery->report);
-    print_uncommitted(recovery->report);
-    print_lost(recovery->report);
-    print_end(recovery);
+    print_result(recovery);
     json_decref(recovery->report);
     memory_wipe(recovery->token, sizeof recovery->token);
     return CLI_OK;
@@ -176,7 +193,7 @@ static int recover(struct cluster_recovery *recovery)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--data-dir", given.directory),
-    CLI_OPTION("--check", given.is_check),
+    CLI_OLD_OPTION("--check", given.is_check),
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--token-ttl", given.ttl),
     {0},
@@ -184,11 +201,11 @@ static const struct cli_option options[] = {
 
 static int run_recover(const struct cli_args *args)
 {
-    struct cluster_recovery recovery = {.directory = given.directory, .is_check = given.is_check};
+    struct cluster_recovery recovery = {.directory = given.directory,
+                                        .is_check = given.is_check || args->is_dry_run};
     struct reason why = {""};
     char host[HOST_MAX];
 
-    (void)args;
     if (recovery.directory == NULL) {
         return cli_fail(CLI_USAGE, "--data-dir is needed: the directory of the stopped node");
     }
@@ -203,6 +220,6 @@ static int run_recover(const struct cli_args *args)
 
 const struct cli_command cli_recover_commands[] = {
     {"cluster recover", CLI_KEPT, "create a new cluster after the loss of most nodes", usage,
-     CLI_ACTION(run_recover, CLI_NONE("recover"), options, .is_standalone = true)},
+     CLI_ACTION(run_recover, .options = options, .is_standalone = true, .changes = true)},
     {0},
 };

@@ -57,7 +57,7 @@ enum error join_token_parse(const char *text, struct join_token *out, struct rea
         memory_wipe(out, sizeof *out);
         return fail(why, ERROR_INVALID,
                     "the join token is incomplete or mistyped: it is one line that starts with "
-                    "caisson-join-1. and has 4 parts; `caisson cluster token create` makes one");
+                    "caisson-join-1. and has 4 parts; `caisson join-token create` makes one");
     }
     return OK;
 }

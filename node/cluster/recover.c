@@ -445,7 +445,7 @@ static enum error go_on(struct cluster_recovery *recovery, struct reason *why)
 
     if (recovery->is_check) {
         return fail(why, ERROR_EXISTS,
-                    "a recovery of %s was interrupted near its end: run it again without --check",
+                    "a recovery of %s was interrupted near its end: run it again without --dry-run",
                     recovery->directory);
     }
     recovery->is_continued = true;

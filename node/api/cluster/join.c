@@ -372,7 +372,7 @@ static void read_cb(struct control_read *read, enum error error)
                  joining->name);
         exchange_fail(exchange, ERROR_DENIED,
                       &(struct reason){"the join token is unknown, used up or expired: make a new "
-                                       "one with 'caisson cluster token create'"});
+                                       "one with 'caisson join-token create'"});
     }
     exchange_release(exchange);
 }

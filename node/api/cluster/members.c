@@ -96,7 +96,7 @@ static enum error check_content(struct api_call *call, const struct removal *rem
                 "without %s, %" PRIu64
                 " blob%s would be on fewer than %u nodes, and could be lost: "
                 "wait until they are copied (under_replicated of `caisson cluster status`), or say "
-                "lose_data=true",
+                "--force (lose_data=true)",
                 removal->name, n, n == 1 ? "" : "s", others);
 }
 

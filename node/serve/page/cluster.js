@@ -29,7 +29,7 @@ const cluster = {
             h('div', {class: 'columns'},
                 section('Content', contentFacts(state)),
                 section('Last failover drill', drill ? drillFacts(drill)
-                    : h('p', {}, 'None yet. ', code('caisson drill'), ' runs one.'))),
+                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.'))),
             remotes.length > 0 && section('Other registries',
                 table(['remote', 'registry', 'state', 'last good answer', 'pulls left', 'size'],
                     remotes.map(remoteRow))),

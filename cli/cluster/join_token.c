@@ -1,0 +1,195 @@
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "cli/place.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <string.h>
+
+/* `caisson join-token`: the secrets with which nodes join. */
+
+static struct {
+    const char *life, *uses;
+} given = {.life = "24h", .uses = "1"};
+
+#define TOKENS "/api/v1/join-tokens"
+
+static const char *const list_usage =
+    "Usage: caisson join-token list\n"
+    "\n"
+    "Lists the tokens that still work. Their secrets are not stored.\n"
+    "\n"
+    "Example:\n"
+    "  caisson join-token list\n";
+
+static const char *const show_usage =
+    "Usage: caisson join-token show ID\n"
+    "\n"
+    "Shows a token without its secret. The start of an id is enough.\n"
+    "\n"
+    "Example:\n"
+    "  caisson join-token show 3f9a\n";
+
+static const char *const create_usage =
+    "Usage: caisson join-token create [--for DURATION] [--uses N]\n"
+    "\n"
+    "  --for DURATION    how long it works: 30m, 24h (the default), 7d\n"
+    "  --uses N          how many nodes may join with it (default 1)\n"
+    "\n"
+    "Prints only the token on stdout, and only this once. Anyone who has it can add\n"
+    "a member, or replace one by taking its name, so keep it secret.\n"
+    "\n"
+    "Example:\n"
+    "  caisson join-token create --for 30m > token\n";
+
+static const char *const delete_usage =
+    "Usage: caisson join-token delete ID\n"
+    "\n"
+    "No further node can join with the token; those that have joined stay. The\n"
+    "start of an id is enough.\n"
+    "\n"
+    "Example:\n"
+    "  caisson join-token delete 3f9a\n";
+
+/* The token of `cluster init` begins with 2^32 - 1 uses. */
+static void uses_cell(struct cli_table *table, const json_t *uses)
+{
+    if (json_integer_value(uses) > INT32_MAX) {
+        cli_table_cell(table, "any");
+    } else {
+        cli_cell_number(table, uses);
+    }
+}
+
+static const struct cli_column columns[] = {
+    {"ID", "id"},
+    {"EXPIRES", "expires", cli_cell_age},
+    {"USES LEFT", "uses", uses_cell},
+    {0},
+};
+
+static void print_list(const json_t *body)
+{
+    cli_table_list(columns, json_object_get(body, "tokens"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, TOKENS, print_list);
+}
+
+static int show_one(const json_t *tokens, const char *id)
+{
+    const json_t *found = NULL;
+
+    for (size_t i = 0; i < json_array_size(tokens); i++) {
+        const json_t *token = json_array_get(tokens, i);
+
+        if (strncmp(cli_text(token, "id"), id, strlen(id)) != 0) {
+            continue;
+        }
+        if (found != NULL) {
+            return cli_fail(CLI_USAGE, "the ids of several join tokens begin with %s", id);
+        }
+        found = token;
+    }
+    if (found == NULL) {
+        return cli_fail(CLI_FAILED, "there is no join token %s: see `caisson join-token list`", id);
+    }
+    if (cli_wants_data()) {
+        cli_print_data(found);
+    } else {
+        cli_fields_print(columns, found);
+    }
+    return CLI_OK;
+}
+
+static int run_show(const struct cli_args *args)
+{
+    json_t *body;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = TOKENS}, &body);
+
+    code = code == CLI_OK ? show_one(json_object_get(body, "tokens"), args->items[0]) : code;
+    json_decref(body);
+    return code;
+}
+
+static void print_token(const json_t *body)
+{
+    cli_line("%s", cli_text(body, "token"));
+}
+
+static int run_create(const struct cli_args *args)
+{
+    struct cli_change change = {.call = {.method = "POST", .path = TOKENS}, .print = print_token};
+    struct reason why = {""};
+    uint64_t life_ms, n;
+
+    if (cli_parse_duration(given.life, &life_ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    if (bytes_to_uint(bytes_of_string(given.uses), &n) != OK || n > UINT32_MAX) {
+        return cli_fail(CLI_USAGE, "--uses is a number from 1 on, not '%s'", given.uses);
+    }
+    change.call.body =
+        json_pack("{s:I, s:I}", "ttl_ms", (json_int_t)life_ms, "uses", (json_int_t)n);
+    return cli_change(args, &change);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    const char *id = args->items[0];
+    const struct cli_change change = {
+        .call = {.method = "DELETE", .path = CLI_PATH(TOKENS "/%s", id)},
+        .name = id,
+        .done = CLI_TEXT_OF("Deleted the join token %s.", id),
+        .question = CLI_TEXT_OF("Delete the join token %s?", id)};
+
+    return cli_change(args, &change);
+}
+
+/* A whole token is refused here, and not repeated in a message or a log. */
+static bool is_id(const char *text)
+{
+    return cli_is_plain(text, "", 12) && text[strspn(text, "0123456789abcdef")] == '\0';
+}
+
+static bool is_create(const char *word)
+{
+    return strcmp(word, "create") == 0;
+}
+
+#define ONE_TOKEN {1, 1, "name one token by its id: see `caisson join-token list`", is_id}
+
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--for", given.life),
+    CLI_OPTION("--uses", given.uses),
+    {0},
+};
+
+static const struct cli_option old_options[] = {
+    CLI_OPTION("--ttl", given.life),
+    CLI_OPTION("--uses", given.uses),
+    {0},
+};
+
+const struct cli_command cli_join_token_commands[] = {
+    {"join-token list", CLI_NEW, "list the tokens that still work", list_usage,
+     CLI_ACTION(run_list)},
+    {"join-token show", CLI_NEW, "show until when a token works", show_usage,
+     CLI_ACTION(run_show, ONE_TOKEN)},
+    {"join-token create", CLI_NEW, "create a token that lets a node join", create_usage,
+     CLI_ACTION(run_create, .options = create_options, .changes = true)},
+    {"join-token delete", CLI_NEW, "revoke a token", delete_usage,
+     CLI_ACTION(run_delete, ONE_TOKEN, .changes = true)},
+    CLI_OLD_SPELLING("cluster token", "join-token create", "",
+                     CLI_ACTION(run_create, {1, 1, "it is `caisson join-token create`", is_create},
+                                old_options, .changes = true)),
+    {0},
+};

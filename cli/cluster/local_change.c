@@ -1,0 +1,70 @@
+#include "cli/cluster/local_change.h"
+
+#include "base/error.h"
+#include "cli/cli.h"
+#include "cli/difference.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "node/cluster/files.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+int cli_show_local_dry_run(const char *kind, const char *name, json_t *before_taken,
+                           json_t *after_taken)
+{
+    json_t *trial = json_pack("{s:[{s:s, s:s, s:s, s:o?, s:o}]}", "changes", "kind", kind, "name",
+                              name, "action", before_taken == NULL ? "add" : "change", "before",
+                              before_taken, "after", after_taken);
+
+    if (cli_wants_data()) {
+        cli_print_data(trial);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", name);
+    } else {
+        cli_difference_print(stdout, json_object_get(trial, "changes"));
+        cli_line("This was a dry run: nothing was changed.");
+    }
+    json_decref(trial);
+    return CLI_OK;
+}
+
+static json_t *addresses_of(const struct node_identity *identity)
+{
+    return json_pack("{s:s, s:s, s:s}", "clients", identity->client_address, "raft",
+                     identity->raft_address, "data", identity->data_address);
+}
+
+int cli_show_new_node(const struct cluster_files *files)
+{
+    enum cluster_files_state state = CLUSTER_FILES_EMPTY;
+    struct reason why = {""};
+    enum error error = files->gives_up ? OK : cluster_files_state(files->directory, &state, &why);
+    json_t *node;
+
+    if (error == OK && state == CLUSTER_FILES_MEMBER) {
+        error = fail(&why, ERROR_EXISTS, "a node lives in %s already", files->directory);
+    }
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    node = addresses_of(&files->identity);
+    json_object_set_new(node, "data_dir", json_string(files->directory));
+    return cli_show_local_dry_run("node", files->identity.name, NULL, node);
+}
+
+bool cli_node_print_for_scripts(const struct node_identity *identity, json_t *more_taken)
+{
+    json_t *node = json_pack("{s:s, s:o, s:s, s:o}", "name", identity->name, "id",
+                             json_sprintf("%016" PRIx64, identity->member), "cluster",
+                             identity->cluster, "addresses", addresses_of(identity));
+
+    (void)json_object_update_new(node, more_taken);
+    if (cli_wants_data()) {
+        cli_print_data(node);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", identity->name);
+    }
+    json_decref(node);
+    return cli_wants_data() || cli_is_quiet();
+}

@@ -1,0 +1,25 @@
+#ifndef CLI_CLUSTER_LOCAL_CHANGE_H
+#define CLI_CLUSTER_LOCAL_CHANGE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Output of the commands that change a node's files or the leader, and so have no dry run at the
+ * server. */
+
+struct cluster_files;
+struct node_identity;
+
+/* Print one change as cli_change() prints a dry run, and return CLI_OK. before_taken NULL: the
+ * object is added. */
+int cli_show_local_dry_run(const char *kind, const char *name, json_t *before_taken,
+                           json_t *after_taken);
+/* The dry run of creating a node with the name, addresses and directory of these files. Fails as
+ * that would if the directory is taken, unless files->gives_up. */
+int cli_show_new_node(const struct cluster_files *files);
+
+/* For -o json, -o yaml and -q: print the node with the members of more_taken (NULL: none), or its
+ * name. False: neither was given, and the caller prints sentences. */
+bool cli_node_print_for_scripts(const struct node_identity *identity, json_t *more_taken);
+
+#endif

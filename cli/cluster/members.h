@@ -1,0 +1,18 @@
+#ifndef CLI_CLUSTER_MEMBERS_H
+#define CLI_CLUSTER_MEMBERS_H
+
+#include "cli/table.h"
+
+#include <jansson.h>
+
+/* The members in the answer of GET /api/v1/cluster. */
+
+/* What the log knows about each. */
+extern const struct cli_column cli_member_columns[];
+/* What they report beside it: distance from the answering node, clocks, sizes of files. */
+extern const struct cli_column cli_member_report_columns[];
+
+/* The member with this name, or the only one whose id begins so; borrowed. NULL after a message. */
+const json_t *cli_member_find(const json_t *cluster, const char *name);
+
+#endif

@@ -1,0 +1,227 @@
+#include "base/json.h"
+#include "base/memory.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/cluster/members.h"
+#include "cli/doctor/ask.h"
+#include "cli/doctor/cluster.h"
+#include "cli/doctor/findings.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
+#include "cli/recovery/lost.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* `caisson status`, answered by a running node. */
+
+#define STATUS_TEXT                                                                                \
+    "The first line sums up the status. Then come the members, the leader, and\n"                  \
+    "whether you can take a node down. For remedies, run caisson doctor.\n"
+
+static const char *const short_usage =
+    "Usage: caisson status\n"
+    "\n" STATUS_TEXT "\n"
+    "Exit codes: 0 the cluster can lose a node, or is one healthy node; 1 it cannot\n"
+    "(the last line says why); 5 no quorum, or no answer.\n"
+    "\n"
+    "Example:\n"
+    "  caisson status\n";
+
+static const char *const long_usage =
+    "Usage: caisson cluster status\n"
+    "\n" STATUS_TEXT "\n"
+    "Exit codes: 0 the cluster can lose a node; 1 it cannot (the last line says\n"
+    "why), as a single node never can; 5 no quorum, or no answer.\n"
+    "\n"
+    "Example:\n"
+    "  caisson cluster status --server http://10.0.0.2:5000\n";
+
+static bool is_single(const json_t *cluster)
+{
+    return json_array_size(json_object_get(cluster, "members")) == 1;
+}
+
+static void print_node(const json_t *cluster)
+{
+    const json_t *node = json_object_get(cluster, "node");
+
+    printf("syncs of this node's log: p50 %.1f ms, p99 %.1f ms; %" PRId64
+           " blob%s under-replicated\n",
+           (double)json_member_int(node, "fsync_p50_us", 0) / 1000,
+           (double)json_member_int(node, "fsync_p99_us", 0) / 1000,
+           json_member_int(cluster, "under_replicated", 0),
+           cli_plural(json_member_int(cluster, "under_replicated", 0)));
+}
+
+/* Only administrators may see the affected images; others get only the number. */
+static void print_lost(const struct cli_client *client, int64_t lost)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/lost"};
+    struct cli_reply reply = {0};
+
+    printf("LOST: %" PRId64 " blob%s no good copy on any node: push %s again\n", lost,
+           lost == 1 ? " has" : "s have", lost == 1 ? "it" : "them");
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        cli_lost_print(json_object_get(reply.body, "images"));
+        if (json_is_false(json_object_get(reply.body, "is_complete"))) {
+            printf("  and perhaps more: there are too many to list all\n");
+        }
+    } else {
+        printf("  an administrator sees here which images need them\n");
+    }
+    cli_reply_release(&reply);
+}
+
+/* Content that the answering node still has to fetch; prints nothing if there is none. */
+static void print_repair(const struct cli_client *client, const json_t *repair)
+{
+    int64_t missing = json_member_int(repair, "missing_blobs", 0);
+    int64_t lost = json_member_int(repair, "lost_blobs", 0);
+    int64_t moving = json_member_int(repair, "moving_blobs", 0);
+    int64_t left = json_member_int(repair, "seconds_left", -1);
+
+    if (missing > 0) {
+        printf("repair: this node lacks %" PRId64 " blob%s, %s", missing, cli_plural(missing),
+               CLI_SIZE((uint64_t)json_member_int(repair, "missing_bytes", 0)));
+        if (left >= 0) {
+            printf(", about %s left", CLI_DURATION((uint64_t)left * 1000));
+        }
+        printf("\n");
+    }
+    if (moving > 0) {
+        printf("rebalancing: %" PRId64 " blob%s, %s still move to this node\n", moving,
+               cli_plural(moving), CLI_SIZE((uint64_t)json_member_int(repair, "moving_bytes", 0)));
+    }
+    if (lost > 0) {
+        print_lost(client, lost);
+    }
+}
+
+static void print_collection(const json_t *collection)
+{
+    const json_t *last = json_object_get(collection, "last");
+    const char *state = json_member_string(collection, "state");
+    const char *why = json_member_string(collection, "why");
+    int64_t due = json_member_int(collection, "due_leases", 0);
+    int64_t starts_in = json_member_int(collection, "starts_in_seconds", 0);
+
+    printf("collection: %s", why == NULL ? "?" : why);
+    if (due > 0) {
+        printf("; %" PRId64 " lease%s over", due, due == 1 ? " is" : "s are");
+    }
+    if (state != NULL && strcmp(state, "waiting") == 0 && starts_in > 0) {
+        printf(", taken in %s", CLI_DURATION((uint64_t)starts_in * 1000));
+    }
+    if (json_is_object(last)) {
+        printf("; last %" PRId64 " blob%s, %s, %s", json_member_int(last, "blobs", 0),
+               cli_plural(json_member_int(last, "blobs", 0)),
+               CLI_SIZE((uint64_t)json_member_int(last, "bytes", 0)),
+               CLI_AGE(cli_time_of(json_object_get(last, "ended"))));
+    }
+    printf("\n");
+}
+
+static bool is_bad(const struct findings *found)
+{
+    const struct finding *worst = findings_worst(found);
+
+    return worst != NULL && worst->level == FINDING_BAD;
+}
+
+/* The first line sums up the status. The remotes are requested last, and only if nothing is already
+ * as bad: all nodes are asked, which takes seconds if one does not answer. */
+static void print_sentence(const struct cli_client *client, const json_t *cluster)
+{
+    struct findings *found = memory_zero(sizeof *found);
+
+    cluster_find(cluster, found);
+    if (findings_ask(client, "/api/v1/read-only", frozen_find, found) && !is_bad(found)) {
+        findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, found);
+    }
+    findings_print_sentence(found, ".");
+    free(found);
+}
+
+static void print_status(const struct cli_client *client, const json_t *cluster)
+{
+    json_t *verdict = json_object_get(cluster, "can_lose_a_node");
+    const char *why = json_member_string(verdict, "why");
+    const char *leader = json_member_string(cluster, "leader");
+    bool can_lose = json_is_true(json_object_get(verdict, "yes"));
+    json_t *member;
+    size_t i;
+
+    print_sentence(client, cluster);
+    cli_table_list(cli_member_columns, json_object_get(cluster, "members"));
+    cli_table_list(cli_member_report_columns, json_object_get(cluster, "members"));
+    printf("term %" PRId64 ", leader %s\n", json_member_int(cluster, "term", 0),
+           leader == NULL ? "none" : leader);
+    print_node(cluster);
+    print_repair(client, json_object_get(cluster, "repair"));
+    print_collection(json_object_get(cluster, "collection"));
+    json_array_foreach(json_object_get(cluster, "warnings"), i, member)
+    {
+        cli_line("WARNING: %s", json_string_value(member));
+    }
+    if (is_single(cluster)) {
+        printf("This is the only node: with three, you could take any one down.\n");
+    } else {
+        cli_line("%s%s%s",
+                 can_lose ? "You can take any one node down" : "Do not take a node down now",
+                 why == NULL ? "." : ": ", why == NULL ? "" : why);
+    }
+}
+
+static bool is_healthy(const json_t *cluster)
+{
+    struct findings *found = memory_zero(sizeof *found);
+    bool is_good;
+
+    cluster_find(cluster, found);
+    is_good = !is_bad(found);
+    free(found);
+    return is_good;
+}
+
+static int judge_status(const json_t *cluster, enum cli_spelling spelling)
+{
+    if (json_is_true(json_object_get(json_object_get(cluster, "can_lose_a_node"), "yes"))) {
+        return CLI_OK;
+    }
+    if (json_member_string(cluster, "leader") == NULL) {
+        return CLI_NO_QUORUM;
+    }
+    return spelling == CLI_NEW && is_single(cluster) && is_healthy(cluster) ? CLI_OK : CLI_FAILED;
+}
+
+static int run_status(const struct cli_args *args)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
+    struct cli_reply reply;
+    int code = cli_send(args->client, &call, &reply);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_reply_print(&reply);
+    } else if (code == CLI_OK && cli_is_quiet()) {
+        cli_table_list(cli_member_columns, json_object_get(reply.body, "members"));
+    } else if (code == CLI_OK) {
+        print_status(args->client, reply.body);
+    }
+    code = code == CLI_OK ? judge_status(reply.body, args->spelling) : code;
+    cli_reply_release(&reply);
+    return code;
+}
+
+static const struct cli_action status = {run_status};
+
+const struct cli_command cli_status_commands[] = {
+    {"status", CLI_NEW, "show the cluster's state", short_usage, &status},
+    {"cluster status", CLI_KEPT, "show the members, and whether one may fail", long_usage, &status},
+    {0},
+};
