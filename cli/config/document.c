@@ -176,7 +176,12 @@ int cli_document_show(const struct cli_client *client, const char *noun, const c
     if (code != CLI_OK) {
         return code;
     }
-    documents = documents_of(settings, noun, name);
+    /* `gc show` takes no name, and shows the times of all patterns. */
+    documents = strcmp(noun, "gc") == 0 ? documents_of(settings, noun, NULL) : NULL;
+    if (json_array_size(documents) == 0) {
+        json_decref(documents);
+        documents = documents_of(settings, noun, name);
+    }
     if (json_array_size(documents) > 0) {
         code = documents_print(documents);
     } else {

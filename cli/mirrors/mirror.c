@@ -6,8 +6,8 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
+#include "cli/config/files.h"
 #include "cli/config/setting.h"
-#include "cli/input.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/remotes/remote.h"
@@ -232,13 +232,12 @@ static const struct cli_setting mirror = {"mirror", PATH, .prepare = prepare};
 
 static int run_put(const struct cli_args *args)
 {
-    json_t *file = cli_read_yaml(args->items[0]);
+    json_t *file = config_file_as("mirror", args->items[0]);
     const char *name = cli_text(file, "mirror");
 
     if (file == NULL) {
         return CLI_USAGE;
     }
-    name = name[0] == '\0' ? cli_text(file, "name") : name;
     if (!remote_is_name(name)) {
         json_decref(file);
         return cli_fail(CLI_USAGE, "the file needs `mirror: NAME`: lower-case letters, digits, "

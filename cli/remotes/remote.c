@@ -5,8 +5,8 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
+#include "cli/config/files.h"
 #include "cli/config/setting.h"
-#include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -392,13 +392,12 @@ static int run_update(const struct cli_args *args)
 
 static int run_put(const struct cli_args *args)
 {
-    json_t *file = given.file != NULL ? cli_read_yaml(given.file) : NULL;
+    json_t *file = given.file != NULL ? config_file_as("remote", given.file) : NULL;
     const char *name = args->n == 1 ? args->items[0] : cli_text(file, "remote");
 
     if (file == NULL && (given.file != NULL || args->n == 0)) {
         return given.file != NULL ? CLI_USAGE : cli_usage(args);
     }
-    name = name[0] == '\0' ? cli_text(file, "name") : name;
     if (!remote_is_name(name)) {
         json_decref(file);
         return cli_fail(CLI_USAGE, "name one remote: lower-case letters, digits, '.', '_' and '-'");

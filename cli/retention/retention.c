@@ -6,9 +6,9 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
+#include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/image_argument.h"
-#include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -298,7 +298,7 @@ static const struct cli_setting retention = {"retention", PATH, .prepare = prepa
 
 static int run_put(const struct cli_args *args)
 {
-    json_t *file = cli_read_yaml(args->items[0]);
+    json_t *file = config_file_as("retention", args->items[0]);
     const char *name = cli_text(file, "retention");
     struct cli_call draft = preview;
     int code;

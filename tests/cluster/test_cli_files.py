@@ -258,9 +258,25 @@ def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
     ask(node, "config", "diff", "-f", tmp_path, auth=("admin", "wrong"), code=2)
 
 
-def test_show_prints_what_apply_reads_to_whoever_may_see_it(node):
+def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):
     reader = ("reader", "a reader's password")
-    assert node.call(1, "/api/v1/users/reader", "PUT", {"password": reader[1]}).status == 201
+    rights = {"password": reader[1], "bindings": [{"repositories": "**", "actions": ["pull", "push"]}]}
+    assert node.call(1, "/api/v1/users/reader", "PUT", rights).status == 201
+    for document in DOCUMENTS:
+        kind = document["kind"]
+        if kind in ("link", "everybody", "gc"):
+            continue
+        show = (kind, "show", document["name"], "-o", "yaml")
+        text = ask(node, *show).stdout
+        assert yaml.safe_load(text) == document
+        is_open = kind in ("pipeline", "quota", "replication", "signing-key")
+        assert ask(node, *show, auth=reader, code=0 if is_open else 2).stdout == (text if is_open else "")
+        if kind in ("directory", "mirror", "retention", "remote"):
+            (tmp_path / "shown.yaml").write_text(text)
+            ask(node, kind, "put", *["-f"] * (kind == "remote"), tmp_path / "shown.yaml")
+    assert list(yaml.safe_load_all(ask(node, "gc", "show", "-o", "yaml").stdout)) == [
+        document for document in DOCUMENTS if document["kind"] == "gc"]
     for auth in None, reader:
-        assert yaml.safe_load(ask(node, "pipeline", "show", "shop", "-o", "yaml", auth=auth).stdout) == SHOP
+        assert ask(node, "replication", "show", "-o", "yaml", auth=auth).stdout == "kind: replication\n"
+    assert SAME in apply(node, EVERY_KIND)
     ask(node, "config", "export", auth=reader, code=2)
