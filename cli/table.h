@@ -55,7 +55,6 @@ void cli_cell_short(struct cli_table *table, const json_t *value);    /* A diges
 void cli_cell_count(struct cli_table *table, const json_t *value);    /* The length of a list. */
 void cli_cell_list(struct cli_table *table, const json_t *value);     /* "a, b". */
 void cli_cell_words(struct cli_table *table, const json_t *value);    /* "a,b". */
-#define cli_cell_minute cli_cell_time
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 

@@ -7,6 +7,7 @@
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -98,7 +99,8 @@ static void print_failures(const struct cli_client *client, const char *issuer)
             if (strcmp(cli_text(failure, "source"), issuer) == 0 &&
                 !json_is_true(json_object_get(failure, "is_over"))) {
                 cli_line("No login has succeeded since one failed at %s: %s",
-                         cli_text(failure, "time"), cli_text(failure, "reason"));
+                         CLI_TIME(cli_time_of(json_object_get(failure, "time"))),
+                         cli_text(failure, "reason"));
             }
         }
     }

@@ -151,10 +151,12 @@ static void print_common_options(const struct cli_command *command)
 
     for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
         const char *start = strstr(row, "--");
+        const struct cli_option *option;
         char name[32];
 
         snprintf(name, sizeof name, "%.*s", (int)strcspn(start, " "), start);
-        if (cli_option_find(command->action, name) != NULL &&
+        option = cli_option_find(command->action, name);
+        if (option != NULL && (!option->is_old || command->spelling == CLI_OLD) &&
             !cli_usage_describes(command->usage, name)) {
             printf("%s%.*s\n", heading, (int)strcspn(row, "\n"), row);
             heading = "";

@@ -5,6 +5,7 @@
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ static void print_earlier_approval(const struct cli_client *client, const json_t
             strcmp(cli_text(approval, "decision"), "approve") == 0 &&
             strcmp(cli_text(approval, "actor"), client->user) == 0) {
             printf("%s approved this plan before, at %s; one person counts once\n", client->user,
-                   cli_text(approval, "time"));
+                   CLI_TIME(cli_time_of(json_object_get(approval, "time"))));
         }
     }
 }

@@ -9,6 +9,7 @@
 #include "cli/client.h"
 #include "cli/progress.h"
 #include "cli/promotion/ids.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -128,7 +129,7 @@ static void report_repeat(const json_t *promotion, const char *key)
     fprintf(stderr,
             "caisson: nothing new was requested: the key %.200s is that of this promotion, "
             "requested %s; use a new key to ask again\n",
-            key, cli_text(promotion, "created"));
+            key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
 }
 
 static int show_end(const struct cli_client *client, const struct cli_reply *reply,

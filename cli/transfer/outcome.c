@@ -273,7 +273,8 @@ static void add_cells(struct cli_table *table, const char *repository,
 
 static void print_table(const struct plan *plan, bool is_dry_run)
 {
-    static const char *const headings[] = {"REPOSITORY", "TAG", "SOURCE", "HERE", "STATE"};
+    const char *const headings[] = {"REPOSITORY", "TAG", "SOURCE",
+                                    is_dry_run ? "HERE AFTER" : "HERE", "STATE"};
     struct cli_table table;
 
     cli_table_init(&table, 5, headings);

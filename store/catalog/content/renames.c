@@ -413,8 +413,10 @@ static bool may_move(const struct command_context *context, struct bytes reposit
     } else if (!is_small(context->txn, repository)) {
         (void)outcome_fail(outcome, ERROR_DENIED,
                            BYTES_FMT " is too large to rename: delete images that are not needed "
-                                     "and wait for garbage collection, or copy it (caisson import)",
-                           BYTES_ARG(repository));
+                                     "and wait for garbage collection, or copy it (caisson %s)",
+                           BYTES_ARG(repository),
+                           catalog_level(context->txn) >= LEVEL_GUARANTEES ? "image import"
+                                                                           : "import");
     }
     return outcome->error == OK;
 }
