@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/text/instant.h"
 #include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
@@ -33,7 +34,9 @@ const char *cli_utc(const char *text, char utc[CLOCK_TEXT_MAX])
 {
     uint64_t time_ms;
 
-    if (text == NULL || clock_parse(bytes_of_string(text), &time_ms) != OK) {
+    /* Counted back from 0, a duration gives 0. */
+    if (text == NULL || instant_parse(bytes_of_string(text), 0, &time_ms, NULL) != OK ||
+        time_ms == 0) {
         return text;
     }
     clock_format(time_ms, utc);

@@ -46,8 +46,8 @@ void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion)
 int cli_promotion_exit(const json_t *promotion);
 /* Is the promotion closed? */
 bool cli_promotion_is_closed(const json_t *promotion);
-/* Convert a time with any offset to UTC, in the buffer. Anything else is returned unchanged, for
- * the server to refuse; NULL stays NULL. */
+/* Convert a day, or a time in any form, to UTC in the buffer. Anything else is returned unchanged,
+ * for the server to refuse; NULL stays NULL. */
 const char *cli_utc(const char *text, char utc[CLOCK_TEXT_MAX]);
 
 #define ONE_PROMOTION                                                                              \

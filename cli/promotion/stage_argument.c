@@ -33,7 +33,7 @@ static int take_name(const char *name, char out[CLI_NAME_MAX])
     if (!cli_is_pipeline_name(name)) {
         return cli_fail(CLI_USAGE, "'%.80s' is not the name of a pipeline or a stage", name);
     }
-    snprintf(out, CLI_NAME_MAX, "%s", name);
+    snprintf(out, CLI_NAME_MAX, "%.*s", PIPELINE_NAME_MAX, name);
     return CLI_OK;
 }
 

@@ -137,7 +137,7 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     assert shop.stable() == {"web": web, "web-api": api}
     assert shop.json(*back, "--to-revision", 2)["repositories"] == []
 
-    assert shop("stage", "show", shop.prod, "--at", "30d", "-q").stdout == ""
+    assert shop("stage", "show", shop.prod, "--at", "2020-01-01", "-q").stdout == ""
     assert f"{shop.prod}/web:stable" in shop("stage", "show", shop.prod, "-q").stdout.split()
     shop("stage", "show", shop.prod, "--at", "tuesday", code=64)
     shop("env", shop.prod, "--at", "tuesday", code=1)
@@ -153,10 +153,11 @@ def test_holds_end_by_the_names_that_made_them(new_shop):
     shop(*freeze, "--dry-run")
     shop(*freeze, "--until", "tuesday", code=64)
     shop("stage", "unfreeze", shop.prod, code=1)
-    own = shop(*freeze, "-q").stdout.strip()
+    own = shop(*freeze, "--until", "2099-12-24 18:00", "-q").stdout.strip()
     shop("freeze", shop.prod, "--reason", "by the old spelling")
     wide = shop.json("hold", "create", "--pipeline", shop.name, "--reason", "holidays")["id"]
-    assert shop.json("hold", "show", own[:14])["pipeline"] == shop.name
+    held = shop.json("hold", "show", own[:14])
+    assert (held["pipeline"], held["until"]) == (shop.name, "2099-12-24T18:00:00.000Z"), held
     assert "several holds" in shop("hold", "delete", os.path.commonprefix([own, wide]), code=64).stderr
     shop("stage", "unfreeze", shop.prod, "--dry-run", code=2)
     done = shop("stage", "unfreeze", shop.prod, "-o", "json", code=2)
