@@ -1,5 +1,6 @@
 """`caisson user`, `group`, `robot`, `key`, `directory`, `issuer`, `trust`, `access` and `audit`."""
 import json
+import os
 import subprocess
 import uuid
 
@@ -78,7 +79,7 @@ def test_a_user_changes_only_as_named(node, name, secret):
     assert len(json.loads(run(node, "audit", "list", "--object", name, "-o", "json"))["entries"]) == 4
 
 
-def test_passwords_are_asked_for(node, name):
+def test_passwords_are_asked_for(node, name, tmp_path):
     def type_twice(terminal, first, second):
         terminal.expect(f"New password for {name}: ")
         terminal.answer(first)
@@ -95,7 +96,17 @@ def test_passwords_are_asked_for(node, name):
     with at_terminal(node, "user", "update", name, "--password", auth=(name, "first password")) as terminal:
         type_twice(terminal, "second password", "second password")
         terminal.wait()
-    run(node, "access", "list", auth=(name, "second password"))
+
+    # The key of a login cannot change a password.
+    home = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
+    subprocess.run([caisson.BINARY, "login", node.url(1), "--user", name], timeout=60, check=True,
+                   env={**home, "CAISSON_PASSWORD": "second password"})
+    with Terminal("user", "update", name, "--password", env=home) as terminal:
+        terminal.expect("Your current password: ")
+        terminal.answer("second password")
+        type_twice(terminal, "third password", "third password")
+        terminal.wait()
+    run(node, "access", "list", auth=(name, "third password"))
 
 
 def test_removing_people_names_the_gates_that_need_them(node, name):
