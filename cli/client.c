@@ -516,23 +516,6 @@ int cli_get(const struct cli_client *client, const char *path, void (*print)(con
     return cli_show(client, &(struct cli_call){.method = "GET", .path = path}, print, NULL);
 }
 
-int cli_show_key(const struct cli_client *client, const struct cli_call *call, const char *member)
-{
-    struct cli_reply reply;
-    int code = cli_send(client, call, &reply);
-    const char *key = json_member_string(reply.body, member);
-
-    if (code == CLI_OK && cli_wants_data()) {
-        cli_reply_print(&reply);
-    } else if (key != NULL) {
-        puts(key);
-    } else if (code == CLI_OK) {
-        code = cli_fail(CLI_FAILED, "the answer has no key");
-    }
-    cli_reply_release(&reply);
-    return code;
-}
-
 void cli_add_text(json_t *body, const char *key, const char *text)
 {
     if (text != NULL) {

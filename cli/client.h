@@ -107,9 +107,6 @@ int cli_send_and_say(const struct cli_client *client, const struct cli_call *cal
 /* cli_show() of a GET without a judge. */
 int cli_get(const struct cli_client *client, const char *path,
             void (*print)(const json_t *body)) MUST_USE;
-/* cli_show() for an answer with a new key, of which scripts want only this member. */
-int cli_show_key(const struct cli_client *client, const struct cli_call *call,
-                 const char *member) MUST_USE;
 /* cli_fetch() of a setting that is about to be changed; an empty object if there is none yet. */
 int cli_fetch_or_new(const struct cli_client *client, const char *path, json_t **out) MUST_USE;
 
