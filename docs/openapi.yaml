@@ -2950,6 +2950,7 @@ paths:
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: May the caller ask for promotions of its images}
+                  pattern: {type: string, description: 'The parameter repositories, if it was given'}
                   last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/tags:

@@ -209,7 +209,6 @@ static void print_vulnerabilities(const json_t *list)
 static void print_image(const json_t *image)
 {
     static const struct cli_column columns[] = {
-        {"DIGEST", "digest"},
         {"REPOSITORY", "repository"},
         {"TAGS", "tags", cli_cell_list},
         {"PLATFORMS", NULL, platforms_cell},
@@ -221,10 +220,11 @@ static void print_image(const json_t *image)
     };
     const json_t *list = json_object_get(json_object_get(image, "vulnerabilities"), "list");
 
-    cli_fields_print(columns, image);
+    cli_line("%s", cli_text(image, "digest")); /* Beside a label it would not fit in 80 columns. */
     if (cli_is_quiet()) {
         return;
     }
+    cli_fields_print(columns, image);
     if (json_array_size(list) > 0) {
         print_vulnerabilities(list);
     }

@@ -34,12 +34,21 @@ int cli_tag_read(const struct cli_client *client, const char *text, struct cli_i
                : code;
 }
 
+int cli_repositories_fetch(const struct cli_client *client, const char *pattern, json_t **out)
+{
+    const struct cli_call call = {
+        .method = "GET", .path = CLI_PATH("/api/v1/repositories?repositories=%s", pattern)};
+    int code = cli_fetch(client, &call, out);
+
+    return code == CLI_OK && pattern[0] != '\0' && json_object_get(*out, "pattern") == NULL
+               ? cli_fail(CLI_FAILED, "this server is too old to choose repositories: upgrade it")
+               : code;
+}
+
 int cli_repository_fetch(const struct cli_client *client, const char *name, json_t **out)
 {
-    const struct cli_call call = {.method = "GET",
-                                  .path = CLI_PATH("/api/v1/repositories?repositories=%s", name)};
     json_t *answer;
-    int code = cli_fetch(client, &call, &answer);
+    int code = cli_repositories_fetch(client, name, &answer);
 
     *out = json_incref(json_array_get(json_object_get(answer, "repositories"), 0));
     json_decref(answer);
@@ -53,19 +62,6 @@ void cli_list_print(json_t *document, void (*print)(const json_t *document))
 {
     json_object_del(document, "last");
     (cli_wants_data() ? cli_print_data : print)(document);
-}
-
-int cli_list_show(const struct cli_client *client, const char *path,
-                  void (*print)(const json_t *document))
-{
-    json_t *document;
-    int code = cli_fetch(client, &(struct cli_call){.method = "GET", .path = path}, &document);
-
-    if (code == CLI_OK) {
-        cli_list_print(document, print);
-        json_decref(document);
-    }
-    return code;
 }
 
 void cli_cell_digest(struct cli_table *table, const json_t *value)

@@ -20,13 +20,15 @@ struct cli_table;
 int cli_repository_read(const struct cli_client *client, const char *text,
                         struct cli_image *out) MUST_USE;
 int cli_tag_read(const struct cli_client *client, const char *text, struct cli_image *out) MUST_USE;
-/* The entry in the list of repositories that this name stands for. The caller releases it. */
+/* The list of the repositories that match a pattern ("": all). The caller releases it in any case.
+ */
+int cli_repositories_fetch(const struct cli_client *client, const char *pattern,
+                           json_t **out) MUST_USE;
+/* The same for the one entry that this name stands for. */
 int cli_repository_fetch(const struct cli_client *client, const char *name, json_t **out) MUST_USE;
 
 /* Print a whole list, without the position of a next page. */
 void cli_list_print(json_t *document, void (*print)(const json_t *document));
-int cli_list_show(const struct cli_client *client, const char *path,
-                  void (*print)(const json_t *document)) MUST_USE;
 
 /* A digest: its start at a terminal, which every command takes, and whole in a pipe. */
 void cli_cell_digest(struct cli_table *table, const json_t *value);

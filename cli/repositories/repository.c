@@ -111,13 +111,19 @@ static const struct cli_option list_options[] = {CLI_OPTION("--usage", given.is_
 
 static int run_list(const struct cli_args *args)
 {
-    const char *pattern = args->n == 1 ? args->items[0] : "**";
+    const char *pattern = args->n == 1 ? args->items[0] : "";
+    const struct cli_call usage = {.method = "GET",
+                                   .path = CLI_PATH("/api/v1/usage?repositories=%s", pattern)};
     bool is_usage = given.is_usage || args->spelling == CLI_OLD;
+    json_t *document;
+    int code = is_usage ? cli_fetch(args->client, &usage, &document)
+                        : cli_repositories_fetch(args->client, pattern, &document);
 
-    return cli_list_show(
-        args->client,
-        CLI_PATH("/api/v1/%s?repositories=%s", is_usage ? "usage" : "repositories", pattern),
-        is_usage ? print_usage : print_list);
+    if (code == CLI_OK) {
+        cli_list_print(document, is_usage ? print_usage : print_list);
+    }
+    json_decref(document);
+    return code;
 }
 
 static int run_show(const struct cli_args *args)

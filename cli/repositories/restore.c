@@ -148,15 +148,26 @@ static struct cli_call call_of(const char *repository, const json_t *item)
     return call_for(repository, cli_text(item, "tag"), cli_text(item, "digest"));
 }
 
+static json_t *batch_body(const char *repository, const json_t *batch)
+{
+    json_t *images = json_array(), *item;
+    size_t i;
+
+    json_array_foreach(batch, i, item)
+    {
+        json_array_append_new(images, json_pack("{s:O*, s:O*}", "tag", json_object_get(item, "tag"),
+                                                "digest", json_object_get(item, "digest")));
+    }
+    return json_pack("{s:s, s:o}", "repository", repository, "images", images);
+}
+
 /* Restore the items of a batch, and append to done those that are. If the server refuses the batch,
  * or is too old for one, each item gets its own chance and its own message. */
-static int restore_batch(const struct cli_client *client, const char *repository, json_t *batch,
-                         json_t *done)
+static int restore_batch(const struct cli_client *client, const char *repository,
+                         const json_t *batch, json_t *done)
 {
     const struct cli_call call = {
-        .method = "POST",
-        .path = "/api/v1/undelete/batch",
-        .body = json_pack("{s:s, s:O}", "repository", repository, "images", batch)};
+        .method = "POST", .path = "/api/v1/undelete/batch", .body = batch_body(repository, batch)};
     struct cli_reply reply;
     int code = cli_request(client, &call, &reply);
     bool is_whole = reply.status == 204;

@@ -143,8 +143,9 @@ static int run_show(const struct cli_args *args)
 
 static void print_history(const json_t *document)
 {
+    static const struct cli_column digests[] = {{"DIGEST", "digest"}, {0}};
     static const struct cli_column columns[] = {
-        {"TIME", ANNOTATION "timestamp", .in = "annotations"},
+        {"TIME", ANNOTATION "timestamp", cli_cell_time, .in = "annotations"},
         {"EVENT", ANNOTATION "event", .in = "annotations"},
         {"BY", "caisson.by", .in = "annotations"},
         {"PROMOTION", "caisson.promotion", .in = "annotations", .blank = "-"},
@@ -154,7 +155,7 @@ static void print_history(const json_t *document)
     const char *cut_until =
         json_member_string(json_object_get(document, "annotations"), "caisson.cut_until");
 
-    cli_table_list(columns, json_object_get(document, "manifests"));
+    cli_table_list(cli_is_quiet() ? digests : columns, json_object_get(document, "manifests"));
     if (cut_until != NULL) {
         fflush(stdout);
         cli_note("until %s, events about images that are gone were cut from the history",

@@ -180,6 +180,9 @@ def test_a_repository_is_deleted_and_restored_with_one_command(team, cluster):
     output = team.run("repository", "delete", team.web)
     assert team.run("repository", "list", f"{team.name}/**", "-q") == ""
     team.undo(output)
+    # They return in batches, so neighbours have one time.
+    history = [cluster.call(1, f"/v2/{team.web}/_oci/tag-history/{tag}").json()["manifests"][0] for tag in ("b8", "b9")]
+    assert len({one["annotations"]["org.opencontainers.distribution.tag.timestamp"] for one in history}) == 1
     assert team.tags() == before and team.json("repository", "show", team.web)["bytes"] == size
     assert team.run("image", "list", team.web, "--untagged", "-q") == f"{loose}\n"
 

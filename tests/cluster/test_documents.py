@@ -14,7 +14,7 @@ PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked
 PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop", "group": "web",
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
-          "retention": "builds", "account": "somebody"}
+          "retention": "builds", "account": "somebody", "name": "dev/a"}
 INPUTS = {"string": [5, ["x"], {"x": "x"}, True], "integer": ["1", 1.5, [1], True],
           None: [["x"], {"x": "x"}, True],  # Text or a number.
           "boolean": ["true", 1, []], "array": ["x", {"x": "x"}, 5, True], "object": [["x"], "x", 5]}
@@ -80,6 +80,8 @@ GOOD = {
     "previewRetentionRule": RULE,
     "putTagEnd": {"repository": "dev/a", "tag": "1", "in": "14d"},
     "undelete": {"repository": "dev/a", "tag": "1", "digest": DIGEST},
+    "undeleteBatch": {"repository": "dev/a", "images": [{"tag": "1", "digest": DIGEST}]},
+    "putTag": {"tag": "1", "digest": DIGEST, "replaces": DIGEST},
     "putVirtual": {"members": ["x"], "claims": {"x": ["acme/**"]}, "push": "x"},
     "putTrust": {"name": "web", "issuer": "github", "claims": {"repository_id": "1"}, "expires": "1h",
                  "bindings": [{"repositories": "dev/**", "actions": ["pull"]}], "person": "me", "person_claim": "x"},

@@ -85,7 +85,9 @@ enum error images_get(struct api_call *call)
     }
     repository = exchange_repository(call->exchange, repository);
     error = exchange_check_action(call->exchange, ACTION_PULL, repository, call->why);
-    error = error != OK ? error : catalog_repository_exists(call->txn, repository);
+    if (error == OK && catalog_repository_exists(call->txn, repository) != OK) {
+        error = repository_unknown(call, api_query(call, "repository"));
+    }
     if (error == OK) {
         call->answer = page_json(call->txn, repository, &page, &after);
     }

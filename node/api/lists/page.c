@@ -38,6 +38,13 @@ enum error page_invalid(struct api_call *call)
     return fail(call->why, ERROR_INVALID, "last must be the \"last\" of the previous answer");
 }
 
+enum error repository_unknown(struct api_call *call, struct bytes named)
+{
+    return fail(call->why, ERROR_REPOSITORY_UNKNOWN,
+                "there is no repository " BYTES_FMT ": see `caisson repository list`",
+                BYTES_ARG(named));
+}
+
 json_t *place_json(const struct newest_place *place)
 {
     return json_sprintf("%" PRIu64 ":" BYTES_FMT, place->since_ms, BYTES_ARG(place->name));

@@ -154,6 +154,9 @@ enum error repositories_get(struct api_call *call)
     if (error == OK) {
         exchange_view_access(call->exchange, call->txn, &listing.access);
         call->answer = page_json(&listing, is_newest, &after);
+        if (glob.size > 0) { /* Earlier versions ignore it, and clients must be able to tell. */
+            json_object_set_new(call->answer, "pattern", view_text(glob));
+        }
     }
     pipeline_release(listing.latest);
     pipeline_release(pipeline);

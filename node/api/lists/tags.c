@@ -197,7 +197,7 @@ enum error tags_get(struct api_call *call)
         return page_invalid(call);
     }
     if (catalog_repository_exists(call->txn, call->name) != OK) {
-        return ERROR_REPOSITORY_UNKNOWN;
+        return repository_unknown(call, exchange_named(call->exchange));
     }
     if (query_is(call->exchange, "vulnerabilities", "counts")) {
         (void)repository_stage(call->txn, call->name, &pipeline);

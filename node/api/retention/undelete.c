@@ -260,6 +260,7 @@ static bool read_undeletion(const json_t *image, struct undeletion *out)
 static enum error undelete_all(struct api_call *call)
 {
     static const char *const allowed[] = {"repository", "images", NULL};
+    static const char *const of_image[] = {"tag", "digest", NULL};
     const json_t *images = json_object_get(call->body, "images");
     struct bytes repository = json_member_bytes(call->body, "repository");
     struct undeletion items[UNDELETE_MAX];
@@ -267,7 +268,8 @@ static enum error undelete_all(struct api_call *call)
     bool is_valid = repository_name_is_valid(repository) && n >= 1 && n <= UNDELETE_MAX;
     enum error error = api_check_members(call, "the images to restore", allowed);
 
-    for (size_t i = 0; i < n && is_valid; i++) {
+    for (size_t i = 0; i < n && is_valid && error == OK; i++) {
+        error = document_check_members(json_array_get(images, i), place, of_image, NULL, call->why);
         is_valid = read_undeletion(json_array_get(images, i), &items[i]);
     }
     if (error == OK && !is_valid) {
