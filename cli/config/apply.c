@@ -66,7 +66,8 @@ static const char *place_of(const struct config_files *files, const char *messag
 static void explain_refusal(const struct applying *applying, const json_t *answer)
 {
     json_t *error = json_array_get(json_object_get(answer, "errors"), 0);
-    const char *place = place_of(&applying->files, cli_text(error, "message"));
+    const char *place = error != NULL ? place_of(&applying->files, cli_text(error, "message"))
+                                      : NULL;
     struct reason sentence;
 
     if (place != NULL) {

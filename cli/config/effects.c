@@ -60,6 +60,7 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
                             .most = TAGS_SHOWN};
     const json_t *rows;
     struct buffer text;
+    bool may_remove;
     int64_t n;
 
     if (strcmp(cli_text(rule, "keep"), "all") == 0) {
@@ -68,6 +69,7 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
     answer =
         preview(client, &call, CLI_PATH("what the retention rule %s removes", name), sentences);
     n = json_member_int(answer, "tags", 0);
+    may_remove = n > 0 || answer == NULL;
     rows = json_object_get(answer, "remove");
     buffer_init(&text, 4096);
     for (size_t i = 0; i < json_array_size(rows) && i < TAGS_SHOWN; i++) {
@@ -84,7 +86,7 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
     }
     buffer_release(&text);
     json_decref(answer);
-    return n > 0 || answer == NULL;
+    return may_remove;
 }
 
 static void describe_cache(const struct cli_client *client, const char *remote, json_t *sentences)

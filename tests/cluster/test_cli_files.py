@@ -230,11 +230,11 @@ def test_it_asks_before_it_removes(node, tmp_path):
         (tmp_path / "a.json").write_text(json.dumps(document))
         return Terminal(*words, "-f", tmp_path / "a.json", env=command.environment(node, None, 1))
 
-    for tag in "ab":
+    for tag in "abcdefg":
         node.push_image(1, "asked/web", tag, tag)
     rule = {"kind": "retention", "name": "asked", "repositories": ["asked/**"], "keep": {"newest": 1}}
     smaller = {"kind": "group", "name": "web", "members": ["ann"]}
-    for document, words in (rule, "1 tag will be removed: asked/web:a"), (smaller, "- members: bot"):
+    for document, words in (rule, "6 tags will be removed: asked/web:"), (smaller, "- members: bot"):
         with at_terminal(document, "apply") as terminal:
             assert words in terminal.expect("[y/N]")
             terminal.answer("n")

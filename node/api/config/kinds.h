@@ -10,7 +10,8 @@
 
 /* The kinds of settings that files can contain. Each is one row, with the form of its objects, and
  * the steps (node/api/operation.h) that create and remove one: those of its routes, called without
- * an exchange. Their commands must also be in the list of store/catalog/config/bundle.c.
+ * an exchange. Their commands must also be in the list of store/catalog/config/bundle.c, and
+ * their fields in node/api/forms/form_kinds.c.
  *
  * No object contains passwords, keys or tokens. Temporary states are not settings: read-only mode,
  * freezes, holds. */

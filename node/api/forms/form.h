@@ -60,7 +60,7 @@ struct form_kind {
 /* In order of dependency; ends with a row of zeros. */
 extern const struct form_kind form_kinds[];
 #define FORM_KIND_FOR_EACH(kind)                                                                   \
-    for (const struct form_kind *kind = form_kinds; (kind)->noun != NULL; (kind)++)
+    for (const struct form_kind *(kind) = form_kinds; (kind)->noun != NULL; (kind)++)
 
 extern const struct form_field form_pipeline_fields[];
 /* Of all types of gates; gate_type_at() tells which belong to which. */
