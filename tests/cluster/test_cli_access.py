@@ -144,6 +144,7 @@ def test_approvers_count_as_different_people(node, name):
                                                        for who in (ann, bob)]}
     document = stages(name, [{"id": "two", **distinct}, either])
     assert put_json(node, 1, f"/api/v1/pipelines/{name}", document).status == 200
+    assert name not in json.dumps(node.call(1, "/api/v1/access/shortfalls").json())
     for change in (("update", bob, "--person", ann), ("delete", bob)):
         said = run(node, "user", *change, "--dry-run")
         assert "the gate two" in said and "the gate either" not in said
