@@ -117,7 +117,7 @@ enum error environment_check_kept(struct catalog_txn *txn, const struct environm
     clock_format(complete_ms, time);
     return fail(why, ERROR_NOT_FOUND,
                 "what stage %s had then is no longer known: the history of its tags was cut, and "
-                "is complete from %s on (see caisson gc settings)",
+                "is complete from %s on (see caisson gc show)",
                 part->stage->name, time);
 }
 

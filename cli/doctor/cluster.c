@@ -153,7 +153,7 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
                      "the disk of %s is nearly full: %" PRId64 "%% (%" PRId64 " MiB) free",
                      name_of(member), part, free_bytes >> 20);
         findings_fix(out,
-                     "caisson quota show lists the usage. Delete images, or use a larger disk.");
+                     "caisson quota list lists the usage. Delete images, or use a larger disk.");
     }
 }
 
@@ -287,7 +287,7 @@ void frozen_find(const json_t *answer, struct findings *out)
         findings_add(out, FINDING_SOON, "read-only", "%s %s read-only since %s",
                      is_all ? "all repositories" : glob, is_all ? "are" : "is",
                      since != NULL ? since : "?");
-        findings_fix(out, "To end this: caisson settings read-only off --repositories '%s'.",
+        findings_fix(out, "To end this: caisson read-only delete '%s'.",
                      glob != NULL ? glob : "**");
     }
 }
@@ -315,8 +315,8 @@ void quotas_find(const json_t *answer, struct findings *out)
         is_full = is_used_up(quota, "bytes", "max_bytes") || is_used_up(quota, "tags", "max_tags");
         findings_add(out, FINDING_SOON, "quota", "the quota of %s is %s", glob != NULL ? glob : "?",
                      is_full ? "full" : "nearly full");
-        findings_fix(out, "caisson quota show lists the usage. Delete images, or raise it: caisson "
-                          "quota set.");
+        findings_fix(out, "caisson quota list lists the usage. Delete images, or raise it: caisson "
+                          "quota update.");
     }
 }
 
@@ -393,11 +393,11 @@ void remotes_find(const json_t *answer, struct findings *out)
         } else if (json_is_false(json_object_get(state, "up")) || trouble != NULL) {
             findings_add(out, FINDING_BAD, "remote", "the registry behind %s: %s", name_of(remote),
                          trouble != NULL ? trouble : "it does not answer");
-            findings_fix(out, "caisson remote check %s IMAGE shows the failing step.",
+            findings_fix(out, "caisson remote test %s/IMAGE shows the failing step.",
                          name_of(remote));
         } else if (json_object_get(state, "up") == NULL) {
             findings_add(out, FINDING_GOOD, "remote",
-                         "%s was not asked lately; caisson remote check %s IMAGE tries it",
+                         "%s was not asked lately; caisson remote test %s/IMAGE tries it",
                          name_of(remote), name_of(remote));
         } else {
             findings_add(out, FINDING_GOOD, "remote", "%s answers", name_of(remote));
@@ -418,7 +418,7 @@ void mirrors_find(const json_t *answer, struct findings *out)
             findings_add(out, FINDING_SOON, "mirror", "the mirror %s %s", name_of(mirror),
                          json_member_int(state, "tags", 0) == 0 ? "chose nothing"
                                                                 : "is incomplete");
-            findings_fix(out, "caisson mirror status %s says why.", name_of(mirror));
+            findings_fix(out, "caisson mirror show %s says why.", name_of(mirror));
         }
     }
 }

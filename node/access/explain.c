@@ -142,8 +142,7 @@ static void explain_read_only(const struct decision *decision, struct buffer *be
         (void)read_only_refuse(decision->repository, &read_only, &why);
         buffer_print(because, "%s", why.text);
         buffer_print(way_out,
-                     "wait, or as an administrator: caisson settings read-only off "
-                     "--repositories '" BYTES_FMT "'",
+                     "wait, or as an administrator: caisson read-only delete '" BYTES_FMT "'",
                      BYTES_ARG(read_only.glob));
     }
 }

@@ -30,7 +30,7 @@ enum error json_body_check_name(const json_t *body, const char *place, struct by
 enum error json_body_check_forcible(struct api_call *call, const char *place,
                                     const char *const *allowed) MUST_USE;
 /* If there is a warning, refuse the setting unless the body has "force": true. A file cannot have
- * that, and is told the command that can: "cache put". */
+ * that, and is told the command that can: "cache create". */
 enum error json_body_check_force(struct api_call *call, const char *place,
                                  const struct reason *warning, const char *command) MUST_USE;
 

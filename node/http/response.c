@@ -360,7 +360,7 @@ void exchange_fail(struct exchange *exchange, enum error error, const struct rea
         !exchange_may(exchange, ACTION_ADMIN, BYTES_NONE)) {
         exchange_fail_as(exchange, answer.status, answer.code, NULL,
                          "the name %s is taken in a virtual repository: choose another one, or ask "
-                         "an administrator for it (caisson virtual put --claims)",
+                         "an administrator for it (caisson virtual update --add-claim)",
                          exchange->named->used);
         return;
     }

@@ -212,7 +212,7 @@ static void answer_blocked(struct upstream_fetch *fetch, const struct digest *di
     struct reason why;
 
     digest_format(digest, text);
-    fail(&why, ERROR_DENIED, "%s must not have %s: `caisson remote drop %s` says why",
+    fail(&why, ERROR_DENIED, "%s must not have %s: `caisson remote show %s` says why",
          fetch->remote, text, fetch->remote);
     answer = remote_answer_fail(ERROR_DENIED, &why, 0);
     answer->digest = *digest;

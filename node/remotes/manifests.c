@@ -123,7 +123,7 @@ static enum error find_local(struct manifest_pull *pull, struct catalog_txn *txn
     }
     if (catalog_remote_blocks(txn, remote.name, &pull->digest, NULL)) {
         return fail(&load->why, ERROR_DENIED,
-                    "this image is barred from " BYTES_FMT ": `caisson remote drop " BYTES_FMT
+                    "this image is barred from " BYTES_FMT ": `caisson remote show " BYTES_FMT
                     "` says why",
                     BYTES_ARG(remote.name), BYTES_ARG(remote.name));
     }

@@ -1,12 +1,13 @@
 """The commands for remotes, mirrors, virtual repositories, retention and storage: what they change, and what they show
 and ask before something is lost."""
 import json
+import subprocess
 
 import pytest
 
 import command
 from caches import APP
-from caisson import Cluster, wait_until
+from caisson import BINARY, Cluster, wait_until
 from terminal import Terminal
 
 
@@ -18,7 +19,8 @@ class Person:
         return command.run(self.cluster, *line.split(), code=code, node=1)
 
     def show(self, line):
-        return json.loads(self.run(f"{line} -o json"))
+        return json.loads(subprocess.run([BINARY, *line.split(), "-o", "json"], stdout=subprocess.PIPE, timeout=60,
+                                         env=command.environment(self.cluster, node=1), check=True).stdout)
 
     def terminal(self, line):
         return Terminal(*line.split(), env=command.environment(self.cluster, node=1))

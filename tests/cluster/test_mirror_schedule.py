@@ -403,7 +403,7 @@ def test_commands(nodes, hub, remote, tmp_path):
     assert "waits: offline" in run(nodes, "mirror", "list")
     remote.put()
     assert "checks for changes" in run(nodes, "mirror", "run", "nightly")
-    assert "caisson mirror remove nightly" in run(nodes, "remote", "remove", remote.name, code=4)
+    assert "caisson mirror delete nightly" in run(nodes, "remote", "remove", remote.name, code=4)
     assert "removed nightly" in run(nodes, "mirror", "remove", "nightly")
     assert "there is no mirror" in run(nodes, "mirror", "status", "nightly", code=1)
     hub.mood.fail = "close"

@@ -166,7 +166,7 @@ def test_a_push_replaces_nothing_from_outside(nodes, hub):
     """Also names that nobody has pulled yet, and pulled images while their registry is down."""
     virtual = Virtual(nodes, hub=hub)
     message = refused(nodes, f"{virtual.apps}/library/nginx", 2)
-    assert f"{virtual.name}/library/nginx is taken" in message and "--claims" in message
+    assert f"{virtual.name}/library/nginx is taken" in message and "--add-claim" in message
     expected = virtual.digest("library/nginx")
     hub.mood.fail = "hang"
     refused(nodes, f"{virtual.apps}/library/nginx", 3)

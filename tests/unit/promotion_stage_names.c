@@ -82,8 +82,8 @@ static const struct kind {
     void (*add)(struct catalog_fixture *fixture);
     struct buffer (*remove)(struct catalog_fixture *fixture);
     const char *remedy;
-} kinds[] = {{add_virtual, remove_virtual, "`caisson virtual remove live`"},
-             {add_remote, remove_remote, "`caisson remote remove live`"},
+} kinds[] = {{add_virtual, remove_virtual, "`caisson virtual delete live`"},
+             {add_remote, remove_remote, "`caisson remote delete live`"},
              {add_alias, remove_alias, "`caisson alias delete live/web`"}};
 #define KINDS_N (sizeof kinds / sizeof kinds[0])
 

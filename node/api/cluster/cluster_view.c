@@ -133,7 +133,7 @@ static bool judge_content(struct cluster_view *view)
     }
     if (view->single > 0) {
         snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                 "%" PRIu64 " blob%s on one node only: `caisson settings show` says for which "
+                 "%" PRIu64 " blob%s on one node only: `caisson replication list` says for which "
                  "repositories",
                  view->single, view->single == 1 ? " is" : "s are");
         return false;

@@ -159,7 +159,7 @@ enum error copies_put(struct api_call *call)
     /* The plan for a file must not depend on which nodes are up. */
     if (error == OK && call->exchange != NULL) {
         find_warning(call->worker, &before, &setting, n_members, &warning);
-        error = json_body_check_force(call, PLACE, &warning, "settings");
+        error = json_body_check_force(call, PLACE, &warning, "replication update");
     }
     if (error == OK) {
         command_settings_put(call->command, call->id, call->actor, glob, &setting);

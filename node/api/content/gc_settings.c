@@ -40,7 +40,7 @@ static enum error write_lease(struct api_call *call, const char *place, uint64_t
                    "with a lease of less than 10m, blobs are collected before the manifest that "
                    "names them is there, and pushes fail: set at least 10m");
     }
-    error = json_body_check_force(call, place, &warning, "gc settings");
+    error = json_body_check_force(call, place, &warning, "gc update");
     if (error == OK) {
         command_collection_put(call->command, call->id, call->actor,
                                &(struct collection_setting){.lease_ms = ms});
@@ -59,7 +59,7 @@ static enum error write_lifetime(struct api_call *call, const char *place, struc
                    "if manifests without a tag stay for less than 10m, images that are pushed or "
                    "pulled by digest disappear meanwhile: set at least 10m");
     }
-    error = json_body_check_force(call, place, &warning, "gc settings");
+    error = json_body_check_force(call, place, &warning, "gc update");
     if (error == OK) {
         command_untagged_lifetime_put(call->command, call->id, call->actor, glob, ms);
     }

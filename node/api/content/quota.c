@@ -159,7 +159,10 @@ enum error quota_put(struct api_call *call)
 
     if (error == OK) {
         find_warning(call->txn, glob, &quota, &warning);
-        error = json_body_check_force(call, PLACE, &warning, "quota set");
+        error = json_body_check_force(call, PLACE, &warning,
+                                      catalog_quota(call->txn, glob, &(struct quota){0}) == OK
+                                          ? "quota update"
+                                          : "quota create");
     }
     if (error == OK) {
         command_quota_put(call->command, call->id, call->actor, glob, &quota);

@@ -46,7 +46,7 @@ static enum error begin_remote(struct catalog_txn *txn, struct bytes name, struc
                ? OK
                : fail(why, ERROR_CONFLICT,
                       "the remote " BYTES_FMT " is %.200s: give the mirror another name, or change "
-                      "that with `caisson remote put`",
+                      "that with `caisson remote update`",
                       BYTES_ARG(name), upstream != NULL ? upstream : "another registry");
 }
 

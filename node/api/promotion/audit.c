@@ -355,7 +355,7 @@ static enum error read_cut(struct api_call *call, const struct listing *listing,
     if (after > 0 && !listing->is_newest_first) {
         return fail(call->why, ERROR_NOT_FOUND,
                     "entries %llu to %llu were cut from the audit trail before you read them (see "
-                    "caisson gc settings): continue after %llu",
+                    "caisson gc show): continue after %llu",
                     (unsigned long long)after + 1, (unsigned long long)mark.n,
                     (unsigned long long)mark.n);
     }

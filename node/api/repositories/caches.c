@@ -104,7 +104,7 @@ enum error cache_put(struct api_call *call)
                     "a cache needs repositories (a pattern such as cache/**) and max_bytes");
     }
     find_warning(call->txn, glob, &warning);
-    error = json_body_check_force(call, PLACE, &warning, "cache put");
+    error = json_body_check_force(call, PLACE, &warning, "cache create");
     if (error == OK) {
         command_cache_put(call->command, call->id, call->actor, glob, (uint64_t)max_bytes);
         call->answer = json_pack("{s:o, s:I}", "repositories", view_text(glob), "max_bytes",
@@ -123,7 +123,7 @@ enum error cache_delete(struct api_call *call)
     if (repositories_together(call, "quotas") != NULL) {
         return fail(call->why, ERROR_CONFLICT,
                     "its quota goes with it, and the files have one of the same repositories: "
-                    "`caisson cache remove`, then apply them");
+                    "`caisson cache delete`, then apply them");
     }
     command_cache_delete(call->command, call->id, call->actor, glob);
     return OK;

@@ -90,7 +90,7 @@ static void reason_of(const struct explanation *explanation, char *out, size_t s
                  BYTES_FMT
                  " has it, but a remote did not answer whether it has the name, too. "
                  "Requests get 503 until it answers, or an administrator decides: caisson "
-                 "virtual put " BYTES_FMT " --claims " BYTES_FMT "='" BYTES_FMT "'",
+                 "virtual update " BYTES_FMT " --add-claim " BYTES_FMT "='" BYTES_FMT "'",
                  BYTES_ARG(member), BYTES_ARG(record->name), BYTES_ARG(member),
                  BYTES_ARG(explanation->name));
         return;

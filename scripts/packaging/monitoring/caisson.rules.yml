@@ -62,7 +62,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} quotas are nearly used up: pushes will be refused"
-          action: "caisson quota show names them."
+          action: "caisson quota list names them."
       - alert: CaissonSlowAnswers
         expr: >-
           histogram_quantile(0.99, sum by (instance, le)
@@ -108,14 +108,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The registry behind the remote {{ $labels.remote }} does not answer well; cached images are served"
-          action: "caisson remote check {{ $labels.remote }} says which step fails."
+          action: "caisson remote test {{ $labels.remote }}/IMAGE says which step fails."
       - alert: CaissonMirrorLate
         expr: max by (mirror) (caisson_mirror_lag_seconds) > 2 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The mirror {{ $labels.mirror }} has not been complete for {{ $value | humanizeDuration }}"
-          action: "caisson mirror status {{ $labels.mirror }} says which repositories fail, and why."
+          action: "caisson mirror show {{ $labels.mirror }} says which repositories fail, and why."
       - alert: CaissonDirectorySilent
         expr: sum by (source) (increase(caisson_source_logins_total{result="silent"}[10m])) > 0
         for: 5m

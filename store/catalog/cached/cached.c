@@ -20,6 +20,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
@@ -137,8 +138,10 @@ static bool may_change(const struct acting *acting, struct bytes tag, const stru
     }
     (void)outcome_fail(outcome, ERROR_CONFLICT,
                        "the remote " BYTES_FMT " is frozen: its tags do not move until that is "
-                       "lifted (caisson remote freeze --lift)",
-                       BYTES_ARG(acting->remote.name));
+                       "lifted (caisson remote %s)",
+                       BYTES_ARG(acting->remote.name),
+                       catalog_level(acting->context.txn) >= LEVEL_GUARANTEES ? "unfreeze"
+                                                                              : "freeze --lift");
     return false;
 }
 

@@ -57,7 +57,7 @@ static enum error check_quotas(struct catalog_txn *txn, const struct addition *a
             bytes -= freeable_usage(txn, glob, &addition->arrival, addition->now_ms).bytes;
         }
         if (bytes > quota.max_bytes) {
-            return quota_refuse_bytes(glob, &quota, bytes, why);
+            return quota_refuse_bytes(txn, glob, &quota, bytes, why);
         }
         error = addition->is_named ? OK : check_unnamed(txn, addition->size, glob, &quota, why);
         if (error != OK) {

@@ -15,6 +15,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/mirrors/mirrors.h"
 #include "store/catalog/mirrors/receipts.h"
 #include "store/catalog/name.h"
@@ -269,10 +270,11 @@ static bool has_no_mirror(struct catalog_txn *txn, struct bytes name, struct out
 
     buffer_init(&mirror, MIRROR_NAME_MAX);
     if (mirror_of_remote(txn, name, &mirror)) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "the mirror %s gets its images from " BYTES_FMT
-                           ": `caisson mirror remove %s` first",
-                           buffer_string(&mirror), BYTES_ARG(name), buffer_string(&mirror));
+        (void)outcome_fail(
+            outcome, ERROR_CONFLICT,
+            "the mirror %s gets its images from " BYTES_FMT ": `caisson mirror %s %s` first",
+            buffer_string(&mirror), BYTES_ARG(name),
+            catalog_level(txn) >= LEVEL_GUARANTEES ? "delete" : "remove", buffer_string(&mirror));
     }
     buffer_release(&mirror);
     return outcome->error == OK;

@@ -41,8 +41,8 @@ static const struct name_kind {
     /* Is the record only a remainder that will never answer again? NULL: none is. */
     bool (*is_over)(struct catalog_txn *txn, struct bytes name, struct bytes value);
 } name_kinds[] = {
-    {TABLE_VIRTUALS, "virtual repository", "caisson virtual remove", repository_glob_reaches, NULL},
-    {TABLE_REMOTES, "remote", "caisson remote remove", repository_glob_reaches, remote_is_leaving},
+    {TABLE_VIRTUALS, "virtual repository", "caisson virtual delete", repository_glob_reaches, NULL},
+    {TABLE_REMOTES, "remote", "caisson remote delete", repository_glob_reaches, remote_is_leaving},
     {TABLE_ALIASES, "alias", "caisson alias delete", repository_glob_match, alias_is_over},
 };
 #define NAME_KINDS_N (sizeof name_kinds / sizeof name_kinds[0])

@@ -14,6 +14,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -68,8 +69,9 @@ bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_
     }
     (void)outcome_fail(outcome, ERROR_BUSY,
                        BYTES_FMT " is a cache, which needs a size: change that, or remove the "
-                                 "cache (caisson cache remove)",
-                       BYTES_ARG(glob));
+                                 "cache (caisson cache %s)",
+                       BYTES_ARG(glob),
+                       catalog_level(txn) >= LEVEL_GUARANTEES ? "delete" : "remove");
     return false;
 }
 

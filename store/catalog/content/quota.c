@@ -269,22 +269,29 @@ unsigned quota_level(void)
 
 /* --- refusing --------------------------------------------------------------------------------- */
 
-enum error quota_refuse_bytes(struct bytes glob, const struct quota *quota, uint64_t bytes,
-                              struct reason *why)
+static const char *verb_to_raise(struct catalog_txn *txn)
+{
+    return catalog_level(txn) >= LEVEL_GUARANTEES ? "update" : "set";
+}
+
+enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,
+                              uint64_t bytes, struct reason *why)
 {
     return fail(why, ERROR_DENIED,
                 "the quota of " BYTES_FMT " is %llu bytes, and with this it would hold %llu: "
                 "delete manifests that are not needed (a tag alone frees nothing while untagged "
-                "manifests are kept), or ask an administrator for more (caisson quota set)",
-                BYTES_ARG(glob), (unsigned long long)quota->max_bytes, (unsigned long long)bytes);
+                "manifests are kept), or ask an administrator for more (caisson quota %s)",
+                BYTES_ARG(glob), (unsigned long long)quota->max_bytes, (unsigned long long)bytes,
+                verb_to_raise(txn));
 }
 
-static enum error refuse_tags(struct bytes glob, const struct quota *quota, struct reason *why)
+static enum error refuse_tags(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,
+                              struct reason *why)
 {
     return fail(why, ERROR_DENIED,
                 "the quota of " BYTES_FMT " is %llu tags, and they are used up: delete tags that "
-                "are not needed, or ask an administrator for more (caisson quota set)",
-                BYTES_ARG(glob), (unsigned long long)quota->max_tags);
+                "are not needed, or ask an administrator for more (caisson quota %s)",
+                BYTES_ARG(glob), (unsigned long long)quota->max_tags, verb_to_raise(txn));
 }
 
 /* Discard the changes that settle() would store. */
@@ -343,9 +350,9 @@ void quota_check(const struct command_context *context, quota_evict evict, struc
         }
         bytes = breach->by_bytes || is_old ? quota.used.bytes - quota.used.unnamed : 0;
         if (bytes > quota.max_bytes) {
-            outcome->error = quota_refuse_bytes(glob, &quota, bytes, &outcome->why);
+            outcome->error = quota_refuse_bytes(txn, glob, &quota, bytes, &outcome->why);
         } else if ((breach->by_tags || is_old) && quota.used.tags > quota.max_tags) {
-            outcome->error = refuse_tags(glob, &quota, &outcome->why);
+            outcome->error = refuse_tags(txn, glob, &quota, &outcome->why);
         } else {
             continue;
         }

@@ -74,8 +74,8 @@ bool quota_set(const struct command_context *context, struct bytes glob, struct 
  * quota_check(). */
 void quota_forget(struct catalog *catalog);
 /* ERROR_DENIED, with the sentence for a quota that would hold this many bytes. */
-enum error quota_refuse_bytes(struct bytes glob, const struct quota *quota, uint64_t bytes,
-                              struct reason *why);
+enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,
+                              uint64_t bytes, struct reason *why);
 /* Makes room for quota_check(): evict_for_quota() (store/catalog/cached/evictions.h). */
 typedef bool (*quota_evict)(const struct command_context *context, struct quota_breach *breach,
                             const struct quota *quota);

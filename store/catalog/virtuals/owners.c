@@ -358,20 +358,23 @@ void owners_see_end(struct catalog_txn *txn, struct bytes repository, uint64_t t
 
 /* --- pushes ----------------------------------------------------------------------------------- */
 
-static enum error refuse_taken(const struct way *way, const struct owner *owner, struct reason *why)
+static enum error refuse_taken(struct catalog_txn *txn, const struct way *way,
+                               const struct owner *owner, struct reason *why)
 {
     const struct virtual_record *record = &way->record;
     struct bytes member = record->members[way->member].name,
                  theirs = record->members[owner->member].name;
+    bool is_old = catalog_level(txn) < LEVEL_GUARANTEES;
 
-    return fail(
-        why, ERROR_NAME_TAKEN,
-        BYTES_FMT "/" BYTES_FMT " is taken: it comes from " BYTES_FMT ", and a push to " BYTES_FMT
-                  " would replace that. Choose another name, or let an administrator give "
-                  "this one to " BYTES_FMT ": caisson virtual put " BYTES_FMT " --claims " BYTES_FMT
-                  "='" BYTES_FMT "'",
-        BYTES_ARG(record->name), BYTES_ARG(way->name), BYTES_ARG(theirs), BYTES_ARG(member),
-        BYTES_ARG(member), BYTES_ARG(record->name), BYTES_ARG(member), BYTES_ARG(way->name));
+    return fail(why, ERROR_NAME_TAKEN,
+                BYTES_FMT
+                "/" BYTES_FMT " is taken: it comes from " BYTES_FMT ", and a push to " BYTES_FMT
+                " would replace that. Choose another name, or let an administrator give "
+                "this one to " BYTES_FMT ": caisson virtual %s " BYTES_FMT " --%s " BYTES_FMT
+                "='" BYTES_FMT "'",
+                BYTES_ARG(record->name), BYTES_ARG(way->name), BYTES_ARG(theirs), BYTES_ARG(member),
+                BYTES_ARG(member), is_old ? "put" : "update", BYTES_ARG(record->name),
+                is_old ? "claims" : "add-claim", BYTES_ARG(member), BYTES_ARG(way->name));
 }
 
 enum error owners_admit(struct catalog_txn *txn, struct bytes repository, struct reason *why)
@@ -395,7 +398,7 @@ enum error owners_admit(struct catalog_txn *txn, struct bytes repository, struct
         virtual_owner(txn, &way.record, way.name, &owner);
         if ((owner.state == OWNER_HAS || owner.state == OWNER_DECIDED) &&
             way.member < owner.member) {
-            return refuse_taken(&way, &owner, why);
+            return refuse_taken(txn, &way, &owner, why);
         }
     }
     return OK;
