@@ -17,6 +17,16 @@ static void clients_cell(struct cli_table *table, const json_t *member)
     cli_table_cell(table, "%s", cli_text_or(member, "url", cli_text_or(member, "address", "-")));
 }
 
+const struct cli_column cli_member_brief_columns[] = {
+    {"NAME", "name", .absent = "-"},
+    {"ROLE", "role", .absent = "-"},
+    {"UP", "reachable", up_cell},
+    {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
+    {"VERSION", "version", .absent = "-"},
+    {"CLIENTS", .cell = clients_cell},
+    {0},
+};
+
 const struct cli_column cli_member_columns[] = {
     {"NAME", "name", .absent = "-"},
     {"ID", "id", .absent = "-"},

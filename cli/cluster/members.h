@@ -7,6 +7,8 @@
 
 /* The members in the answer of GET /api/v1/cluster. */
 
+/* What most people want to know; it fits 80 columns. */
+extern const struct cli_column cli_member_brief_columns[];
 /* What the log knows about each. */
 extern const struct cli_column cli_member_columns[];
 /* What they report beside it: distance from the answering node, clocks, sizes of files. */

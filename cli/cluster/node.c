@@ -43,7 +43,7 @@ static int run_list(const struct cli_args *args)
     if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(list);
     } else if (code == CLI_OK) {
-        cli_table_list(cli_member_columns, json_object_get(list, "members"));
+        cli_table_list(cli_member_brief_columns, json_object_get(list, "members"));
     }
     json_decref(list);
     json_decref(cluster);

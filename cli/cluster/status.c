@@ -27,6 +27,8 @@
 static const char *const short_usage =
     "Usage: caisson status\n"
     "\n" STATUS_TEXT "\n"
+    "`caisson cluster status` adds the details of the log.\n"
+    "\n"
     "Exit codes: 0 the cluster can lose a node, or is one healthy node; 1 it cannot\n"
     "(the last line says why); 5 no quorum, or no answer.\n"
     "\n"
@@ -47,10 +49,14 @@ static bool is_single(const json_t *cluster)
     return json_array_size(json_object_get(cluster, "members")) == 1;
 }
 
-static void print_node(const json_t *cluster)
+static void print_details(const json_t *cluster)
 {
     const json_t *node = json_object_get(cluster, "node");
 
+    cli_table_list(cli_member_columns, json_object_get(cluster, "members"));
+    cli_table_list(cli_member_report_columns, json_object_get(cluster, "members"));
+    cli_line("term %" PRId64 ", leader %s", json_member_int(cluster, "term", 0),
+             cli_text_or(cluster, "leader", "none"));
     printf("syncs of this node's log: p50 %.1f ms, p99 %.1f ms; %" PRId64
            " blob%s under-replicated\n",
            (double)json_member_int(node, "fsync_p50_us", 0) / 1000,
@@ -148,22 +154,21 @@ static void print_sentence(const struct cli_client *client, const json_t *cluste
     free(found);
 }
 
-static void print_status(const struct cli_client *client, const json_t *cluster)
+static void print_status(const struct cli_args *args, const json_t *cluster)
 {
     json_t *verdict = json_object_get(cluster, "can_lose_a_node");
     const char *why = json_member_string(verdict, "why");
-    const char *leader = json_member_string(cluster, "leader");
     bool can_lose = json_is_true(json_object_get(verdict, "yes"));
     json_t *member;
     size_t i;
 
-    print_sentence(client, cluster);
-    cli_table_list(cli_member_columns, json_object_get(cluster, "members"));
-    cli_table_list(cli_member_report_columns, json_object_get(cluster, "members"));
-    printf("term %" PRId64 ", leader %s\n", json_member_int(cluster, "term", 0),
-           leader == NULL ? "none" : leader);
-    print_node(cluster);
-    print_repair(client, json_object_get(cluster, "repair"));
+    print_sentence(args->client, cluster);
+    if (args->spelling == CLI_NEW) {
+        cli_table_list(cli_member_brief_columns, json_object_get(cluster, "members"));
+    } else {
+        print_details(cluster);
+    }
+    print_repair(args->client, json_object_get(cluster, "repair"));
     print_collection(json_object_get(cluster, "collection"));
     json_array_foreach(json_object_get(cluster, "warnings"), i, member)
     {
@@ -211,7 +216,7 @@ static int run_status(const struct cli_args *args)
     } else if (code == CLI_OK && cli_is_quiet()) {
         cli_table_list(cli_member_columns, json_object_get(reply.body, "members"));
     } else if (code == CLI_OK) {
-        print_status(args->client, reply.body);
+        print_status(args, reply.body);
     }
     code = code == CLI_OK ? judge_status(reply.body, args->spelling) : code;
     cli_reply_release(&reply);

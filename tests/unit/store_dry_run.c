@@ -24,7 +24,7 @@ static enum error try_command(struct catalog_fixture *fixture, const struct buff
     struct buffer bytes = fixture_command();
     struct command_result result;
     json_t *made =
-        catalog_try(fixture->catalog, buffer_view(command), fixture->time_ms + 10, &bytes);
+        catalog_try(fixture->catalog, buffer_view(command), fixture->time_ms + 10, NULL, &bytes);
 
     assert_int_equal(command_result_read(buffer_view(&bytes), &result), OK);
     assert_int_equal(made != NULL, result.error == OK);
