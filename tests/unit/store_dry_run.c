@@ -17,14 +17,20 @@ static struct buffer quota_on(struct catalog_fixture *fixture, const char *glob,
     return command;
 }
 
+static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+{
+    (void)txn;
+    (void)difference;
+}
+
 /* difference: NULL if it is not wanted. */
 static enum error try_command(struct catalog_fixture *fixture, const struct buffer *command,
                               json_t **difference)
 {
     struct buffer bytes = fixture_command();
     struct command_result result;
-    json_t *made =
-        catalog_try(fixture->catalog, buffer_view(command), fixture->time_ms + 10, NULL, &bytes);
+    json_t *made = catalog_try(fixture->catalog, buffer_view(command), fixture->time_ms + 10,
+                               inspect_nothing, &bytes);
 
     assert_int_equal(command_result_read(buffer_view(&bytes), &result), OK);
     assert_int_equal(made != NULL, result.error == OK);
