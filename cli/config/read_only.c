@@ -66,7 +66,8 @@ static int prepare(struct setting_call *call)
 }
 
 static const struct cli_setting read_only = {
-    "read-only", PATH, "read_only", "repositories", .prepare = prepare, .print = print_one};
+    "read-only",          PATH, "read_only", "repositories", .prepare = prepare, .print = print_one,
+    .is_in_no_file = true};
 
 static void print_rest(const json_t *answer)
 {

@@ -78,7 +78,7 @@ int cli_setting_show(const struct cli_args *args)
     if (object == NULL) {
         return not_found(args->setting->noun, name);
     }
-    if (cli_wants_yaml()) {
+    if (cli_wants_yaml() && !args->setting->is_in_no_file) {
         code = cli_document_show(args->client, args->setting->noun, name);
     } else if (cli_wants_data()) {
         cli_print_data(object);

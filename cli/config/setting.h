@@ -46,6 +46,7 @@ struct cli_setting {
      * adds warnings. Optional. */
     int (*prepare)(struct setting_call *call);
     void (*print)(const json_t *object); /* For `show`. */
+    bool is_in_no_file; /* `apply` has no such kind, so -o yaml prints the object. */
 };
 
 /* Actions, whose first argument is the name. Without one it is "", which stands for the whole

@@ -80,6 +80,7 @@ def test_five_verbs(me, hub, noun, name, create, update, expected):
     assert f"~ {noun} {name}" in me.run(f"{noun} update {name} {update}")
     shown = me.show(f"{noun} show {name}")
     assert {key: shown[key] for key in expected} == expected
+    assert name in me.run(f"{noun} show {name} -o yaml")
     assert name in me.run(f"{noun} list -q").split()
     me.show(f"{noun} delete {name}")
     me.run(f"{noun} delete {name}", code=1)
