@@ -40,9 +40,15 @@ int cli_confirm(const struct cli_args *args, const char *question)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static const char *error_code(const struct cli_reply *reply)
+static const json_t *first_error(const struct cli_reply *reply)
 {
-    return cli_text(json_array_get(json_object_get(reply->body, "errors"), 0), "code");
+    return json_array_get(json_object_get(reply->body, "errors"), 0);
+}
+
+static bool lacks_route(const struct cli_reply *reply)
+{
+    return reply->status == 404 &&
+           strcmp(cli_text(first_error(reply), "message"), "there is nothing at this path") == 0;
 }
 
 /* Like cli_fetch(), but the call keeps its body. is_stale: as in struct cli_change. */
@@ -54,9 +60,15 @@ static int send_call(const struct cli_client *client, const struct cli_call *cal
 
     json_incref(call->body);
     code = cli_request(client, call, &reply);
-    if (code == CLI_OK && is_stale != NULL && strcmp(error_code(&reply), "SETTINGS_CHANGED") == 0) {
+    if (code == CLI_OK && is_stale != NULL &&
+        strcmp(cli_text(first_error(&reply), "code"), "SETTINGS_CHANGED") == 0) {
         *is_stale = true;
         code = CLI_CONFLICT;
+    } else if (code == CLI_OK && lacks_route(&reply)) {
+        code = cli_fail(CLI_FAILED,
+                        "%s runs an earlier version than this command needs: upgrade it, or use "
+                        "the caisson of its version",
+                        client->server);
     } else if (code == CLI_OK) {
         code = cli_reply_check(&reply);
     }
@@ -160,6 +172,9 @@ static void show_result(const struct cli_change *change, const json_t *trial, bo
         change->print(answer);
     } else if (cli_is_quiet()) {
         print_name(change);
+    } else if (change->unchanged != NULL && trial != NULL &&
+               json_array_size(json_object_get(trial, "changes")) == 0) {
+        cli_line("%s", change->unchanged);
     } else {
         if (!is_shown) {
             print_difference(stdout, trial);

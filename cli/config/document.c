@@ -191,3 +191,16 @@ int cli_document_show(const struct cli_client *client, const char *noun, const c
     json_decref(settings);
     return code;
 }
+
+json_t *document_of_pipeline(const char *name, const json_t *pipeline)
+{
+    json_t *named = json_deep_copy(pipeline), *settings, *documents, *document;
+
+    json_object_set_new(named, "pipeline", json_string(name));
+    settings = json_pack("{s:[o*]}", "pipelines", named);
+    documents = documents_of(settings, "pipeline", name);
+    document = json_incref(json_array_get(documents, 0));
+    json_decref(documents);
+    json_decref(settings);
+    return document;
+}

@@ -135,6 +135,9 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
                                 : call->current != NULL ? "Update"
                                                         : "Create",
                                 what),
+        .unchanged = call->verb == SETTING_UPDATE
+                         ? CLI_TEXT_OF("Nothing changed: %s has these values already.", what)
+                         : NULL,
         .asks_if_removing = !deletes,
         .is_stale = is_stale,
     };

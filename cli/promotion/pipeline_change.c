@@ -6,6 +6,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/document.h"
 #include "cli/difference.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
@@ -21,10 +22,13 @@
 static void print_change(const char *name, const json_t *document, const json_t *change)
 {
     const char *subject = json_member_string(change, "subject");
-    const json_t *after = json_object_get(change, subject != NULL ? "after" : "document");
-    json_t *changes = json_pack(
-        "[{s:s, s:s, s:s, s:O?, s:O?}]", "kind", "pipeline", "name", name, "action", "change",
-        "before", subject != NULL ? json_object_get(change, "before") : document, "after", after);
+    json_t *before = subject != NULL ? json_incref(json_object_get(change, "before"))
+                                     : document_of_pipeline(name, document);
+    json_t *after = subject != NULL
+                        ? json_incref(json_object_get(change, "after"))
+                        : document_of_pipeline(name, json_object_get(change, "document"));
+    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o?, s:o?}]", "kind", "pipeline", "name", name,
+                                "action", "change", "before", before, "after", after);
 
     cli_line("%s, revision %s", subject != NULL ? subject : "a new document",
              cli_text(change, "revision"));

@@ -105,20 +105,6 @@ static const struct cli_option show_options[] = {
     {0},
 };
 
-static int print_document(const char *name, json_t *pipeline)
-{
-    json_t *settings, *documents;
-    int code;
-
-    json_object_set_new(pipeline, "pipeline", json_string(name));
-    settings = json_pack("{s:[O]}", "pipelines", pipeline);
-    documents = documents_of(settings, "pipeline", name);
-    code = documents_print(documents);
-    json_decref(documents);
-    json_decref(settings);
-    return code;
-}
-
 static int run_show(const struct cli_args *args)
 {
     const char *name = args->items[0], *number = given.number != NULL ? given.number : "0";
@@ -141,7 +127,10 @@ static int run_show(const struct cli_args *args)
     if (cli_is_quiet()) {
         cli_line("%s", name);
     } else if (cli_wants_yaml() || (!cli_wants_data() && isatty(STDOUT_FILENO) == 1)) {
-        code = print_document(name, pipeline);
+        json_t *documents = json_pack("[o]", document_of_pipeline(name, pipeline));
+
+        code = documents_print(documents);
+        json_decref(documents);
     } else {
         cli_print_data(pipeline);
     }
