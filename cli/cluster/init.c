@@ -406,6 +406,10 @@ const struct cli_command cli_cluster_init_commands[] = {
     {"cluster init", CLI_KEPT, "create a cluster, or open the installed node to others", init_usage,
      CLI_ACTION(run_init, .options = init_options, .is_standalone = true, .changes = true)},
     {"node move", CLI_NEW, "give this machine's node a new address", move_usage, &move_action},
-    CLI_OLD_SPELLING("cluster move", "node move", "", &move_action),
+    CLI_OLD_SPELLING(
+        "cluster move", "node move",
+        "It contacts no server: --server, --user, --password-file and --ca-file are not\n"
+        "for it.\n",
+        &move_action),
     {0},
 };

@@ -169,8 +169,9 @@ void cli_help_command(const struct cli_command *command)
     const struct cli_word *single = cli_word_find(cli_single_words, command->name);
 
     if (command->spelling == CLI_OLD) {
-        printf("Usage: caisson %s ...\n\nThis older spelling still works. See `caisson help %s`.\n",
-               command->name, command->summary);
+        printf(
+            "Usage: caisson %s ...\n\nThis older spelling still works. See `caisson %s --help`.\n",
+            command->name, command->summary);
         print_option_names(command->action, "Its options:", false);
         printf("%s%s", command->usage[0] != '\0' ? "\n" : "", command->usage);
         print_common_options(command);

@@ -115,13 +115,13 @@ static void read_value(struct cli_taken *option, const char *after)
     if (size == 0 || option->value != CLI_VALUE_ANY) {
         return;
     }
-    if (memchr(value, '|', size) != NULL) {
+    if (memchr(value, '|', size) != NULL && !isupper((unsigned char)value[0])) {
         for (size_t i = 0, word; i < size; i += word + 1) {
             word = strcspn(value + i, "| ],:\n");
             add_word(option->words, sizeof option->words, value + i, word);
         }
         option->value = CLI_VALUE_WORDS;
-    } else if (strncmp(value, "FILE", size) == 0) { /* "F" as well. */
+    } else if (strncmp(value, "FILE", size < 4 ? size : 4) == 0) { /* "F", "FILE|DIR". */
         option->value = CLI_VALUE_FILE;
     } else if (size == 3 && strncmp(value, "DIR", 3) == 0) {
         option->value = CLI_VALUE_DIRECTORY;

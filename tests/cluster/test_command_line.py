@@ -6,26 +6,60 @@ import subprocess
 import pytest
 
 
-def test_help_lists_commands_and_each_has_its_own(run):
+def listed(text):
+    return re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)  ", text, re.M)
+
+
+def offered(run):
+    return listed(run("help", "--all").stdout)
+
+
+def fits(text):
+    return max(map(len, text.splitlines())) <= 80
+
+
+def test_the_first_screen_is_short_and_leads_to_every_command(run):
     done = run("--help")
-    assert done.returncode == 0
-    names = [line[2:26].strip() for line in done.stdout.splitlines()
-             if line.startswith("  ") and not line.startswith("   ")
-             and not line.startswith("  caisson")]
-    assert "serve" in names and "cluster init" in names
+    assert done.returncode == 0 and len(done.stdout.splitlines()) <= 45 and fits(done.stdout)
+    assert {name.split()[0] for name in offered(run)} <= set(done.stdout.split())
+    assert fits(run("help", "--all").stdout) and fits(run("help", "exit-codes").stdout)
+
+
+def test_each_command_has_its_own_help(run):
+    names = offered(run)
+    assert {"serve", "cluster init", "completion"} <= set(names) and "credential-provider" not in names
     for name in names:
         own = run(*name.split(), "--help")
-        assert own.returncode == 0 and "Usage: caisson " + name in own.stdout, name
-        assert own.stdout == run("help", *name.split()).stdout
-        assert "--server URL" in own.stdout or "--data-dir" in own.stdout, name
+        assert own.returncode == 0 and "\nUsage: caisson " in own.stdout and fits(own.stdout), name
+    assert run("help", "user", "list").stdout == run("user", "list", "--help").stdout
+    assert "--server URL" in run("help", "user", "list").stdout and "--yes" not in run("help", "user", "list").stdout
+    assert "--yes" in run("help", "user", "delete").stdout and "--output" not in run("help", "serve").stdout
+    assert "still work: --expires." in run("help", "login").stdout
 
 
-def test_the_first_word_of_several_commands_lists_them(run):
-    for done in (run("quota", "--help"), run("help", "quota")):
+def test_a_noun_lists_its_verbs(run):
+    for done in (run("quota", "--help"), run("help", "quota"), run("quotas", "-h")):
         assert done.returncode == 0 and done.stderr == "", done
-        listed = [line[2:26].strip() for line in done.stdout.splitlines()[1:]]
-        assert listed == ["quota show", "quota set", "quota delete"], done
+        assert listed(done.stdout) == [f"quota {verb}" for verb in ("list", "show", "create", "update", "delete")]
+    assert "gc run" in listed(run("gc", "--help").stdout)
     assert run("nonsense", "--help").returncode == 64
+
+
+@pytest.mark.parametrize("line, suggested", [
+    ("srve", ["serve"]),
+    ("cluster statsu", ["cluster status"]),
+    ("list users", ["user list"]),
+    ("user get", ["user show"]),
+    ("user delte", ["user delete"]),
+    ("usr delte", ["help user"]),
+    ("ls", []),
+    ("dril", ["help drill"]),
+    ("undelet", []),
+])
+def test_a_suggestion_is_never_a_change_by_accident(run, line, suggested):
+    done = run(*line.split())
+    assert done.returncode == 64 and "there is no command" in done.stderr
+    assert re.findall(r"^  caisson (.*)", done.stderr, re.M) == suggested
 
 
 def test_the_version_names_the_commit(run):
@@ -38,26 +72,26 @@ def test_the_version_names_the_commit(run):
 def test_the_manual_page_has_every_command_and_reads_well(run):
     page = run("help", "--man")
     assert page.returncode == 0
-    names = [line[2:26].strip() for line in run("--help").stdout.splitlines()
-             if line.startswith("  ") and not line.startswith("   ")
-             and not line.startswith("  caisson")]
     done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-P-c"], input=page.stdout, text=True,
                           capture_output=True, timeout=30)
     assert done.returncode == 0 and done.stderr == "", done.stderr[:2000]
     text = re.sub(".\b", "", done.stdout).replace("\u2010", "-").replace("\u2212", "-")
-    for name in names:
+    for name in offered(run):
         assert "caisson " + name in text, name
-        assert run(*name.split(), "--help").stdout.splitlines()[2].strip() in text, name
+    assert "Usage: caisson user list" in text
+    for line in run("help", "exit-codes").stdout.splitlines()[1:]:
+        assert line.strip() in text, line
 
 
 @pytest.mark.parametrize("arguments, words", [
-    (["srve"], "caisson serve"),
-    (["cluster", "statsu"], "caisson cluster status"),
+    (["--server", "x", "user", "list"], "come after the command"),
+    (["users", "ls", "-f"], "'user list' takes no option -f"),
+    (["serve", "-o", "json"], "takes no option -o"),
     (["cluster"], "  cluster init   "),
     (["serve", "--nonsense"], "takes no option --nonsense"),
     (["serve", "--config"], "needs a value"),
     (["serve", "extra"], "no argument 'extra'"),
-    (["cluster", "status", "-o", "xml"], "json or table"),
+    (["cluster", "status", "-o", "xml"], "table, json or yaml"),
     (["cluster", "status", "--server", "ftp://localhost"], "is a URL"),
     (["cluster", "join", "--data-dir", "x", "--name", "y", "--token", "t"], "--peer is needed"),
     (["user", "add", "a b"], "name one user"),

@@ -190,21 +190,21 @@ def complete(request, installed, tmp_path_factory):
 
 @pytest.mark.parametrize("line, offered", [
     ("caisson ser", {"serve"}),
-    ("caisson scrub ", {"start", "status"}),
-    ("caisson help pol", {"policy"}),
-    ("caisson help policy ", {"lint", "test", "apply"}),
-    ("caisson help --completion ", {"bash", "zsh", "fish"}),
-    ("caisson cluster token ", {"create"}),
-    ("caisson drill --local k", {"kill-leader"}),
+    ("caisson scrub ", {"run", "show"}),
+    ("caisson help quo", {"quota"}),
+    ("caisson help quota ", {"list", "show", "create", "update", "delete"}),
+    ("caisson completion ", {"bash", "zsh", "fish"}),
+    ("caisson undel", set()),
+    ("caisson drill run --local k", {"kill-leader"}),
     ("caisson serve --l", {"--listen", "--log-level"}),
-    ("caisson gc --dr", {"--dry-run"}),
-    ("caisson drill --no-r", {"--no-record"}),
-    ("caisson gc settings --un", {"--untagged"}),
-    ("caisson user passwd --g", set()),
+    ("caisson gc run --dr", {"--dry-run"}),
+    ("caisson drill run --no-r", {"--no-record"}),
+    ("caisson gc update --un", {"--untagged"}),
+    ("caisson login --ex", set()),
     ("caisson serve --log-level ", {"debug", "info", "warn", "error"}),
-    ("caisson lock prod --format ku", {"kustomize"}),
-    ("caisson promotions --state a", {"awaiting_approval"}),
-    ("caisson holds -o ", {"json", "table"}),
+    ("caisson stage lockfile prod --format ku", {"kustomize"}),
+    ("caisson promotion list --state a", {"awaiting_approval"}),
+    ("caisson hold list -o ", {"json", "table", "yaml"}),
 ])
 def test_a_partial_line_is_completed(complete, line, offered):
     words = set(complete(line))
@@ -217,7 +217,7 @@ def test_a_partial_line_is_completed(complete, line, offered):
 def test_files_and_directories_are_offered_where_they_belong(complete, tmp_path):
     (tmp_path / "a file.yaml").touch()
     (tmp_path / "afolder").mkdir()
-    files_offered = complete(f"caisson pipeline apply -f {tmp_path}/a")
+    files_offered = complete(f"caisson login --password-file {tmp_path}/a")
     assert len(files_offered) > 1 and "afolder" in " ".join(files_offered)
     folder = complete(f"caisson serve --data-dir {tmp_path}/a")
     assert [pathlib.Path(one).name for one in folder] == ["afolder"]
