@@ -962,7 +962,7 @@ paths:
                 properties: {drills: {type: array, items: {type: object}}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Store a report from `caisson drill`, signed by the cluster
+      summary: Store a report from `caisson drill run`, signed by the cluster
       operationId: createDrill
       x-caisson-right: admin
       requestBody:

@@ -1,5 +1,5 @@
-"""The section `moving` of scripts/bench: `caisson import` beside skopeo and regsync, from docker-registry into three
-new nodes each time, and its memory; and pulls by a virtual name beside those by the member's own."""
+"""The section `moving` of scripts/bench: `caisson image import` beside skopeo and regsync, from docker-registry
+into three new nodes each time, and its memory; and pulls by a virtual name beside those by the member's own."""
 import contextlib
 import hashlib
 import json
@@ -102,7 +102,7 @@ def check(cluster):
 
 
 def beside_others(options, say):
-    ways = {"caisson import": by_caisson, "skopeo sync": by_skopeo}
+    ways = {"caisson image import": by_caisson, "skopeo sync": by_skopeo}
     with contextlib.suppress(go_tool.CannotRun):
         go_tool.install(*REGSYNC)
         ways["regsync, 8 images at once"] = by_regsync
@@ -157,7 +157,7 @@ def memory(what, repositories, layer_size):
     with DockerRegistry() as registry, new_cluster() as cluster:
         fill_disk(registry.directory / "data", repositories, layer_size)
         seconds, peak = measure(by_caisson(registry, cluster, None))
-    return [f"caisson import, {what}", f"{seconds:.0f}", f"{peak:.0f}"]
+    return [f"caisson image import, {what}", f"{seconds:.0f}", f"{peak:.0f}"]
 
 
 def memories():
