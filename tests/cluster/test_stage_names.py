@@ -14,7 +14,7 @@ from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-positi
 pytestmark = pytest.mark.long
 LEVEL_6 = "394b4900e99d3b0142f774e267c5207378083b52"
 # The first part of each stage's names, and the command that frees it.
-REMEDIES = {"virt": "virtual delete virt", "old": "repository unalias old/web", "hub": "remote delete hub",
+REMEDIES = {"virt": "virtual delete virt", "old": "alias delete old/web", "hub": "remote delete hub",
             "short": "remote delete short"}
 
 
