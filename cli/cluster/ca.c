@@ -102,7 +102,7 @@ const struct cli_command cli_ca_commands[] = {
     {"ca forget", CLI_NEW, "stop trusting the former CAs", forget_usage,
      CLI_ACTION(run_forget, .options = force_options, .changes = true)},
     CLI_OLD_SPELLING(
-        "cluster ca", "ca rotate", "For `cluster ca forget`, there is `caisson ca forget`.\n",
+        "cluster ca", "ca rotate", "Its argument \"forget\" is now `caisson ca forget`.\n",
         CLI_ACTION(run_cluster_ca,
                    {1, 1, "it is `caisson ca rotate`, or `caisson ca forget`, which may be forced"},
                    force_options, .changes = true)),

@@ -267,7 +267,7 @@ static enum error session_begin(struct uploads *uploads, struct bytes repository
         error =
             fail(why, ERROR_TOO_LARGE,
                  "too many uploads are open on %s (%u of yours): finish or cancel some (caisson "
-                 "uploads), or push through another node",
+                 "upload list), or push through another node",
                  uploads->name, session->account != NULL ? session->account->begun - 1 : 0);
         session->is_busy = false;
         session_unlink(session);

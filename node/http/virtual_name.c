@@ -45,7 +45,7 @@ bool exchange_writes_to_virtual(struct exchange *exchange)
                          "the virtual repository of " BYTES_FMT
                          " takes no pushes: push to a member "
                          "by its own name, or have an administrator choose one: caisson virtual "
-                         "put NAME --push MEMBER",
+                         "update NAME --push MEMBER",
                          BYTES_ARG(exchange_named(exchange)));
     } else {
         return false;

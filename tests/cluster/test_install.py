@@ -199,7 +199,7 @@ def complete(request, installed, tmp_path_factory):
     ("caisson serve --l", {"--listen", "--log-level"}),
     ("caisson gc run --dr", {"--dry-run"}),
     ("caisson drill run --no-r", {"--no-record"}),
-    ("caisson gc update --un", {"--untagged"}),
+    ("caisson gc update --unt", {"--untagged"}),
     ("caisson login --ex", set()),
     ("caisson serve --log-level ", {"debug", "info", "warn", "error"}),
     ("caisson stage lockfile prod --format ku", {"kustomize"}),

@@ -206,7 +206,7 @@ enum error name_pattern_check(struct catalog_txn *txn, struct bytes glob, struct
     return whole.alias_until_ms != 0
                ? fail(why, ERROR_INVALID,
                       BYTES_FMT " is the old name of a repository: use its new one (`caisson "
-                                "repository aliases`)",
+                                "alias list`)",
                       BYTES_ARG(glob))
                : fail(why, ERROR_INVALID, BYTES_FMT " is a short name: write %s", BYTES_ARG(glob),
                       whole.repository);
