@@ -21,12 +21,29 @@ servers:
   - url: /
 security:
   - basic: []
+tags:
+  - {name: Logins, description: "Tokens, sessions, keys and single sign-on"}
+  - {name: Users and rights, description: "Users, groups, robots and what they may do"}
+  - {name: Identity providers, description: "Directories, issuers and trust rules"}
+  - {name: Images, description: "Repositories, tags, images and charts"}
+  - {name: Pipelines, description: "Their documents, and changes that wait for approval"}
+  - {name: Promotions, description: "Promotions, candidates, checks and holds"}
+  - {name: Stages, description: "What a stage holds, now and earlier"}
+  - {name: Remotes, description: "Pull-through caches, mirrors and virtual repositories"}
+  - {name: Retention, description: "Rules for tags, expiry, restoring and garbage collection"}
+  - {name: Storage, description: "Copies, quotas, caches and verification"}
+  - {name: Transfers, description: "Backups, imports, exports and their signing keys"}
+  - {name: Settings, description: "All settings at once, and read-only mode"}
+  - {name: Cluster, description: "Nodes, certificates and drills"}
+  - {name: Records, description: "The audit trail, and what is happening"}
+  - {name: Service, description: "The web page, health, metrics and this description"}
 paths:
   /token:
     get:
       summary: Exchange a login for a registry token
       description: Without a login, the token is for pulling from public repositories
       operationId: getToken
+      tags: [Logins]
       x-caisson-right: none
       parameters:
         - {name: scope, in: query, description: "Requested access, such as `repository:a/b:pull,push` or `registry:catalog:*`; may be repeated. Actions that the user may not perform are omitted", schema: {type: string}}
@@ -53,6 +70,7 @@ paths:
         The form (application/x-www-form-urlencoded) contains grant_type=password with username and password, or
         grant_type=refresh_token with refresh_token; also scope and access_type=offline, which asks for a refresh token.
       operationId: postToken
+      tags: [Logins]
       x-caisson-right: none
       security: []
       responses:
@@ -65,6 +83,7 @@ paths:
         Clients that accept text/html get the page. Others, such as load balancers that check only this path, learn
         whether the node is ready. OPTIONS is answered, too.
       operationId: getRoot
+      tags: [Service]
       x-caisson-right: none
       security: []
       responses:
@@ -76,6 +95,7 @@ paths:
     get:
       summary: Check that the process is alive
       operationId: getHealth
+      tags: [Service]
       x-caisson-right: none
       security: []
       responses:
@@ -84,6 +104,7 @@ paths:
     get:
       summary: Check that this node has a leader and a quorum and has caught up with the log
       operationId: getReadiness
+      tags: [Service]
       x-caisson-right: none
       security: []
       responses:
@@ -94,6 +115,7 @@ paths:
       summary: Answer the ACME challenge for the certificate that clients see
       description: See RFC 8555, 8.3. Every node has the same answer.
       operationId: getAcmeChallenge
+      tags: [Cluster]
       x-caisson-right: none
       security: []
       parameters:
@@ -108,6 +130,7 @@ paths:
       summary: Get this node's metrics in Prometheus text format
       description: Needs a login at nodes with `metrics_login`.
       operationId: getMetrics
+      tags: [Service]
       x-caisson-right: none
       security: []
       responses:
@@ -117,6 +140,7 @@ paths:
     get:
       summary: Get this document
       operationId: getOpenapi
+      tags: [Service]
       x-caisson-right: none
       security: []
       responses:
@@ -128,6 +152,7 @@ paths:
       summary: Get the members, their roles and indexes, and whether the cluster can lose a node
       description: Needs a login at nodes with `metrics_login`.
       operationId: getCluster
+      tags: [Cluster]
       x-caisson-right: none
       security: []
       responses:
@@ -139,6 +164,7 @@ paths:
     post:
       summary: Transfer leadership to another member
       operationId: transferLeader
+      tags: [Cluster]
       x-caisson-right: admin
       requestBody:
         content: {application/json: {schema: {type: object, properties: {member: {type: string}}}}}
@@ -149,6 +175,7 @@ paths:
     get:
       summary: List the present CA between nodes, and the former ones that still count
       operationId: listCas
+      tags: [Cluster]
       x-caisson-right: admin
       responses:
         '200':
@@ -177,6 +204,7 @@ paths:
         Members get certificates of the new CA by themselves, within seconds. The former CA still counts
         for members that are away.
       operationId: replaceCa
+      tags: [Cluster]
       x-caisson-right: admin
       responses:
         '201':
@@ -193,6 +221,7 @@ paths:
       summary: Stop trusting former CAs
       description: Refused (409) while a member has a certificate of one.
       operationId: forgetFormerCas
+      tags: [Cluster]
       x-caisson-right: admin
       parameters:
         - {name: force, in: query, description: 'Also then; that member has to join again', schema: {type: boolean}}
@@ -206,6 +235,7 @@ paths:
         Refused (409) if the remaining members would have no quorum, if content would be lost, or if
         another member was removed meanwhile.
       operationId: removeMember
+      tags: [Cluster]
       x-caisson-right: admin
       parameters:
         - {name: member, in: path, required: true, description: A name or an id, schema: {type: string}}
@@ -217,6 +247,7 @@ paths:
     get:
       summary: Get the progress and results of this node's scrub
       operationId: getScrub
+      tags: [Storage]
       x-caisson-right: admin
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -224,6 +255,7 @@ paths:
     post:
       summary: Start a scrub, which reads and checks all blobs on this node
       operationId: startScrub
+      tags: [Storage]
       x-caisson-right: admin
       requestBody:
         content:
@@ -241,6 +273,7 @@ paths:
     get:
       summary: Get the progress and results of a node's scrub
       operationId: getScrubOfNode
+      tags: [Storage]
       x-caisson-right: admin
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -248,6 +281,7 @@ paths:
     post:
       summary: Start a scrub on a node
       operationId: startScrubOfNode
+      tags: [Storage]
       x-caisson-right: admin
       parameters:
         - {name: bytes_per_second, in: query, schema: {type: integer, minimum: 0}, description: '0: no limit'}
@@ -260,6 +294,7 @@ paths:
     get:
       summary: Get the size, state, holders and users of a blob
       operationId: getBlob
+      tags: [Storage]
       x-caisson-right: admin
       responses:
         '200':
@@ -288,6 +323,7 @@ paths:
       summary: List images with content that no node has
       description: From the state of this node, so it also works without a quorum.
       operationId: getLost
+      tags: [Storage]
       x-caisson-right: admin
       responses:
         '200':
@@ -315,6 +351,7 @@ paths:
     get:
       summary: Get the number of copies for the cluster and for repository patterns
       operationId: getSettings
+      tags: [Storage]
       x-caisson-right: login
       responses:
         '200':
@@ -328,6 +365,7 @@ paths:
     put:
       summary: Set copies and write_quorum for the cluster or a repository pattern
       operationId: putSettings
+      tags: [Storage]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -346,6 +384,7 @@ paths:
     delete:
       summary: Delete the setting of a pattern
       operationId: deleteSettings
+      tags: [Storage]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, required: true, schema: {type: string}}
@@ -356,6 +395,7 @@ paths:
     get:
       summary: Get the leader's garbage collection state, with settings, results and expired leases
       operationId: getGc
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -363,6 +403,7 @@ paths:
     post:
       summary: Start garbage collection now
       operationId: startGc
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '202': {$ref: '#/components/responses/Object'}
@@ -371,6 +412,7 @@ paths:
     get:
       summary: List the content that a collection would remove now, and its size
       operationId: previewGc
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -381,6 +423,7 @@ paths:
     get:
       summary: Explain why content is kept, and until when, for each repository that has it
       operationId: whyGc
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -389,6 +432,7 @@ paths:
     put:
       summary: Set the lease period, or how long untagged manifests or the history are kept
       operationId: putGcSettings
+      tags: [Retention]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -411,6 +455,7 @@ paths:
     delete:
       summary: Reset how long untagged manifests are kept, for a pattern or the cluster
       operationId: deleteGcSettings
+      tags: [Retention]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, schema: {type: string}}
@@ -422,6 +467,7 @@ paths:
     get:
       summary: List leases on running images
       operationId: getLeases
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, schema: {type: string}}
@@ -433,6 +479,7 @@ paths:
     put:
       summary: Keep an image, with all its content, while a holder runs it
       operationId: putLease
+      tags: [Images]
       x-caisson-right: push
       requestBody:
         required: true
@@ -452,6 +499,7 @@ paths:
     delete:
       summary: End a lease
       operationId: deleteLease
+      tags: [Images]
       x-caisson-right: push
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -464,6 +512,7 @@ paths:
     get:
       summary: List the retention rules
       operationId: listRetention
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200':
@@ -480,6 +529,7 @@ paths:
     get:
       summary: Get a retention rule
       operationId: getRetention
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200': {description: The rule, content: {application/json: {schema: {$ref: '#/components/schemas/Retention'}}}}
@@ -487,6 +537,7 @@ paths:
     put:
       summary: Create or replace a retention rule
       operationId: putRetention
+      tags: [Retention]
       x-caisson-right: admin
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPut'}}}}
       responses:
@@ -506,6 +557,7 @@ paths:
     delete:
       summary: Remove a retention rule
       operationId: deleteRetention
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '202': {$ref: '#/components/responses/Waiting'}
@@ -515,6 +567,7 @@ paths:
     get:
       summary: List the tags that retention rules would remove now
       operationId: previewRetention
+      tags: [Retention]
       x-caisson-right: admin
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only by this rule}
@@ -527,6 +580,7 @@ paths:
     post:
       summary: List the tags that retention rules would remove if this rule were put; changes nothing
       operationId: previewRetentionRule
+      tags: [Retention]
       x-caisson-right: admin
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only by this rule}
@@ -540,6 +594,7 @@ paths:
     get:
       summary: Get the leader's last finished run
       operationId: getRetentionRuns
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200':
@@ -554,6 +609,7 @@ paths:
     post:
       summary: Apply the retention rules now, instead of within minutes
       operationId: startRetentionRun
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '202':
@@ -564,6 +620,7 @@ paths:
     get:
       summary: Explain which rule keeps or removes a tag, and when
       operationId: explainRetention
+      tags: [Retention]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -594,6 +651,7 @@ paths:
     get:
       summary: List tags that expire, the next one first
       operationId: listTagEnds
+      tags: [Retention]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, schema: {type: string}}
@@ -615,6 +673,7 @@ paths:
       summary: Let a tag expire
       description: A promotion of the image, or a lease on it, cancels the expiry.
       operationId: putTagEnd
+      tags: [Retention]
       x-caisson-right: push
       requestBody:
         required: true
@@ -633,6 +692,7 @@ paths:
     delete:
       summary: Cancel the expiry of a tag
       operationId: deleteTagEnd
+      tags: [Retention]
       x-caisson-right: push
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -644,6 +704,7 @@ paths:
     get:
       summary: List the deleted tags and images of a repository
       operationId: listDeleted
+      tags: [Retention]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -677,6 +738,7 @@ paths:
     post:
       summary: Bring back a tag, or an image with the tags that it had
       operationId: undelete
+      tags: [Retention]
       x-caisson-right: push
       requestBody:
         required: true
@@ -703,6 +765,7 @@ paths:
     post:
       summary: Bring back up to 100 tags or images of a repository, all or none
       operationId: undeleteBatch
+      tags: [Retention]
       x-caisson-right: push
       requestBody:
         required: true
@@ -728,6 +791,7 @@ paths:
     get:
       summary: List the manifests of a repository that have no tag
       operationId: listUntagged
+      tags: [Retention]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -761,6 +825,7 @@ paths:
       summary: List unfinished uploads on all nodes
       description: Users see their own uploads, administrators everybody's.
       operationId: listUploads
+      tags: [Images]
       x-caisson-right: login
       responses:
         '200':
@@ -793,6 +858,7 @@ paths:
       summary: Cancel an unfinished upload and free its space
       description: Users can cancel their own uploads, administrators everybody's.
       operationId: cancelUpload
+      tags: [Images]
       x-caisson-right: login
       responses:
         '204': {description: Canceled}
@@ -802,6 +868,7 @@ paths:
       summary: List quotas and their usage
       description: Administrators see all, others those that count where they may push
       operationId: getQuotas
+      tags: [Storage]
       x-caisson-right: push
       parameters:
         - {name: used, in: query, description: Only quotas of which so many percent are used, schema: {type: integer, maximum: 100}}
@@ -818,6 +885,7 @@ paths:
     put:
       summary: Set max_bytes, max_tags or both for a repository pattern
       operationId: putQuotas
+      tags: [Storage]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -837,6 +905,7 @@ paths:
     delete:
       summary: Delete a quota
       operationId: deleteQuotas
+      tags: [Storage]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, required: true, schema: {type: string}}
@@ -847,6 +916,7 @@ paths:
     get:
       summary: Get all settings of the cluster, to keep them in files
       operationId: getConfig
+      tags: [Settings]
       x-caisson-right: admin
       responses:
         '200':
@@ -863,6 +933,7 @@ paths:
     post:
       summary: Compare settings with those of the cluster, or make them those of the cluster
       operationId: postConfig
+      tags: [Settings]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -905,6 +976,7 @@ paths:
     get:
       summary: List the read-only repositories, by pattern
       operationId: getReadOnly
+      tags: [Settings]
       x-caisson-right: login
       responses:
         '200':
@@ -925,6 +997,7 @@ paths:
     put:
       summary: Refuse all changes of repositories; pulls go on
       operationId: putReadOnly
+      tags: [Settings]
       x-caisson-right: admin
       requestBody:
         content:
@@ -940,6 +1013,7 @@ paths:
     delete:
       summary: Let clients change repositories again
       operationId: deleteReadOnly
+      tags: [Settings]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, schema: {type: string}, description: 'Exactly this pattern; default: that of all'}
@@ -950,6 +1024,7 @@ paths:
     get:
       summary: List the results of failover drills, newest first
       operationId: listDrills
+      tags: [Cluster]
       x-caisson-right: login
       responses:
         '200':
@@ -964,6 +1039,7 @@ paths:
     post:
       summary: Store a report from `caisson drill run`, signed by the cluster
       operationId: createDrill
+      tags: [Cluster]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -977,6 +1053,7 @@ paths:
     get:
       summary: Get one result and verify its signature
       operationId: getDrill
+      tags: [Cluster]
       x-caisson-right: login
       responses:
         '200':
@@ -992,6 +1069,7 @@ paths:
     post:
       summary: Get a signed list of images that leave the cluster as a file
       operationId: signExport
+      tags: [Transfers]
       x-caisson-right: pull
       requestBody:
         required: true
@@ -1036,6 +1114,7 @@ paths:
     post:
       summary: Record in the audit trail where pushed images came from
       operationId: recordTransfer
+      tags: [Transfers]
       x-caisson-right: push
       requestBody:
         required: true
@@ -1058,6 +1137,7 @@ paths:
       description: >-
         Nothing is collected until the time is over, so that everything in the state can be read. Repeat it before then
       operationId: putBackup
+      tags: [Transfers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1074,6 +1154,7 @@ paths:
     delete:
       summary: End a backup
       operationId: endBackup
+      tags: [Transfers]
       x-caisson-right: admin
       parameters:
         - name: complete
@@ -1089,6 +1170,7 @@ paths:
       summary: Get the current state of the cluster, without the content
       description: For `caisson backup restore`. It contains the hashes of passwords and the cluster's keys
       operationId: getBackupState
+      tags: [Transfers]
       x-caisson-right: admin
       responses:
         '200':
@@ -1102,6 +1184,7 @@ paths:
     get:
       summary: Get content by its digest, whichever repository has it
       operationId: getBackupBlob
+      tags: [Transfers]
       x-caisson-right: admin
       responses:
         '200':
@@ -1115,6 +1198,7 @@ paths:
     get:
       summary: Get the public key of everything that the cluster signs
       operationId: getSigningKey
+      tags: [Transfers]
       x-caisson-right: login
       responses:
         '200':
@@ -1133,6 +1217,7 @@ paths:
     get:
       summary: List the accounts whose pulls do not count as use
       operationId: getScanners
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '200':
@@ -1150,6 +1235,7 @@ paths:
     put:
       summary: Stop counting an account's pulls as use, for retention rules and evictions
       operationId: putScanner
+      tags: [Retention]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1162,6 +1248,7 @@ paths:
     delete:
       summary: Count an account's pulls again
       operationId: deleteScanner
+      tags: [Retention]
       x-caisson-right: admin
       responses:
         '204': {description: It is no scanner any more}
@@ -1170,6 +1257,7 @@ paths:
     get:
       summary: List the known keys of other clusters
       operationId: listSigningKeys
+      tags: [Transfers]
       x-caisson-right: login
       responses:
         '200':
@@ -1196,6 +1284,7 @@ paths:
     put:
       summary: Make the key of another cluster known
       operationId: putSigningKey
+      tags: [Transfers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1213,6 +1302,7 @@ paths:
     delete:
       summary: Forget the key of another cluster
       operationId: deleteSigningKey
+      tags: [Transfers]
       x-caisson-right: admin
       responses:
         '204': {description: Forgotten}
@@ -1221,6 +1311,7 @@ paths:
     get:
       summary: List proofs of replication, newest first
       operationId: listProofs
+      tags: [Storage]
       x-caisson-right: pull
       responses:
         '200':
@@ -1235,6 +1326,7 @@ paths:
     post:
       summary: Have every node read, hash and attest its copies of an image
       operationId: createProof
+      tags: [Storage]
       x-caisson-right: push
       requestBody:
         required: true
@@ -1256,6 +1348,7 @@ paths:
     get:
       summary: Get one proof, with the signed statements and the number of proven copies
       operationId: getProof
+      tags: [Storage]
       x-caisson-right: pull
       responses:
         '200':
@@ -1266,6 +1359,7 @@ paths:
     get:
       summary: List users and their rights
       operationId: listUsers
+      tags: [Users and rights]
       x-caisson-right: admin
       parameters:
         - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
@@ -1287,6 +1381,7 @@ paths:
     get:
       summary: Get a user
       operationId: getUser
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '200':
@@ -1296,6 +1391,7 @@ paths:
     put:
       summary: Create a user, or change the given fields
       operationId: putUser
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1308,6 +1404,7 @@ paths:
     delete:
       summary: Remove a user
       operationId: deleteUser
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -1317,6 +1414,7 @@ paths:
     put:
       summary: Change your own password, or as an administrator that of any user
       operationId: putPassword
+      tags: [Users and rights]
       x-caisson-right: login
       requestBody:
         required: true
@@ -1331,6 +1429,7 @@ paths:
     get:
       summary: List groups
       operationId: listGroups
+      tags: [Users and rights]
       x-caisson-right: admin
       parameters:
         - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
@@ -1352,6 +1451,7 @@ paths:
     get:
       summary: Get a group
       operationId: getGroup
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '200': {description: The group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
@@ -1359,6 +1459,7 @@ paths:
     put:
       summary: Create a group, or change the given fields
       operationId: putGroup
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1379,6 +1480,7 @@ paths:
     delete:
       summary: Remove a group; its members stay
       operationId: deleteGroup
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -1387,6 +1489,7 @@ paths:
     get:
       summary: List the company's directories
       operationId: listDirectories
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '200':
@@ -1403,6 +1506,7 @@ paths:
     get:
       summary: Get a directory
       operationId: getDirectory
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '200': {description: The directory, content: {application/json: {schema: {$ref: '#/components/schemas/Directory'}}}}
@@ -1410,6 +1514,7 @@ paths:
     put:
       summary: Let the people of a directory log in
       operationId: putDirectory
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1436,6 +1541,7 @@ paths:
     delete:
       summary: Forget a directory; its people cannot log in any more
       operationId: deleteDirectory
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -1445,6 +1551,7 @@ paths:
     post:
       summary: Look up a person, and report each step with its time
       operationId: testDirectory
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1490,6 +1597,7 @@ paths:
     put:
       summary: Link a user to a person of a directory or an issuer
       operationId: linkUser
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1504,6 +1612,7 @@ paths:
     delete:
       summary: End such a link
       operationId: unlinkUser
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '204': {description: Ended}
@@ -1513,6 +1622,7 @@ paths:
       summary: Explain why an action is allowed or refused
       description: Everybody may ask about themselves, administrators about all
       operationId: explainAccess
+      tags: [Users and rights]
       x-caisson-right: login
       parameters:
         - {name: user, in: query, schema: {type: string}, description: Your own name if absent}
@@ -1571,6 +1681,7 @@ paths:
     get:
       summary: List your own rights, including those of your groups
       operationId: getOwnRights
+      tags: [Users and rights]
       x-caisson-right: login
       responses:
         '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
@@ -1579,6 +1690,7 @@ paths:
     get:
       summary: List the gates and votes that cannot pass, for lack of accounts or of their right to approve
       operationId: listShortfalls
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '200':
@@ -1604,6 +1716,7 @@ paths:
     get:
       summary: List the rights of a subject, including those of its groups
       operationId: getSubject
+      tags: [Users and rights]
       x-caisson-right: admin
       parameters:
         - {name: account, in: query, schema: {type: string}, description: 'With any value, the answer about a user or robot has account'}
@@ -1613,6 +1726,7 @@ paths:
     post:
       summary: Add grants, take them back, or refuse actions
       operationId: changeSubject
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1631,6 +1745,7 @@ paths:
     get:
       summary: List your keys; for administrators, those of all users
       operationId: listKeys
+      tags: [Logins]
       x-caisson-right: login
       parameters:
         - {name: user, in: query, schema: {type: string}, description: Only this user's}
@@ -1661,6 +1776,7 @@ paths:
       summary: Create a key for your programs; it expires
       description: It replaces the key of the same name. A key cannot make another one
       operationId: createKey
+      tags: [Logins]
       x-caisson-right: login
       requestBody:
         required: true
@@ -1681,6 +1797,7 @@ paths:
     delete:
       summary: End a key
       operationId: deleteKey
+      tags: [Logins]
       x-caisson-right: login
       responses:
         '204': {description: No node takes it any more}
@@ -1690,6 +1807,7 @@ paths:
       summary: List the last failure of each kind at each directory and issuer
       description: From the memory of all nodes that answer
       operationId: listSourceFailures
+      tags: [Logins]
       x-caisson-right: admin
       responses:
         '200':
@@ -1717,6 +1835,7 @@ paths:
     get:
       summary: List the providers of single sign-on
       operationId: listSignOnSources
+      tags: [Logins]
       x-caisson-right: none
       responses:
         '200':
@@ -1734,6 +1853,7 @@ paths:
     get:
       summary: Send a browser to a provider of single sign-on
       operationId: startSignOn
+      tags: [Logins]
       x-caisson-right: none
       parameters:
         - {name: source, in: query, required: true, schema: {type: string}}
@@ -1748,6 +1868,7 @@ paths:
     get:
       summary: Finish a login when the provider sends the browser back
       operationId: finishSignOn
+      tags: [Logins]
       x-caisson-right: none
       parameters:
         - {name: state, in: query, schema: {type: string}}
@@ -1761,6 +1882,7 @@ paths:
     post:
       summary: Get a key for the code that a program received
       operationId: redeemSignOnCode
+      tags: [Logins]
       x-caisson-right: none
       requestBody:
         required: true
@@ -1778,6 +1900,7 @@ paths:
       summary: Log in on another device
       description: First with source, then again and again with device and name, until there is a key
       operationId: signOnDevice
+      tags: [Logins]
       x-caisson-right: none
       requestBody:
         required: true
@@ -1809,6 +1932,7 @@ paths:
     get:
       summary: Get the caller's account and groups
       operationId: getSession
+      tags: [Logins]
       x-caisson-right: login
       responses:
         '200': {$ref: '#/components/responses/Session'}
@@ -1817,6 +1941,7 @@ paths:
       summary: Log a page in
       description: Sets a cookie that every node takes, for 12 hours after its last use and at most a week
       operationId: beginSession
+      tags: [Logins]
       x-caisson-right: none
       requestBody:
         required: true
@@ -1832,6 +1957,7 @@ paths:
     delete:
       summary: Log the page out, at all nodes
       operationId: endSession
+      tags: [Logins]
       x-caisson-right: none
       responses:
         '204': {description: The cookie is worth nothing any more}
@@ -1842,6 +1968,7 @@ paths:
       summary: Create a user with a password of another registry
       description: The first login replaces the hash by one of Caisson
       operationId: importUser
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1861,6 +1988,7 @@ paths:
     get:
       summary: List the issuers of tokens and certificates
       operationId: listIssuers
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '200':
@@ -1878,6 +2006,7 @@ paths:
       summary: Create or replace an issuer of tokens (OpenID Connect) or of client certificates
       description: The answer comes when its keys were fetched, or says why they were not. An issuer of certificates has a certificate_ca and nothing else
       operationId: putIssuer
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1908,6 +2037,7 @@ paths:
     delete:
       summary: Remove an issuer
       operationId: deleteIssuer
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -1918,6 +2048,7 @@ paths:
     post:
       summary: Take the steps of a login at an issuer that need no person
       operationId: testIssuer
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1952,6 +2083,7 @@ paths:
     get:
       summary: List the virtual repositories, each one name for several members
       operationId: listVirtuals
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
@@ -1968,6 +2100,7 @@ paths:
     get:
       summary: Get a virtual repository
       operationId: getVirtual
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200': {description: The virtual repository, content: {application/json: {schema: {$ref: '#/components/schemas/Virtual'}}}}
@@ -1975,6 +2108,7 @@ paths:
     put:
       summary: Create or replace a virtual repository
       operationId: putVirtual
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -1994,6 +2128,7 @@ paths:
     delete:
       summary: Remove a virtual repository; its members stay
       operationId: deleteVirtual
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -2004,6 +2139,7 @@ paths:
     get:
       summary: Say which member answers for a name, and why
       operationId: explainVirtual
+      tags: [Remotes]
       x-caisson-right: login
       parameters:
       - {name: repository, in: query, required: true, schema: {type: string}, description: 'The name without the virtual repository''s own: acme/web'}
@@ -2033,6 +2169,7 @@ paths:
     get:
       summary: List the remotes, other registries that are cached here
       operationId: listRemotes
+      tags: [Remotes]
       x-caisson-right: admin
       parameters: [{$ref: '#/components/parameters/nodes'}]
       responses:
@@ -2052,6 +2189,7 @@ paths:
     get:
       summary: Get the settings and the state of a remote
       operationId: getRemote
+      tags: [Remotes]
       x-caisson-right: admin
       parameters: [{$ref: '#/components/parameters/nodes'}]
       responses:
@@ -2060,6 +2198,7 @@ paths:
     put:
       summary: Create a remote, or replace its settings
       operationId: putRemote
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2071,6 +2210,7 @@ paths:
     delete:
       summary: Remove a remote with all that it has
       operationId: deleteRemote
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -2081,6 +2221,7 @@ paths:
     put:
       summary: Freeze the tags of a remote
       operationId: freezeRemote
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         content: {application/json: {schema: {type: object, properties: {reason: {type: string, maxLength: 400}}}}}
@@ -2091,6 +2232,7 @@ paths:
     delete:
       summary: Let the tags of a remote follow their registry again
       operationId: thawRemote
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: Lifted}
@@ -2101,6 +2243,7 @@ paths:
     get:
       summary: List cached tags that their registry no longer has
       operationId: listGoneTags
+      tags: [Remotes]
       x-caisson-right: admin
       parameters:
         - {$ref: '#/components/parameters/pageSize'}
@@ -2127,6 +2270,7 @@ paths:
     get:
       summary: List the digests that a remote must not have
       operationId: listDrops
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
@@ -2147,6 +2291,7 @@ paths:
     post:
       summary: Remove a digest from a remote, and keep it out
       operationId: dropDigest
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2164,6 +2309,7 @@ paths:
     delete:
       summary: Let a digest into a remote again
       operationId: allowDigest
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: It may come in}
@@ -2174,6 +2320,7 @@ paths:
     get:
       summary: List attempts to pull from a remote that is not for direct use
       operationId: listWanted
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
@@ -2203,6 +2350,7 @@ paths:
     post:
       summary: Ask the registry now for the image of a tag
       operationId: refreshTag
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2226,6 +2374,7 @@ paths:
     post:
       summary: Test each step of a pull from the registry, and keep nothing
       operationId: checkRemote
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2248,6 +2397,7 @@ paths:
     get:
       summary: List the mirrors, which fetch images of remotes by schedule
       operationId: listMirrors
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
@@ -2264,6 +2414,7 @@ paths:
     get:
       summary: Get the settings and the state of a mirror
       operationId: getMirror
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200': {description: The mirror, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
@@ -2271,6 +2422,7 @@ paths:
     put:
       summary: Create a mirror, or replace its settings
       operationId: putMirror
+      tags: [Remotes]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2282,6 +2434,7 @@ paths:
     delete:
       summary: Remove a mirror; its images stay
       operationId: deleteMirror
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -2291,6 +2444,7 @@ paths:
     post:
       summary: Let a mirror look for new images now
       operationId: runMirror
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '204': {description: It begins within seconds}
@@ -2300,6 +2454,7 @@ paths:
     get:
       summary: Get the results of a mirror's last look at each repository
       operationId: getMirrorStatus
+      tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
@@ -2330,6 +2485,7 @@ paths:
     get:
       summary: List the rules by which jobs log in
       operationId: listTrust
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '200':
@@ -2344,6 +2500,7 @@ paths:
     post:
       summary: Find the rule that a token or a certificate matches
       operationId: testTrust
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2378,6 +2535,7 @@ paths:
     put:
       summary: Create or replace a rule by which jobs log in
       operationId: putTrust
+      tags: [Identity providers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2391,6 +2549,7 @@ paths:
     delete:
       summary: Remove a rule; the keys of its jobs end at once
       operationId: deleteTrust
+      tags: [Identity providers]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -2400,6 +2559,7 @@ paths:
       summary: Exchange the token of a job for a key
       description: 'Send the token in the header "Authorization: Bearer TOKEN"'
       operationId: exchangeToken
+      tags: [Logins]
       x-caisson-right: none
       security: []
       parameters:
@@ -2418,6 +2578,7 @@ paths:
     get:
       summary: List robots and their keys
       operationId: listRobots
+      tags: [Users and rights]
       x-caisson-right: admin
       parameters:
         - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
@@ -2439,6 +2600,7 @@ paths:
     get:
       summary: Get a robot
       operationId: getRobot
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '200':
@@ -2449,6 +2611,7 @@ paths:
       summary: Create a robot with its first key
       description: Its grants change as those of a user
       operationId: putRobot
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2468,6 +2631,7 @@ paths:
     delete:
       summary: Remove a robot and its keys
       operationId: deleteRobot
+      tags: [Users and rights]
       x-caisson-right: admin
       responses:
         '204': {description: Removed}
@@ -2477,6 +2641,7 @@ paths:
     post:
       summary: Create a new key; the old ones work for a while
       operationId: rotateRobotKey
+      tags: [Users and rights]
       x-caisson-right: admin
       requestBody:
         content:
@@ -2496,6 +2661,7 @@ paths:
     delete:
       summary: Delete a join token, so that no further node joins with it
       operationId: deleteJoinToken
+      tags: [Cluster]
       x-caisson-right: admin
       responses:
         '204': {description: Deleted}
@@ -2504,6 +2670,7 @@ paths:
     get:
       summary: List the join tokens that still work, without their secrets
       operationId: listJoinTokens
+      tags: [Cluster]
       x-caisson-right: admin
       responses:
         '200':
@@ -2527,6 +2694,7 @@ paths:
     post:
       summary: Create a join token for a node
       operationId: createJoinToken
+      tags: [Cluster]
       x-caisson-right: admin
       requestBody:
         content:
@@ -2548,6 +2716,7 @@ paths:
     get:
       summary: List pipelines
       operationId: listPipelines
+      tags: [Pipelines]
       x-caisson-right: login
       responses:
         '200':
@@ -2565,6 +2734,7 @@ paths:
       summary: Get a pipeline document; its revision is the ETag
       description: Only administrators see more than the host of a webhook's url; the ETag is the same for everybody
       operationId: getPipeline
+      tags: [Pipelines]
       x-caisson-right: login
       parameters:
         - {name: number, in: query, schema: {type: integer}, description: Number of an earlier version}
@@ -2574,6 +2744,7 @@ paths:
     put:
       summary: Set a pipeline
       operationId: putPipeline
+      tags: [Pipelines]
       x-caisson-right: admin
       parameters:
         - {name: If-Match, in: header, schema: {type: string}, description: The revision to replace}
@@ -2589,6 +2760,7 @@ paths:
       summary: Delete a pipeline; its repositories keep their images, and take pushes like any other
       description: Open promotions are cancelled. It is refused while a hold names the pipeline
       operationId: deletePipeline
+      tags: [Pipelines]
       x-caisson-right: admin
       responses:
         '202': {$ref: '#/components/responses/Object'}
@@ -2599,6 +2771,7 @@ paths:
     get:
       summary: List all versions of a pipeline document, newest first; get one with ?number= of the pipeline
       operationId: listPipelineRevisions
+      tags: [Pipelines]
       x-caisson-right: login
       parameters:
         - {name: n, in: query, schema: {type: integer, maximum: 500}}
@@ -2626,6 +2799,7 @@ paths:
         A new document, or else an import or a retention setting for one of its stages. These two are shown only
         to administrators and to the people in "changes".
       operationId: getPipelineChange
+      tags: [Pipelines]
       x-caisson-right: login
       parameters:
         - {name: revision, in: query, schema: {type: string}, description: Of one of the changes in waiting}
@@ -2652,6 +2826,7 @@ paths:
     post:
       summary: Approve or reject a waiting change
       operationId: decidePipelineChange
+      tags: [Pipelines]
       x-caisson-right: login
       requestBody:
         required: true
@@ -2674,6 +2849,7 @@ paths:
         Gives the repository all tags of another one of the cluster, as one revision of the stage. Only
         for a repository that never had a tag. Freezes, quarantines (both 412) and the stage's rules for tags apply.
       operationId: importIntoStage
+      tags: [Transfers]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -2702,6 +2878,7 @@ paths:
     get:
       summary: List promotions
       operationId: listPromotions
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, schema: {type: string}}
@@ -2728,6 +2905,7 @@ paths:
     post:
       summary: Request a promotion, a rollback or a sync
       operationId: createPromotion
+      tags: [Promotions]
       x-caisson-right: promote
       parameters:
         - {name: Idempotency-Key, in: header, schema: {type: string, maxLength: 128}}
@@ -2752,6 +2930,7 @@ paths:
     get:
       summary: Get a promotion
       operationId: getPromotion
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: wait, in: query, schema: {type: integer, maximum: 60}, description: Seconds to wait until it is closed}
@@ -2768,6 +2947,7 @@ paths:
     get:
       summary: Explain why a promotion has not happened, and how to proceed
       operationId: explainPromotion
+      tags: [Promotions]
       x-caisson-right: pull
       responses:
         '200':
@@ -2784,6 +2964,7 @@ paths:
     post:
       summary: Approve or reject the plan of a promotion
       operationId: decidePromotion
+      tags: [Promotions]
       x-caisson-right: approve
       requestBody:
         required: true
@@ -2805,6 +2986,7 @@ paths:
     post:
       summary: Bypass gates, together with other people named in the stage's override (break-glass)
       operationId: overridePromotion
+      tags: [Promotions]
       x-caisson-right: approve
       requestBody:
         required: true
@@ -2827,6 +3009,7 @@ paths:
     post:
       summary: Cancel a promotion
       operationId: cancelPromotion
+      tags: [Promotions]
       x-caisson-right: approve
       requestBody:
         content: {application/json: {schema: {type: object, properties: {reason: {type: string}}}}}
@@ -2841,6 +3024,7 @@ paths:
     post:
       summary: Send the decision for a webhook gate
       operationId: answerGate
+      tags: [Promotions]
       x-caisson-right: none
       security: []
       requestBody:
@@ -2864,6 +3048,7 @@ paths:
         Only images that the caller may see count. The first answer also has the images that an open promotion is
         about, whatever their names.
       operationId: getBoard
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -2907,6 +3092,7 @@ paths:
         An event "changed" names the kinds of objects that changed, not their content: request them again. The first
         one comes at once, with an empty list. At most one comes in a second. An event "end" is the last one.
       operationId: followChanges
+      tags: [Records]
       x-caisson-right: login
       parameters:
         - {name: repository, in: query, description: Of the tags only those of this repository count, schema: {type: string}}
@@ -2919,6 +3105,7 @@ paths:
     get:
       summary: List repositories with their size, newest tag and stage
       operationId: listRepositories
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: q, in: query, description: Only those with this text in their name, schema: {type: string}}
@@ -2960,6 +3147,7 @@ paths:
       summary: List the tags of a repository with their images
       description: Tags that name signatures and other attachments are left out
       operationId: listTags
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: tag, in: query, description: 'Only this tag, even that of an attachment', schema: {type: string}}
@@ -3003,6 +3191,7 @@ paths:
       summary: Give an image of the repository a further tag, or move a tag to it
       description: Judged like a push of the manifest. Takes the actions pull and add, or with replaces pull and retag
       operationId: putTag
+      tags: [Images]
       x-caisson-right: push
       requestBody:
         required: true
@@ -3023,6 +3212,7 @@ paths:
     delete:
       summary: Delete one tag; its image stays
       operationId: deleteTag
+      tags: [Images]
       x-caisson-right: delete
       parameters:
         - {name: tag, in: query, required: true, schema: {type: string}}
@@ -3036,6 +3226,7 @@ paths:
     delete:
       summary: Delete an image with all its tags
       operationId: deleteImage
+      tags: [Images]
       x-caisson-right: delete
       parameters:
         - {name: digest, in: query, required: true, schema: {type: string}}
@@ -3051,6 +3242,7 @@ paths:
       summary: Delete a repository with all its tags, images and blobs
       description: A request works for some seconds. Repeat it until is_done. Refused if an image has a lease
       operationId: deleteRepository
+      tags: [Images]
       x-caisson-right: delete
       responses:
         '200':
@@ -3062,6 +3254,7 @@ paths:
       summary: List the images of a repository, also those without a tag
       description: Platforms of an index and attachments are left out, unless they have a tag of their own
       operationId: listImages
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
@@ -3093,6 +3286,7 @@ paths:
     get:
       summary: Get the platforms, layers and settings of an image, and its differences from another one
       operationId: getImage
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: platform, in: query, description: 'Such as linux/arm64; default: linux/amd64 if there is one, else the first', schema: {type: string}}
@@ -3109,6 +3303,7 @@ paths:
       description: >-
         Counting looks at each blob: an answer may end before n repositories, even without any. Continue with last
       operationId: getUsage
+      tags: [Images]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, description: 'A pattern such as dev/**; default: all', schema: {type: string}}
@@ -3143,6 +3338,7 @@ paths:
       summary: List the Helm charts that the caller may pull
       description: 'For `helm repo add`. A chart has its 1000 newest versions'
       operationId: getCharts
+      tags: [Images]
       x-caisson-right: pull
       responses:
         '200':
@@ -3155,6 +3351,7 @@ paths:
     get:
       summary: List the Helm charts of one repository and those below it
       operationId: getChartsOf
+      tags: [Images]
       x-caisson-right: pull
       responses:
         '200':
@@ -3165,6 +3362,7 @@ paths:
     get:
       summary: List cache repositories and their usage
       operationId: getCaches
+      tags: [Storage]
       x-caisson-right: admin
       responses:
         '200':
@@ -3193,6 +3391,7 @@ paths:
         Their content has one copy. When they are full, the least recently used images go. Repositories of pipelines
         and remotes never become caches
       operationId: putCache
+      tags: [Storage]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -3215,6 +3414,7 @@ paths:
     delete:
       summary: Turn the repositories of a cache into ordinary ones again
       operationId: deleteCache
+      tags: [Storage]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, required: true, schema: {type: string}}
@@ -3226,6 +3426,7 @@ paths:
       summary: Rename a repository
       description: Its tags and images come along in one step. The answer waits up to ten seconds for a long history
       operationId: renameRepository
+      tags: [Images]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -3249,6 +3450,7 @@ paths:
     get:
       summary: List old names of repositories that still answer
       operationId: getAliases
+      tags: [Images]
       x-caisson-right: admin
       responses:
         '200':
@@ -3272,6 +3474,7 @@ paths:
     delete:
       summary: End an old name
       operationId: deleteAlias
+      tags: [Images]
       x-caisson-right: admin
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
@@ -3283,6 +3486,7 @@ paths:
       summary: List what overlaps a promotion-only stage
       description: Only data of earlier versions has overlaps, and the stage wins. At most 1,000 are listed
       operationId: getOverlaps
+      tags: [Images]
       x-caisson-right: admin
       responses:
         '200':
@@ -3310,6 +3514,7 @@ paths:
     get:
       summary: Find images by repository, tag, digest, commit or vulnerability
       operationId: search
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: q, in: query, required: true, description: 'A part of a repository''s name, or of an old name that still works; the beginning of a tag, also as REPOSITORY:TAG; at least 6 digits of a digest or a commit; the id of a vulnerability', schema: {type: string, minLength: 2, maxLength: 300}}
@@ -3348,6 +3553,7 @@ paths:
         From the scan reports that were verified with the keys of a pipeline. Reports without a trusted signature are
         not read.
       operationId: listFindings
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: cve, in: query, description: 'An id such as CVE-2026-1111 or GHSA-...', schema: {type: string}}
@@ -3371,6 +3577,7 @@ paths:
     get:
       summary: List the candidates of a pipeline and their progress
       operationId: listCandidates
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -3391,6 +3598,7 @@ paths:
     post:
       summary: Name a set of images before its promotion
       operationId: createCandidate
+      tags: [Promotions]
       x-caisson-right: promote
       requestBody:
         required: true
@@ -3419,6 +3627,7 @@ paths:
     get:
       summary: Get a candidate and the locations of its images
       operationId: getCandidate
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: candidate, in: path, required: true, schema: {type: string}}
@@ -3434,6 +3643,7 @@ paths:
     get:
       summary: Get the content of a stage, now or at an earlier time
       operationId: getEnvironment
+      tags: [Stages]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -3481,6 +3691,7 @@ paths:
     get:
       summary: List the revisions of a stage, newest first
       operationId: getEnvironmentHistory
+      tags: [Stages]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -3518,6 +3729,7 @@ paths:
     get:
       summary: Get the digests in a stage for deployment, from one snapshot of the state
       operationId: getEnvironmentLock
+      tags: [Stages]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -3552,6 +3764,7 @@ paths:
     get:
       summary: Find the images whose digest begins with some digits
       operationId: findDigests
+      tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: prefix, in: query, required: true, description: 'At least 6 digits, with or without sha256:', schema: {type: string}}
@@ -3578,6 +3791,7 @@ paths:
     get:
       summary: Get a digest's current and earlier locations, check reports and promotions
       operationId: getDigest
+      tags: [Images]
       x-caisson-right: pull
       responses:
         '200':
@@ -3627,6 +3841,7 @@ paths:
     get:
       summary: Get the signed statement about a committed promotion
       operationId: getReceipt
+      tags: [Promotions]
       x-caisson-right: pull
       responses:
         '200':
@@ -3644,6 +3859,7 @@ paths:
     get:
       summary: Compare the tags of two stages
       operationId: getDiff
+      tags: [Stages]
       x-caisson-right: pull
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
@@ -3667,6 +3883,7 @@ paths:
     get:
       summary: List the check reports for a digest
       operationId: listStatuses
+      tags: [Promotions]
       x-caisson-right: pull
       parameters:
         - {name: digest, in: query, required: true, schema: {type: string}}
@@ -3684,6 +3901,7 @@ paths:
       summary: Report the result of a check, with the caller as reporter
       description: The digest is that of a manifest. For that of a config or a layer, the message of the 404 names the image.
       operationId: createStatus
+      tags: [Promotions]
       x-caisson-right: pull
       requestBody:
         required: true
@@ -3706,6 +3924,7 @@ paths:
     get:
       summary: List active freezes and quarantines
       operationId: listHolds
+      tags: [Promotions]
       x-caisson-right: login
       parameters:
         - {name: hidden, in: query, schema: {type: boolean}, description: 'For a second site: add fingerprints of the quarantines that the caller may not see'}
@@ -3732,6 +3951,7 @@ paths:
     post:
       summary: Freeze a stage, a pipeline, some repositories or everything
       operationId: createFreeze
+      tags: [Promotions]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -3755,6 +3975,7 @@ paths:
     delete:
       summary: Lift a freeze or a quarantine
       operationId: liftHold
+      tags: [Promotions]
       x-caisson-right: admin
       parameters:
         - {name: reason, in: query, schema: {type: string}}
@@ -3765,6 +3986,7 @@ paths:
     post:
       summary: Quarantine a digest and every image that contains it
       operationId: createQuarantine
+      tags: [Promotions]
       x-caisson-right: admin
       requestBody:
         required: true
@@ -3786,6 +4008,7 @@ paths:
     get:
       summary: List the records of the audit trail
       operationId: listAudit
+      tags: [Records]
       x-caisson-right: audit
       parameters:
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest], default: oldest}}
@@ -3827,6 +4050,7 @@ paths:
         Records of the audit trail. Callers with the right audit on the cluster see all of them. Others see their own
         actions, and those on promotions and repositories that they may see, without addresses and jobs.
       operationId: listActivity
+      tags: [Records]
       x-caisson-right: login
       parameters:
         - {name: since, in: query, schema: {$ref: '#/components/schemas/PastTime'}}

@@ -125,3 +125,10 @@ def test_the_description_is_the_same_at_every_node(cluster):
     documents = [cluster.call(node, f"{API}/openapi.json").body for node in (1, 2, 3)]
     assert documents[0] == documents[1] == documents[2]
     assert json.loads(documents[0])["openapi"].startswith("3.")
+
+
+def test_every_operation_has_one_subject(cluster):
+    document = cluster.call(1, f"{API}/openapi.json").json()
+    used = [tuple(operation.get("tags", ())) for methods in document["paths"].values()
+            for method, operation in methods.items() if method != "parameters"]
+    assert set(used) == {(tag["name"],) for tag in document["tags"]}
