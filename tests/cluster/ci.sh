@@ -15,21 +15,22 @@ printf '[storage]\ndriver = "vfs"\ngraphroot = "%s/root"\nrunroot = "%s/run"\n' 
 for user in ci alice; do
     openssl rand -hex 12 >"$user.pw"
 done
-caisson user add ci --new-password-file ci.pw --grant 'pull,push:dev/**' --grant 'pull,push:test/**'
-caisson user add alice --new-password-file alice.pw --grant 'pull,approve:prod/**'
-caisson pipeline apply -f - <<END
-pipeline: shop
+caisson user create ci --new-password-file ci.pw --grant 'pull,push:dev/**' --grant 'pull,push:test/**'
+caisson user create alice --new-password-file alice.pw --grant 'pull,approve:prod/**'
+caisson apply -f - <<END
+kind: pipeline
+name: shop
 stages:
-- {name: dev, repos: "dev/shop/*", write: open}
+- {name: dev, repositories: "dev/shop/*", write: open}
 - name: test
-  repos: "test/shop/*"
+  repositories: "test/shop/*"
   write: promotion-only
   from: dev
   tags: {version: semver}
   gates:
   - {id: e2e, type: status, contexts: [{name: e2e, reporters: [ci, web-ci]}]}
 - name: prod
-  repos: "prod/shop/*"
+  repositories: "prod/shop/*"
   write: promotion-only
   from: test
   tags: {version: semver, channels: [stable]}
@@ -86,7 +87,7 @@ fails() { # CODE COMMAND...
 }
 
 approve_all() {
-    caisson promotions --state open | awk 'NR > 1 { print $1 }' | while read -r id; do
+    caisson promotion list --state open -q | while read -r id; do
         caisson approve "$id" --user alice --password-file "$machines/alice.pw"
     done
 }

@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: If one more node fails, the registry stops or loses content
-          action: The last line of "caisson cluster status" says why.
+          action: The last line of "caisson status" says why.
       - alert: CaissonDiskNearlyFull
         expr: caisson_disk_free_bytes / caisson_disk_total_bytes < 0.1
         for: 10m
@@ -143,7 +143,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Content that nobody needs has waited for {{ $value | humanizeDuration }} to be removed"
-          action: "caisson cluster status says what the collection waits for."
+          action: "caisson status says what the collection waits for."
       - alert: CaissonBackupOld
         expr: time() - max(caisson_backup_last_timestamp_seconds != 0) > 2 * 86400
         for: 10m
