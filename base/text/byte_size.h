@@ -4,8 +4,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* Amounts of data, wherever people write one: "2GiB", "500 MB", "4096". A whole number of bytes, or
- * of kB, MB, GB, TB (powers of 1,000) or KiB, MiB, GiB, TiB (powers of 1,024). */
+/* Amounts of data, wherever people write one: "2GiB", "1.5 MB", "4096". A whole number of bytes, or
+ * a number with up to two decimals of kB, MB, GB, TB (powers of 1,000) or KiB, MiB, GiB, TiB
+ * (powers of 1,024). */
 
 #define BYTE_SIZE_TEXT_MAX 32
 
@@ -13,7 +14,7 @@
  * limit of the caller's type and at least 1 PiB. */
 enum error byte_size_parse(struct bytes text, uint64_t most, uint64_t *size,
                            struct reason *why) MUST_USE;
-/* The same without spaces: all that released versions take in a pipeline. */
+/* The same without spaces and decimals: all that released versions take in a pipeline. */
 enum error byte_size_parse_first_forms(struct bytes text, uint64_t most, uint64_t *size,
                                        struct reason *why) MUST_USE;
 /* "1.4 GiB", "873 B". */

@@ -340,11 +340,19 @@ const struct cli_command cli_mirror_commands[] = {
     {"mirror run", CLI_KEPT, "let a mirror check for changes now",
      "Usage: caisson mirror run NAME\n\nExample:\n  caisson mirror run kube\n",
      CLI_ACTION(run_run, ONE_MIRROR, .changes = true)},
+    {"mirror test", CLI_NEW, "check that a mirror's last syncs succeeded",
+     "Usage: caisson mirror test NAME\n"
+     "\n"
+     "The exit code is 1 if a repository's last check failed, or nothing is chosen.\n"
+     "\n"
+     "Example:\n"
+     "  caisson mirror test kube\n",
+     CLI_ACTION(run_status, ONE_MIRROR)},
     CLI_OLD_SPELLING("mirror put", "mirror create", "",
                      CLI_ACTION(run_put, {1, 1, "name one file, or '-' for standard input"},
                                 .changes = true, .setting = &mirror)),
     CLI_OLD_SPELLING(
-        "mirror status", "mirror show",
+        "mirror status", "mirror test",
         "The exit code is 1 if a repository's last check failed, or nothing is chosen.\n",
         CLI_ACTION(run_status, ONE_MIRROR)),
     CLI_OLD_SPELLING("mirror remove", "mirror delete", "", CLI_SETTING(delete, mirror, ONE_MIRROR)),

@@ -61,8 +61,9 @@ static void test_size__is_its_number_times_its_unit_or_out_of_range(void **state
 
 static void test_size__refuses_what_could_mean_two_things(void **state)
 {
-    static const char *const bad[] = {"",   " ",  "GiB", " 1GiB", "1GiB ", "1.5GiB", "-1",
-                                      "+1", "1G", "1KB", "1gib",  "1Gb",   "0x10",   "1 0"};
+    static const char *const bad[] = {"",      " ",     "GiB",     " 1GiB", "1GiB ", "1.5",
+                                      "1.GiB", ".5GiB", "1.500GB", "-1",    "+1",    "1G",
+                                      "1KB",   "1gib",  "1Gb",     "0x10",  "1 0"};
     uint64_t size;
 
     (void)state;

@@ -220,8 +220,13 @@ static void test_byte_size__reads_and_writes(void **state)
     static const struct {
         const char *text;
         uint64_t size;
-    } good[] = {
-        {"0", 0}, {"873B", 873}, {"2kB", 2000}, {"2KiB", 2048}, {"3GiB", (uint64_t)3 << 30}};
+    } good[] = {{"1.5 GiB", (uint64_t)3 << 29},
+                {"0.25kB", 250},
+                {"0", 0},
+                {"873B", 873},
+                {"2kB", 2000},
+                {"2KiB", 2048},
+                {"3GiB", (uint64_t)3 << 30}};
     static const char *const bad[] = {"", "GiB", "1.5GiB", "-1", "1 GiB", "1gib", "9999999999TiB"};
     char text[BYTE_SIZE_TEXT_MAX];
     struct reason why;
