@@ -59,7 +59,9 @@ static void print_person(const json_t *person)
         return;
     }
     if (json_array_size(grants) == 0) {
-        printf("\nYou have no rights yet; an administrator can grant them.\n");
+        printf("\n%s\n", json_is_true(json_object_get(person, "administrator"))
+                             ? "This registry is open: everybody may do everything."
+                             : "You have no rights yet; an administrator can grant them.");
         return;
     }
     printf("\n");
@@ -87,7 +89,7 @@ static void add_login(const struct cli_client *client, json_t *person)
     own_key_release(&own);
 }
 
-/* A registry without accounts has no rights to list, and an older one cannot list them. */
+/* An older registry cannot list them, and answers 404. */
 static int add_rights(const struct cli_client *client, json_t *person)
 {
     json_t *rights;
@@ -123,7 +125,7 @@ const struct cli_command cli_whoami_commands[] = {
      "Usage: caisson whoami\n"
      "\n"
      "Shows the server that commands go to, who you are there, when your login ends,\n"
-     "and your groups and rights. Without a valid login, the exit code is 1.\n"
+     "and your groups and rights. If a login is missing, the exit code is 1.\n"
      "\n"
      "Example:\n"
      "  caisson whoami\n",
