@@ -120,11 +120,11 @@ static void print_difference(FILE *to, const json_t *trial)
     }
 }
 
-static void print_warnings(const struct cli_change *change)
+void cli_print_warnings(const json_t *warnings)
 {
     (void)fflush(stdout);
-    for (size_t i = 0; i < json_array_size(change->warnings); i++) {
-        const char *warning = json_string_value(json_array_get(change->warnings, i));
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *warning = json_string_value(json_array_get(warnings, i));
 
         cli_note("%s", warning != NULL ? warning : "?");
     }
@@ -149,7 +149,7 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
         print_name(change);
     } else {
         print_difference(stdout, trial);
-        print_warnings(change);
+        cli_print_warnings(change->warnings);
         if (waits != NULL) {
             cli_line("It would wait for the approval of the pipeline's people.");
         }
@@ -200,7 +200,7 @@ static int ask(const struct cli_args *args, const struct cli_change *change, con
     json_decref(agreed);
     agreed = json_incref(changes);
     print_difference(stderr, trial);
-    print_warnings(change);
+    cli_print_warnings(change->warnings);
     return cli_confirm(args, change->question);
 }
 
@@ -216,7 +216,7 @@ static int make(const struct cli_args *args, const struct cli_change *change, co
         show_result(change, trial, is_shown, answer);
     }
     if (code == CLI_OK && !is_shown) {
-        print_warnings(change);
+        cli_print_warnings(change->warnings);
     }
     json_decref(answer);
     return code;

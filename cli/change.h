@@ -50,6 +50,8 @@ int cli_change(const struct cli_args *args, const struct cli_change *change) MUS
 bool cli_asks(const struct cli_args *args);
 /* CLI_OK: go on. CLI_FAILED, after a message: the answer was not yes. */
 int cli_confirm(const struct cli_args *args, const char *question) MUST_USE;
+/* Print a list of sentences on stderr. */
+void cli_print_warnings(const json_t *warnings);
 /* The server's dry run of this call, whose body stays the caller's: {"changes": [...]}. Errors as
  * for cli_fetch(). */
 int cli_dry_run(const struct cli_client *client, const struct cli_call *call,

@@ -78,6 +78,7 @@ enum cli_spelling {
 struct cli_args {
     char *const *items; /* The arguments, without options. */
     size_t n;
+    size_t n_options;                  /* How many of the action's own options were given. */
     const struct cli_client *client;   /* Ready for requests; NULL if the action is standalone. */
     const char *hint;                  /* Of the arity, for cli_usage(). */
     const struct cli_setting *setting; /* Of the action. */

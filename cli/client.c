@@ -496,21 +496,6 @@ int cli_show(const struct cli_client *client, const struct cli_call *call,
     return code;
 }
 
-int cli_send_and_say(const struct cli_client *client, const struct cli_call *call, const char *done,
-                     ...)
-{
-    int code = cli_fetch(client, call, NULL);
-    va_list arguments;
-
-    if (code == CLI_OK) {
-        va_start(arguments, done);
-        vprintf(done, arguments);
-        va_end(arguments);
-        printf("\n");
-    }
-    return code;
-}
-
 int cli_get(const struct cli_client *client, const char *path, void (*print)(const json_t *body))
 {
     return cli_show(client, &(struct cli_call){.method = "GET", .path = path}, print, NULL);

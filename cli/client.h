@@ -101,9 +101,6 @@ void cli_reply_release(struct cli_reply *reply);
  * CLI_OK. */
 int cli_show(const struct cli_client *client, const struct cli_call *call,
              void (*print)(const json_t *body), int (*judge)(const json_t *body)) MUST_USE;
-/* The same for a command whose answer only says that it worked: prints the line `done` instead. */
-int cli_send_and_say(const struct cli_client *client, const struct cli_call *call, const char *done,
-                     ...) __attribute__((format(printf, 3, 4))) MUST_USE;
 /* cli_show() of a GET without a judge. */
 int cli_get(const struct cli_client *client, const char *path,
             void (*print)(const json_t *body)) MUST_USE;

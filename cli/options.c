@@ -143,6 +143,18 @@ void cli_option_tables(const struct cli_action *action,
     tables[n] = NULL;
 }
 
+static size_t count_given(const struct cli_option *options)
+{
+    size_t n = 0;
+
+    for (; options != NULL && options->name != NULL; options++) {
+        n += options->kind == CLI_FLAG   ? *(const bool *)options->target
+             : options->kind == CLI_TEXT ? *(const char *const *)options->target != NULL
+                                         : ((const struct cli_list *)options->target)->n > 0;
+    }
+    return n;
+}
+
 static int check_arity(const struct cli_command *command, const struct cli_args *args)
 {
     const struct cli_arity *arity = &command->action->arity;
@@ -175,6 +187,7 @@ int cli_start(const struct cli_command *command, int argc, char **argv)
         return CLI_USAGE;
     }
     started.n = (size_t)n;
+    started.n_options = count_given(action->options);
     code = check_arity(command, &started);
     code = code == CLI_OK ? cli_output_ready() : code;
     if (code == CLI_OK && !action->is_standalone) {

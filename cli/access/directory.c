@@ -1,10 +1,10 @@
 #include "base/json.h"
-#include "cli/access/edit.h"
 #include "cli/access/losses.h"
 #include "cli/access/password.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
@@ -19,28 +19,33 @@
 #define ONE_DIRECTORY {1, 1, "name one directory", cli_is_name}
 
 static struct {
-    struct cli_list urls, fewer_urls;
+    struct edit_list urls;
     const char *user, *password_file, *ca_file, *base, *group_base, *login_attribute, *user_filter;
     const char *recheck, *offline, *tls;
     bool asks_password;
 } given;
 
 /* The server keeps the password. */
-static const struct edit_field fields[] = {
-    {"user", &given.user},
-    {"base", &given.base},
-    {"group_base", &given.group_base},
-    {"login_attribute", &given.login_attribute},
-    {"user_filter", &given.user_filter},
-    {"recheck", &given.recheck},
-    {"offline", &given.offline},
-    {"url"},
-    {"ca"},
-    {"tls"},
+static const struct edit_member members[] = {
+    {"search-user", "user", &given.user},
+    {"base", "base", &given.base},
+    {"group-base", "group_base", &given.group_base},
+    {"login-attribute", "login_attribute", &given.login_attribute},
+    {"user-filter", "user_filter", &given.user_filter},
+    {"recheck", "recheck", &given.recheck},
+    {"offline", "offline", &given.offline},
+    {"tls", "tls", &given.tls, EDIT_YES_NO},
+    {"directory-ca-file", "ca", &given.ca_file, EDIT_FILE},
+    {.key = "url"},
     {0},
 };
 
 /* --- the setting ------------------------------------------------------------------------------ */
+
+static bool names_urls(void)
+{
+    return given.urls.added.n + given.urls.removed.n > 0;
+}
 
 /* The API has the servers in one text: "ldaps://a, ldaps://b". */
 static int edit_urls(json_t *body, const json_t *current)
@@ -55,7 +60,7 @@ static int edit_urls(json_t *body, const json_t *current)
         json_array_append_new(urls, json_stringn(at, size));
         at += size;
     }
-    code = edit_list(urls, &given.urls, &given.fewer_urls);
+    code = edit_list_apply(urls, &given.urls);
     cli_join(urls, ", ", text, sizeof text);
     cli_add_text(body, "url", text);
     json_decref(urls);
@@ -66,24 +71,20 @@ static int edit_urls(json_t *body, const json_t *current)
 static bool needs_password(const char *user)
 {
     return given.asks_password || given.password_file != NULL ||
-           (user[0] != '\0' && (given.urls.n + given.fewer_urls.n > 0 || given.user != NULL ||
-                                given.ca_file != NULL || given.tls != NULL));
+           (user[0] != '\0' &&
+            (names_urls() || given.user != NULL || given.ca_file != NULL || given.tls != NULL ||
+             edit_unsets("directory-ca-file") || edit_unsets("tls")));
 }
 
 static int read_directory(const struct setting_call *call, json_t *body)
 {
-    const char *user = given.user != NULL ? given.user : cli_text(call->current, "user");
+    const char *user = edit_unsets("search-user") ? ""
+                       : given.user != NULL       ? given.user
+                                                  : cli_text(call->current, "user");
     const struct cli_password password = {user, "--search-password-file", given.password_file,
                                           false};
 
-    edit_add_fields(body, fields);
-    if (given.tls != NULL && strcmp(given.tls, "yes") != 0 && strcmp(given.tls, "no") != 0) {
-        return cli_fail(CLI_USAGE, "--tls is yes or no");
-    }
-    if (given.tls != NULL) {
-        json_object_set_new(body, "tls", json_boolean(strcmp(given.tls, "yes") == 0));
-    }
-    if (!edit_add_file(call, body, "ca", given.ca_file, cli_add_pem)) {
+    if (given.ca_file != NULL && !cli_add_pem(body, "ca", given.ca_file)) {
         return CLI_USAGE;
     }
     if (!needs_password(user)) {
@@ -95,21 +96,16 @@ static int read_directory(const struct setting_call *call, json_t *body)
 
 static int prepare_directory(struct setting_call *call)
 {
-    static char done[CLI_URL_MAX];
-    json_t *body = call->change.call.body;
+    int code;
 
     if (call->verb == SETTING_DELETE) {
-        losses_warn(
-            &call->change,
-            CLI_TEXT_OF("the people of %s keep their accounts, but cannot log in", call->name));
+        edit_warn(call, "the people of %s keep their accounts, but cannot log in", call->name);
         return CLI_OK;
     }
-    call->change.done =
-        cli_path(done, "%s Try it: caisson directory test %s USER", call->change.done, call->name);
-    if (call->verb == SETTING_UPDATE) {
-        edit_keep_fields(body, call->current, fields);
-    }
-    return given.urls.n + given.fewer_urls.n > 0 ? edit_urls(body, call->current) : CLI_OK;
+    edit_done(call, "%s Try it: caisson directory test %s USER", call->change.done, call->name);
+    edit_keep_members(call, members);
+    code = edit_apply(call, members);
+    return code == CLI_OK && names_urls() ? edit_urls(call->change.call.body, call->current) : code;
 }
 
 static void ca_cell(struct cli_table *table, const json_t *ca)
@@ -178,13 +174,13 @@ static const char create_usage[] =
     "  caisson directory create corp --url ldaps://dc1.example.com \\\n"
     "      --search-user svc-caisson@example.com\n";
 
-static const struct cli_option create_options[] = {CLI_OPTION("--url", given.urls), OPTIONS, {0}};
+static const struct cli_option create_options[] = {
+    CLI_OPTION("--url", given.urls.added), OPTIONS, {0}};
 
 static int run_create(const struct cli_args *args)
 {
-    return given.urls.n > 0
-               ? cli_setting_create(args)
-               : cli_fail(CLI_USAGE, "--url is needed, such as ldaps://dc1.example.com");
+    return names_urls() ? cli_setting_create(args)
+                        : cli_fail(CLI_USAGE, "--url is needed, such as ldaps://dc1.example.com");
 }
 
 static const char update_usage[] =
@@ -192,28 +188,26 @@ static const char update_usage[] =
     "\n"
     "  --add-url URL                one more server\n"
     "  --remove-url URL             one less\n"
-    "  --search-password            ask for a new password of the search user\n" OPTIONS_HELP "\n"
-    "Changes only what is named. The value '' removes a setting. The stored password\n"
-    "stays, but other servers, another CA or another user need it again.\n"
+    "  --search-password            ask for a new password of the search user\n" OPTIONS_HELP
+    "  --unset NAME                 return an option to its default: --unset base\n"
+    "\n"
+    "Changes only what is named. The stored password stays, but other servers,\n"
+    "another CA or another user need it again.\n"
     "\n"
     "Example:\n"
-    "  caisson directory update corp --recheck 5m --user-filter ''\n";
+    "  caisson directory update corp --recheck 5m --unset user-filter\n";
 
 static const struct cli_option update_options[] = {
-    CLI_OPTION("--add-url", given.urls),
-    CLI_OPTION("--remove-url", given.fewer_urls),
+    EDIT_LIST_OPTIONS("url", given.urls),
+    EDIT_UNSET_OPTION,
     CLI_OPTION("--search-password", given.asks_password),
     OPTIONS,
     {0},
 };
 
-static int run_update(const struct cli_args *args)
-{
-    return edit_update(args, update_options);
-}
-
 /* Replace the name of a file by the file's content, under another key. False: after a message. */
-static bool take_file(json_t *body, const char *from, const char *to, edit_file_adder add)
+static bool take_file(json_t *body, const char *from, const char *to,
+                      bool (*add)(json_t *body, const char *key, const char *path))
 {
     const char *path = json_member_string(body, from);
     bool is_added = path == NULL || add(body, to, path);
@@ -283,7 +277,7 @@ const struct cli_command cli_directory_commands[] = {
     {"directory create", CLI_NEW, "let users of a company's directory log in", create_usage,
      CHANGE(run_create, ONE_DIRECTORY, create_options)},
     {"directory update", CLI_NEW, "change settings of a directory", update_usage,
-     CHANGE(run_update, ONE_DIRECTORY, update_options)},
+     CHANGE(cli_setting_update, ONE_DIRECTORY, update_options)},
     {"directory delete", CLI_NEW, "delete a directory; accounts stay, but cannot log in",
      "Usage: caisson directory delete NAME\n"
      "\n"

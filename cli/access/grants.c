@@ -9,37 +9,21 @@
 #include "cli/report.h"
 #include "cli/table.h"
 #include "node/access/bindings.h"
+#include "node/api/forms/form.h"
 #include "store/catalog/access/rights.h"
 
 #include <string.h>
-
-/* ACTIONS:PATTERN as a binding; NULL after a message. */
-static json_t *read_grant(const char *grant)
-{
-    const char *colon = strchr(grant, ':');
-    json_t *actions;
-
-    if (colon == NULL || colon == grant || colon[1] == '\0') {
-        cli_fail(CLI_USAGE, "a grant is ACTIONS:PATTERN such as pull,push:dev/**, not '%s'", grant);
-        return NULL;
-    }
-    actions = json_array();
-    while (grant < colon) {
-        size_t size = strcspn(grant, ",:");
-        json_array_append_new(actions, json_stringn(grant, size));
-        grant += size + 1;
-    }
-    return json_pack("{s:s, s:o}", "repositories", colon + 1, "actions", actions);
-}
 
 json_t *cli_grants_read(const char *const *texts, size_t n)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < n; i++) {
-        json_t *grant = read_grant(texts[i]);
+        json_t *grant = form_grant_read(bytes_of_string(texts[i]));
 
         if (grant == NULL) {
+            cli_fail(CLI_USAGE, "a grant is ACTIONS:PATTERN such as pull,push:dev/**, not '%s'",
+                     texts[i]);
             json_decref(list);
             return NULL;
         }

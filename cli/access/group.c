@@ -1,8 +1,8 @@
-#include "cli/access/edit.h"
 #include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/table.h"
@@ -11,13 +11,8 @@
 
 #define ONE_GROUP CLI_ONE_NAME("group")
 
-/* The options for a list: all of it, what to add, and what to remove. */
-struct list_options {
-    struct cli_list all, more, less;
-};
-
 static struct {
-    struct list_options members, grants, outside;
+    struct edit_list members, grants, outside;
 } given;
 
 /* --- the setting ------------------------------------------------------------------------------ */
@@ -26,8 +21,8 @@ static int read_group(const struct setting_call *call, json_t *body)
 {
     (void)call;
     cli_add_list(body, "members", &given.members.all);
-    cli_add_list(body, "add_members", &given.members.more);
-    cli_add_list(body, "remove_members", &given.members.less);
+    cli_add_list(body, "add_members", &given.members.added);
+    cli_add_list(body, "remove_members", &given.members.removed);
     cli_add_list(body, "outside", &given.outside.all);
     return cli_add_grants(body, "bindings", &given.grants.all);
 }
@@ -41,18 +36,18 @@ static int prepare_group(struct setting_call *call)
         losses_of_gates(call->args, &call->change);
         return CLI_OK;
     }
-    if (given.members.less.n + given.grants.less.n + given.outside.less.n == 0) {
+    if (given.members.removed.n + given.grants.removed.n + given.outside.removed.n == 0) {
         call->change.question = NULL;
     }
     losses_of_lists(call);
-    code = cli_grants_edit(body, call->current, &given.grants.more, &given.grants.less);
-    if (code != CLI_OK || given.outside.more.n + given.outside.less.n == 0) {
+    code = cli_grants_edit(body, call->current, &given.grants.added, &given.grants.removed);
+    if (code != CLI_OK || given.outside.added.n + given.outside.removed.n == 0) {
         return code;
     }
     outside = json_array();
     json_array_extend(outside, json_object_get(call->current, "outside"));
     json_object_set_new(body, "outside", outside);
-    return edit_list(outside, &given.outside.more, &given.outside.less);
+    return edit_list_apply(outside, &given.outside);
 }
 
 static void print_group(const json_t *group)
@@ -91,12 +86,10 @@ static const char create_usage[] =
 #define CREATE_OPTIONS                                                                             \
     CLI_OPTION("--member", given.members.all), CLI_OPTION("--grant", given.grants.all),            \
         CLI_OPTION("--directory", given.outside.all), CLI_OPTION("--claim", given.outside.all)
-#define MEMBER_OPTIONS                                                                             \
-    CLI_OPTION("--add-member", given.members.more),                                                \
-        CLI_OPTION("--remove-member", given.members.less)
 
 static const struct cli_option create_options[] = {CREATE_OPTIONS, {0}};
-static const struct cli_option put_options[] = {CREATE_OPTIONS, MEMBER_OPTIONS, {0}};
+static const struct cli_option put_options[] = {
+    CREATE_OPTIONS, EDIT_LIST_OPTIONS("member", given.members), {0}};
 
 static const char update_usage[] =
     "Usage: caisson group update NAME [OPTIONS]\n"
@@ -116,20 +109,12 @@ static const char update_usage[] =
     "  caisson group update web --add-member carol --remove-member bob\n";
 
 static const struct cli_option update_options[] = {
-    MEMBER_OPTIONS,
-    CLI_OPTION("--add-grant", given.grants.more),
-    CLI_OPTION("--remove-grant", given.grants.less),
-    CLI_OPTION("--add-directory", given.outside.more),
-    CLI_OPTION("--remove-directory", given.outside.less),
-    CLI_OPTION("--add-claim", given.outside.more),
-    CLI_OPTION("--remove-claim", given.outside.less),
+    EDIT_LIST_OPTIONS("member", given.members),
+    EDIT_LIST_OPTIONS("grant", given.grants),
+    EDIT_LIST_OPTIONS("directory", given.outside),
+    EDIT_LIST_OPTIONS("claim", given.outside),
     {0},
 };
-
-static int run_update(const struct cli_args *args)
-{
-    return edit_update(args, update_options);
-}
 
 /* Those of a directory or an issuer are known only after their logins. */
 static void members_cell(struct cli_table *table, const json_t *group)
@@ -190,7 +175,7 @@ const struct cli_command cli_group_commands[] = {
     {"group create", CLI_NEW, "create a group of users who share rights", create_usage,
      CLI_SETTING(create, group_setting, ONE_GROUP, create_options)},
     {"group update", CLI_NEW, "add or remove members and grants", update_usage,
-     CLI_ACTION(run_update, ONE_GROUP, update_options, .changes = true, .setting = &group_setting)},
+     CLI_SETTING(update, group_setting, ONE_GROUP, update_options)},
     {"group delete", CLI_NEW, "delete a group; its members stay",
      "Usage: caisson group delete NAME\n"
      "\n"

@@ -1,8 +1,8 @@
 #include "base/json.h"
-#include "cli/access/edit.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
@@ -24,43 +24,39 @@ static struct {
 } given;
 
 /* The server keeps the secrets. */
-static const struct edit_field fields[] = {
-    {"url", &given.url},
-    {"preset", &given.preset},
-    {"client_id", &given.client_id},
-    {"client_auth", &given.client_auth},
-    {"device_client_id", &given.device_id},
-    {"name_claim", &given.name_claim},
-    {"groups_claim", &given.groups_claim},
-    {"recheck", &given.recheck},
-    {"lapse", &given.lapse},
-    {"audience", &given.audience},
-    {"ca"},
-    {"jwks"},
-    {"certificate_ca"},
+static const struct edit_member members[] = {
+    {"url", "url", &given.url},
+    {"preset", "preset", &given.preset},
+    {"client-id", "client_id", &given.client_id},
+    {"client-auth", "client_auth", &given.client_auth},
+    {"device-client-id", "device_client_id", &given.device_id},
+    {"name-claim", "name_claim", &given.name_claim},
+    {"groups-claim", "groups_claim", &given.groups_claim},
+    {"recheck", "recheck", &given.recheck},
+    {"lapse", "lapse", &given.lapse},
+    {"audience", "audience", &given.audience},
+    {"issuer-ca-file", "ca", &given.ca_file, EDIT_FILE},
+    {"jwks-file", "jwks", &given.keys_file, EDIT_FILE},
+    {"certificate-ca-file", "certificate_ca", &given.authority_file, EDIT_FILE},
     {0},
 };
 
 /* --- the setting ------------------------------------------------------------------------------ */
 
-static bool add_keys(json_t *body, const char *key, const char *path)
-{
-    return json_object_set_new(body, key, cli_read_yaml(path)) == 0;
-}
-
 static int read_issuer(const struct setting_call *call, json_t *body)
 {
     int unreadable = call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED;
 
-    edit_add_fields(body, fields);
     if ((given.secret_file != NULL && !cli_add_secret(body, "client_secret", given.secret_file)) ||
         (given.device_secret_file != NULL &&
          !cli_add_secret(body, "device_client_secret", given.device_secret_file)) ||
-        !edit_add_file(call, body, "jwks", given.keys_file, add_keys)) {
+        (given.keys_file != NULL &&
+         json_object_set_new(body, "jwks", cli_read_yaml(given.keys_file)) != 0)) {
         return unreadable;
     }
-    return edit_add_file(call, body, "ca", given.ca_file, cli_add_pem) &&
-                   edit_add_file(call, body, "certificate_ca", given.authority_file, cli_add_pem)
+    return (given.ca_file == NULL || cli_add_pem(body, "ca", given.ca_file)) &&
+                   (given.authority_file == NULL ||
+                    cli_add_pem(body, "certificate_ca", given.authority_file))
                ? CLI_OK
                : CLI_USAGE;
 }
@@ -76,25 +72,24 @@ static void print_count(const json_t *issuer)
 
 static int prepare_issuer(struct setting_call *call)
 {
-    bool moves = given.url != NULL && strcmp(given.url, cli_text(call->current, "url")) != 0;
+    bool moves = call->verb == SETTING_UPDATE && given.url != NULL &&
+                 strcmp(given.url, cli_text(call->current, "url")) != 0;
 
     if (call->verb == SETTING_PUT && !cli_is_quiet()) {
         call->change.print = print_count;
-    }
-    if (call->verb != SETTING_UPDATE) {
-        return CLI_OK;
     }
     if (moves && given.secret_file == NULL &&
         json_is_true(json_object_get(call->current, "has_secret"))) {
         return cli_fail(CLI_USAGE, "a stored secret is never sent to another URL: give "
                                    "--client-secret-file, too");
     }
-    if (moves && given.keys_file == NULL && json_object_get(call->current, "jwks") != NULL) {
-        return cli_fail(CLI_USAGE, "the stored keys belong to the old URL: give --jwks-file, too "
-                                   "('' to fetch them)");
+    if (moves && given.keys_file == NULL && !edit_unsets("jwks-file") &&
+        json_object_get(call->current, "jwks") != NULL) {
+        return cli_fail(CLI_USAGE, "the stored keys belong to the old URL: give --jwks-file, too, "
+                                   "or --unset jwks-file to fetch them");
     }
-    edit_keep_fields(call->change.call.body, call->current, fields);
-    return CLI_OK;
+    edit_keep_members(call, members);
+    return edit_apply(call, members);
 }
 
 static void own_cell(struct cli_table *table, const json_t *value)
@@ -171,30 +166,29 @@ static const char create_usage[] =
     "  caisson issuer create mesh --certificate-ca-file mesh-ca.pem\n";
 
 static const char update_usage[] =
-    "Usage: caisson issuer update NAME [OPTIONS]\n\n" OPTIONS_HELP "\n"
-    "Changes only what is named; the secrets stay. The value '' removes a setting.\n"
+    "Usage: caisson issuer update NAME [OPTIONS]\n\n" OPTIONS_HELP
+    "  --unset NAME                return an option to its default: --unset recheck\n"
+    "\n"
+    "Changes only what is named; the secrets stay.\n"
     "\n"
     "Example:\n"
-    "  caisson issuer update okta --recheck 15m --groups-claim ''\n";
+    "  caisson issuer update okta --recheck 15m --unset groups-claim\n";
 
-static const struct cli_option options[] = {
-    CLI_OPTION("--url", given.url),
-    CLI_OPTION("--preset", given.preset),
-    CLI_OPTION("--client-id", given.client_id),
-    CLI_OPTION("--client-secret-file", given.secret_file),
-    CLI_OPTION("--client-auth", given.client_auth),
-    CLI_OPTION("--device-client-id", given.device_id),
-    CLI_OPTION("--device-client-secret-file", given.device_secret_file),
-    CLI_OPTION("--name-claim", given.name_claim),
-    CLI_OPTION("--groups-claim", given.groups_claim),
-    CLI_OPTION("--recheck", given.recheck),
-    CLI_OPTION("--lapse", given.lapse),
-    CLI_OPTION("--audience", given.audience),
-    CLI_OPTION("--jwks-file", given.keys_file),
-    CLI_OPTION("--issuer-ca-file", given.ca_file),
-    CLI_OPTION("--certificate-ca-file", given.authority_file),
-    {0},
-};
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--url", given.url), CLI_OPTION("--preset", given.preset),                          \
+        CLI_OPTION("--client-id", given.client_id),                                                \
+        CLI_OPTION("--client-secret-file", given.secret_file),                                     \
+        CLI_OPTION("--client-auth", given.client_auth),                                            \
+        CLI_OPTION("--device-client-id", given.device_id),                                         \
+        CLI_OPTION("--device-client-secret-file", given.device_secret_file),                       \
+        CLI_OPTION("--name-claim", given.name_claim),                                              \
+        CLI_OPTION("--groups-claim", given.groups_claim), CLI_OPTION("--recheck", given.recheck),  \
+        CLI_OPTION("--lapse", given.lapse), CLI_OPTION("--audience", given.audience),              \
+        CLI_OPTION("--jwks-file", given.keys_file), CLI_OPTION("--issuer-ca-file", given.ca_file), \
+        CLI_OPTION("--certificate-ca-file", given.authority_file)
+
+static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
 
 /* The issuer is stored either way; fail if its keys could not be fetched. code: of the change. */
 static int check_keys(const struct cli_args *args, int code)
@@ -232,7 +226,7 @@ static int run_create(const struct cli_args *args)
 
 static int run_update(const struct cli_args *args)
 {
-    return check_keys(args, edit_update(args, options));
+    return check_keys(args, cli_setting_update(args));
 }
 
 static int run_put(const struct cli_args *args)
@@ -294,7 +288,7 @@ const struct cli_command cli_issuer_commands[] = {
     {"issuer create", CLI_NEW, "accept tokens or certificates of an issuer", create_usage,
      CHANGE(run_create, options)},
     {"issuer update", CLI_NEW, "change settings of an issuer", update_usage,
-     CHANGE(run_update, options)},
+     CHANGE(run_update, update_options)},
     {"issuer delete", CLI_NEW, "delete an issuer, whose tokens are then refused",
      "Usage: caisson issuer delete NAME\n"
      "\n"

@@ -3,26 +3,18 @@
 #include "cli/access/grants.h"
 #include "cli/answers.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/report.h"
-
-void losses_warn(struct cli_change *change, const char *sentence)
-{
-    if (change->warnings == NULL) {
-        change->warnings = json_array();
-    }
-    json_array_append_new(change->warnings, json_string(sentence));
-}
 
 void losses_of_gates(const struct cli_args *args, struct cli_change *change)
 {
-    json_t *warnings = args->spelling != CLI_NEW && !args->is_dry_run
-                           ? cli_foresee_warnings(args->client, &change->call)
-                           : NULL;
+    if (args->spelling != CLI_NEW && !args->is_dry_run) {
+        json_t *warnings = cli_foresee_warnings(args->client, &change->call);
 
-    for (size_t i = 0; i < json_array_size(warnings); i++) {
-        losses_warn(change, json_string_value(json_array_get(warnings, i)));
+        change->warnings = change->warnings != NULL ? change->warnings : json_array();
+        (void)json_array_extend(change->warnings, warnings);
+        json_decref(warnings);
     }
-    json_decref(warnings);
 }
 
 /* The texts of before that after lacks; none if after is NULL. */
@@ -52,10 +44,10 @@ static bool warn_of(struct setting_call *call, const char *what, json_t *lost)
 
     if (n > 0) {
         cli_join(lost, " ", texts, sizeof texts);
-        losses_warn(&call->change,
-                    CLI_TEXT_OF("the %s %s loses %zu %s%s: %s (`caisson %s update` adds without "
-                                "replacing)",
-                                noun, call->name, n, what, cli_plural((int64_t)n), texts, noun));
+        edit_warn(call,
+                  "the %s %s loses %zu %s%s: %s (`caisson %s update` adds without "
+                  "replacing)",
+                  noun, call->name, n, what, cli_plural((int64_t)n), texts, noun);
     }
     json_decref(lost);
     return n > 0;

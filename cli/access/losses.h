@@ -6,8 +6,6 @@
 
 /* Warnings of what a change of accounts or rights takes away. */
 
-/* Add a sentence to the change's warnings. */
-void losses_warn(struct cli_change *change, const char *sentence);
 /* Warn of the gates and votes that could no longer pass. The server's dry run names them, which
  * cli_change() makes only for new spellings; this makes it for released ones, and says nothing if
  * the server has none. */

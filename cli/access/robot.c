@@ -1,4 +1,3 @@
-#include "cli/access/edit.h"
 #include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/answers.h"
@@ -141,11 +140,6 @@ static const struct cli_option update_options[] = {
     {0},
 };
 
-static int run_update(const struct cli_args *args)
-{
-    return edit_update(args, update_options);
-}
-
 static const char rotate_usage[] =
     "Usage: caisson robot rotate NAME [OPTIONS]\n"
     "\n"
@@ -227,7 +221,7 @@ const struct cli_command cli_robot_commands[] = {
     {"robot create", CLI_NEW, "create an account for a program, with a key", create_usage,
      CHANGE(run_create, create_options)},
     {"robot update", CLI_NEW, "change the rights or the person of a robot", update_usage,
-     CHANGE(run_update, update_options)},
+     CHANGE(cli_setting_update, update_options)},
     {"robot delete", CLI_NEW, "delete a robot; its keys end at once",
      "Usage: caisson robot delete NAME\n"
      "\n"

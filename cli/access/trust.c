@@ -1,11 +1,11 @@
 #include "base/bytes.h"
 #include "base/json.h"
-#include "cli/access/edit.h"
 #include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
@@ -26,13 +26,13 @@ static struct {
     const char *issuer, *person, *person_claim, *life;
 } given;
 
-static const struct edit_field fields[] = {
-    {"issuer", &given.issuer},
-    {"expires", &given.life},
-    {"person", &given.person},
-    {"person_claim", &given.person_claim},
-    {"bindings"},
-    {"deny"},
+static const struct edit_member members[] = {
+    {"issuer", "issuer", &given.issuer, .is_fixed = true},
+    {"for", "expires", &given.life},
+    {"person", "person", &given.person},
+    {"person-claim", "person_claim", &given.person_claim},
+    {.key = "bindings"},
+    {.key = "deny"},
     {0},
 };
 
@@ -67,7 +67,6 @@ static json_t *read_claims(const struct cli_list *list)
 static int read_rule(const struct setting_call *call, json_t *body)
 {
     (void)call;
-    edit_add_fields(body, fields);
     return json_object_set_new(body, "claims", read_claims(&given.claims)) == 0
                ? cli_add_grants(body, "bindings", &given.grants)
                : CLI_USAGE;
@@ -99,12 +98,13 @@ static int prepare_rule(struct setting_call *call)
         return CLI_OK;
     }
     change->question = given.less.n > 0 ? change->question : NULL;
+    edit_keep_members(call, members);
+    code = edit_apply(call, members);
     if (call->verb != SETTING_UPDATE) {
         losses_of_lists(call);
-        return CLI_OK;
+        return code;
     }
-    edit_keep_fields(change->call.body, call->current, fields);
-    code = keep_claims(change->call.body, call->current);
+    code = code != CLI_OK ? code : keep_claims(change->call.body, call->current);
     return code != CLI_OK
                ? code
                : cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
@@ -211,11 +211,12 @@ static const char update_usage[] =
     "  --for DURATION        how long the keys of jobs are valid\n"
     "  --person USER         the responsible user\n"
     "  --person-claim K      the claim with the id of whoever started the job\n"
+    "  --unset NAME          return an option to its default: --unset person\n"
     "\n"
-    "Changes only what is named. The value '' removes a setting.\n"
+    "Changes only what is named.\n"
     "\n"
     "Example:\n"
-    "  caisson trust update web-ci --add-claim 'ref=refs/tags/*' --person ''\n";
+    "  caisson trust update web-ci --add-claim 'ref=refs/tags/*' --unset person\n";
 
 static const struct cli_option update_options[] = {
     RULE_OPTIONS,
@@ -224,13 +225,9 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--add-grant", given.more),
     CLI_OPTION("--remove-grant", given.less),
     CLI_OPTION("--for", given.life),
+    EDIT_UNSET_OPTION,
     {0},
 };
-
-static int run_update(const struct cli_args *args)
-{
-    return edit_update(args, update_options);
-}
 
 /* --- list ------------------------------------------------------------------------------------- */
 
@@ -371,7 +368,7 @@ const struct cli_command cli_trust_commands[] = {
     {"trust create", CLI_NEW, "let jobs log in with their own tokens", create_usage,
      CHANGE(run_create, create_options)},
     {"trust update", CLI_NEW, "change the claims or rights of a rule", update_usage,
-     CHANGE(run_update, update_options)},
+     CHANGE(cli_setting_update, update_options)},
     {"trust delete", CLI_NEW, "delete a rule; the keys of its jobs end at once",
      "Usage: caisson trust delete NAME\n"
      "\n"

@@ -1,5 +1,4 @@
 #include "base/memory.h"
-#include "cli/access/edit.h"
 #include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/access/password.h"
@@ -7,6 +6,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
@@ -87,7 +87,6 @@ static int read_user(const struct setting_call *call, json_t *body)
 {
     int code = cli_add_grants(body, "bindings", &given.grants);
 
-    cli_add_text(body, "person", given.person);
     if (code == CLI_OK &&
         (call->verb == SETTING_CREATE || given.asks_password || given.password_file != NULL)) {
         code = add_password(call->args, body);
@@ -97,21 +96,29 @@ static int read_user(const struct setting_call *call, json_t *body)
 
 static int prepare_user(struct setting_call *call)
 {
+    static const struct edit_member members[] = {{"person", "person", &given.person}, {0}};
     const json_t *sources = json_object_get(call->current, "sources");
     struct cli_change *change = &call->change;
     char names[256];
 
     cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
     if (call->verb != SETTING_DELETE) {
+        int code = edit_apply(call, members);
+
+        /* The server keeps what a request leaves out. */
+        cli_add_text(change->call.body, "person", edit_unsets("person") ? "" : NULL);
         change->question = given.less.n > 0 ? change->question : NULL;
         losses_of_lists(call);
-        return cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
+        return code != CLI_OK
+                   ? code
+                   : cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
     }
     if (json_array_size(sources) > 0) {
         cli_join(sources, " or ", names, sizeof names);
-        losses_warn(change, CLI_TEXT_OF("as long as %s admits %s, the next login makes the account "
-                                        "anew: disable the person there",
-                                        names, call->name));
+        edit_warn(call,
+                  "as long as %s admits %s, the next login makes the account "
+                  "anew: disable the person there",
+                  names, call->name);
     }
     losses_of_gates(call->args, change);
     return CLI_OK;
@@ -238,7 +245,8 @@ static const char update_usage[] =
     "  --remove-grant GRANT      take these actions from the grant of this pattern\n"
     "  --password                ask for a new password\n"
     "  --new-password-file FILE  take it from a file ('-': standard input)\n"
-    "  --person NAME             the owner of the account; '' for no other\n"
+    "  --person NAME             the owner of the account\n"
+    "  --unset NAME              with person: it has no other owner\n"
     "\n"
     "Changes only what is named. Everybody may change their own password; all else\n"
     "takes an administrator.\n"
@@ -253,6 +261,7 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--password", given.asks_password),
     CLI_OPTION("--new-password-file", given.password_file),
     CLI_OPTION("--person", given.person),
+    EDIT_UNSET_OPTION,
     {0},
 };
 
@@ -283,9 +292,8 @@ static int run_update(const struct cli_args *args)
     if (cli_account_check(args) != CLI_OK) {
         return CLI_USAGE;
     }
-    return n_password > 0 && n_password == edit_count_given(update_options)
-               ? update_password(args)
-               : edit_update(args, update_options);
+    return n_password > 0 && n_password == args->n_options ? update_password(args)
+                                                           : cli_setting_update(args);
 }
 
 static int run_passwd(const struct cli_args *args)

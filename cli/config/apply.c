@@ -62,21 +62,17 @@ static const char *place_of(const struct config_files *files, const char *messag
     return NULL;
 }
 
-/* The server knows neither the files nor their words. */
+/* The server does not know the files. */
 static void explain_refusal(const struct applying *applying, const json_t *answer)
 {
     json_t *error = json_array_get(json_object_get(answer, "errors"), 0);
     const char *place = error != NULL ? place_of(&applying->files, cli_text(error, "message"))
                                       : NULL;
-    struct reason sentence;
 
     if (place != NULL) {
-        (void)fail(&sentence, ERROR_INVALID, "%s", cli_text(error, "message"));
-        if (applying->files.has_new_form) {
-            form_reword(&sentence);
-        }
-        json_object_set_new(error, "message",
-                            json_string_nocheck(CLI_TEXT_OF("%s: %s", place, sentence.text)));
+        json_object_set_new(
+            error, "message",
+            json_string_nocheck(CLI_TEXT_OF("%s: %s", place, cli_text(error, "message"))));
     }
 }
 
@@ -179,16 +175,6 @@ int config_diff(const struct cli_args *args, const struct config_choice *choice)
 }
 
 /* --- applying --------------------------------------------------------------------------------- */
-
-static void print_warnings(const struct applying *applying)
-{
-    (void)fflush(stdout);
-    for (size_t i = 0; i < json_array_size(applying->warnings); i++) {
-        const char *warning = json_string_value(json_array_get(applying->warnings, i));
-
-        cli_note("%s", warning != NULL ? warning : "?");
-    }
-}
 
 /* A new refusal takes rights away, too. */
 static bool adds_refusal(const json_t *changes)
@@ -334,7 +320,7 @@ static int make_changes(struct applying *applying)
     if (asks || (!cli_wants_data() && !cli_is_quiet())) {
         cli_difference_print(asks ? stderr : stdout, applying->changes);
     }
-    print_warnings(applying);
+    cli_print_warnings(applying->warnings);
     if (n == 0 || args->is_dry_run) {
         return report(applying, applying->plan);
     }

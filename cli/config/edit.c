@@ -54,6 +54,7 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
                    ? json_boolean(is_yes)
                    : NULL;
     case EDIT_TEXT:
+    case EDIT_FILE:
         break;
     }
     (void)fail(why, ERROR_INVALID, "it is not UTF-8");
@@ -88,35 +89,40 @@ static size_t index_of(const json_t *list, const char *text)
     return i;
 }
 
-static int add_items(json_t *list, const struct cli_list *items, const char *option)
+static int add_items(json_t *list, const struct cli_list *items)
 {
     for (size_t i = 0; i < items->n; i++) {
         if (index_of(list, items->items[i]) == json_array_size(list) &&
             json_array_append_new(list, json_string(items->items[i])) != 0) {
-            return cli_fail(CLI_USAGE, "--%s: it is not UTF-8", option);
+            return cli_fail(CLI_USAGE, "%s is not UTF-8", items->items[i]);
         }
     }
     return CLI_OK;
 }
 
-static int set_list(json_t *place, const struct edit_member *member)
+int edit_list_apply(json_t *list, const struct edit_list *given)
 {
-    const struct edit_list *given = member->list;
-    json_t *list = json_object_get(place, member->key);
     int code;
 
-    if (given->all.n > 0 || !json_is_array(list)) {
-        list = json_array();
-        json_object_set_new(place, member->key, list);
+    if (given->all.n > 0) {
+        (void)json_array_clear(list);
     }
-    code = add_items(list, &given->all, member->option);
+    code = add_items(list, &given->all);
     for (size_t i = 0; i < given->removed.n && code == CLI_OK; i++) {
         if (json_array_remove(list, index_of(list, given->removed.items[i])) != 0) {
-            code = cli_fail(CLI_USAGE, "--remove-%s: '%s' is not in the list", member->option,
+            code = cli_fail(CLI_FAILED, "cannot remove %s: it is not in the list",
                             given->removed.items[i]);
         }
     }
-    return code != CLI_OK ? code : add_items(list, &given->added, member->option);
+    return code != CLI_OK ? code : add_items(list, &given->added);
+}
+
+static int set_list(json_t *place, const struct edit_member *member)
+{
+    if (!json_is_array(json_object_get(place, member->key))) {
+        json_object_set_new(place, member->key, json_array());
+    }
+    return edit_list_apply(json_object_get(place, member->key), member->list);
 }
 
 /* --- all options ------------------------------------------------------------------------------ */
@@ -127,20 +133,38 @@ static bool is_given(const struct edit_member *member)
 
     return list != NULL           ? list->all.n + list->added.n + list->removed.n > 0
            : member->flag != NULL ? *member->flag
-                                  : *member->value != NULL;
+                                  : member->value != NULL && *member->value != NULL;
+}
+
+static bool can_unset(const struct edit_member *member)
+{
+    return member->option != NULL && !member->is_needed && !member->is_fixed;
+}
+
+bool edit_unsets(const char *option)
+{
+    for (size_t i = 0; i < edit_unset.n; i++) {
+        if (strcmp(edit_unset.items[i], option) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int unset(json_t *body, const struct edit_member *members, const char *option)
 {
     char names[SENTENCE_MAX] = "";
 
-    for (const struct edit_member *member = members; member->option != NULL; member++) {
+    for (const struct edit_member *member = members; member->key != NULL; member++) {
         size_t used = strlen(names);
 
-        if (member->is_needed || member->is_fixed) {
+        if (!can_unset(member)) {
             continue;
         }
         if (strcmp(member->option, option) == 0) {
+            if (member->list == NULL && is_given(member)) {
+                return cli_fail(CLI_USAGE, "give --%s or --unset %s, not both", option, option);
+            }
             json_object_del(place_of(body, member), member->key);
             return CLI_OK;
         }
@@ -158,28 +182,53 @@ json_t *edit_keep(struct setting_call *call)
     return call->change.call.body;
 }
 
+void edit_keep_members(struct setting_call *call, const struct edit_member *members)
+{
+    json_t *body = call->change.call.body;
+
+    for (; call->verb == SETTING_UPDATE && members->key != NULL; members++) {
+        const json_t *value = json_object_get(call->current, members->key);
+        bool is_blank = json_is_null(value) ||
+                        (json_is_string(value) && json_string_length(value) == 0);
+
+        if (!is_blank && json_object_get(body, members->key) == NULL) {
+            json_object_set_new(body, members->key, json_deep_copy(value));
+        }
+    }
+}
+
+static int set_member(struct setting_call *call, const struct edit_member *member)
+{
+    json_t *place = place_of(call->change.call.body, member);
+
+    /* In a script, that is more likely a variable without a value than a wish. */
+    if (call->verb == SETTING_UPDATE && can_unset(member) && member->value != NULL &&
+        **member->value == '\0') {
+        return cli_fail(CLI_USAGE, "--%s is empty; to remove the setting, say --unset %s",
+                        member->option, member->option);
+    }
+    if (member->list != NULL) {
+        return set_list(place, member);
+    }
+    return member->type == EDIT_FILE ? CLI_OK : set_value(place, member);
+}
+
 int edit_apply(struct setting_call *call, const struct edit_member *members)
 {
-    const char *noun = call->args->setting->noun;
-    json_t *body = call->change.call.body;
-    bool names_any = edit_unset.n > 0;
     int code = CLI_OK;
 
     for (size_t i = 0; i < edit_unset.n && code == CLI_OK; i++) {
-        code = unset(body, members, edit_unset.items[i]);
+        code = unset(call->change.call.body, members, edit_unset.items[i]);
     }
-    for (const struct edit_member *one = members; one->option != NULL && code == CLI_OK; one++) {
+    for (const struct edit_member *one = members; one->key != NULL && code == CLI_OK; one++) {
         if (is_given(one)) {
-            names_any = true;
-            code = (one->list != NULL ? set_list : set_value)(place_of(body, one), one);
+            code = set_member(call, one);
         } else if (one->is_needed && call->verb == SETTING_CREATE) {
             code = cli_fail(CLI_USAGE, "--%s is needed: see `caisson %s create --help`",
-                            one->option, noun);
+                            one->option, call->args->setting->noun);
         }
     }
-    return code == CLI_OK && !names_any && call->verb == SETTING_UPDATE
-               ? cli_fail(CLI_USAGE, "name what to change: see `caisson %s update --help`", noun)
-               : code;
+    return code;
 }
 
 /* --- the request ------------------------------------------------------------------------------ */

@@ -32,10 +32,11 @@ enum edit_type {
     EDIT_NUMBER, /* Whole, and not negative. */
     EDIT_SIZE,
     EDIT_YES_NO,
+    EDIT_FILE, /* The `read` step has put its content into the body: a pipe is read only once. */
 };
 
-/* A member of the body, and the variable of its option: one of value, flag and list. Tables end
- * with a row of zeros. */
+/* A member of the body, and the variable of its option: one of value, flag and list. Without an
+ * option, it is only kept. Tables end with a row of zeros. */
 struct edit_member {
     const char *option; /* Without its dashes. */
     const char *key;
@@ -50,9 +51,16 @@ struct edit_member {
 
 /* Copy the present settings, if there are any, into the body, and return that. */
 json_t *edit_keep(struct setting_call *call);
-/* Change the body as the options say. CLI_USAGE after a message: also for an `update` that names
- * nothing, and for removing what is not in a list. */
+/* In its place, if the API shows more than it takes: for `update`, copy only the members that the
+ * table has and the body lacks. */
+void edit_keep_members(struct setting_call *call, const struct edit_member *members);
+/* Change the body as the options say. Returns CLI_OK, or an exit code after a message, also for
+ * removing what is not in a list. */
 int edit_apply(struct setting_call *call, const struct edit_member *members) MUST_USE;
+/* The same for one list of texts, which is changed in place. */
+int edit_list_apply(json_t *list, const struct edit_list *given) MUST_USE;
+/* Does --unset name this option? */
+bool edit_unsets(const char *option);
 
 /* --- the request ------------------------------------------------------------------------------ */
 

@@ -126,6 +126,17 @@ static bool sets_lifetime(const json_t *change)
     return false;
 }
 
+/* Copies above the new number are deleted. What a new pattern had before is not known here. */
+static bool may_lower_copies(const json_t *change)
+{
+    int64_t usual = is(change, "remotes", "change") ? 2 : 3;
+
+    return is(change, "copies", "add") ||
+           (strcmp(cli_text(change, "action"), "change") == 0 &&
+            json_member_int(json_object_get(change, "after"), "copies", usual) <
+                json_member_int(json_object_get(change, "before"), "copies", usual));
+}
+
 bool config_effects_on_content(const struct cli_client *client, const json_t *settings,
                                const json_t *plan, json_t *sentences)
 {
@@ -143,7 +154,8 @@ bool config_effects_on_content(const struct cli_client *client, const json_t *se
             describe_cache(client, cli_text(change, "name"), sentences);
         }
         /* Other limits of a cache may evict images. */
-        destroys = destroys || sets_lifetime(change) || is(change, "caches", "change") ||
+        destroys = destroys || sets_lifetime(change) || may_lower_copies(change) ||
+                   is(change, "leases", "change") || is(change, "caches", "change") ||
                    (is(change, "remotes", "change") &&
                     json_object_size(json_object_get(after, "keep")) > 0);
     }

@@ -119,26 +119,42 @@ int config_export_lists(const char *folder, const json_t *settings,
 
 /* --- documents -------------------------------------------------------------------------------- */
 
-static int remove_file(const char *folder, const char *name)
+static int remove_file(const char *path)
 {
-    const char *path = CLI_PATH("%s/%s", folder, name);
-
     return unlink(path) == 0 || errno == ENOENT
                ? CLI_OK
                : cli_fail(CLI_FAILED, "cannot remove %s: %m", path);
 }
 
-static bool was_exported(const char *path)
+/* list: also as the file of that list, as earlier versions wrote it; NULL: no. */
+static bool was_exported(const char *path, const char *list)
 {
     FILE *file = fopen(path, "re");
-    char line[sizeof FOR_EDITORS];
-    bool was = file != NULL && fgets(line, sizeof line, file) != NULL &&
-               strcmp(line, FOR_EDITORS) == 0;
+    char line[256] = "";
 
-    if (file != NULL) {
-        (void)fclose(file);
+    if (file == NULL) {
+        return false;
     }
-    return was;
+    while (fgets(line, sizeof line, file) != NULL && line[0] == '#' &&
+           strcmp(line, FOR_EDITORS) != 0 && list != NULL) {
+    }
+    (void)fclose(file);
+    return strcmp(line, FOR_EDITORS) == 0 ||
+           (list != NULL && strncmp(line, CLI_PATH("%s:", list), strlen(list) + 1) == 0);
+}
+
+/* Remove STEM.yaml, which would bring deleted settings back, unless it is somebody's own. */
+static int remove_export(const char *folder, const char *stem)
+{
+    const char *path = CLI_PATH("%s/%s.yaml", folder, stem);
+
+    if (was_exported(path, stem)) {
+        return remove_file(path);
+    }
+    if (access(path, F_OK) == 0) {
+        cli_note("%s stays as it is: no export wrote it", path);
+    }
+    return CLI_OK;
 }
 
 /* The file of a deleted pipeline would bring it back. */
@@ -159,9 +175,9 @@ static int remove_old_pipelines(const char *folder, const json_t *documents)
 
         if (code == CLI_OK && strncmp(name, PIPELINE_FILE, strlen(PIPELINE_FILE)) == 0 &&
             json_object_get(current, name) == NULL) {
-            if (was_exported(CLI_PATH("%s/%s", folder, name))) {
+            if (was_exported(CLI_PATH("%s/%s", folder, name), NULL)) {
                 cli_note("%s/%s is removed: the cluster has no such pipeline", folder, name);
-                code = remove_file(folder, name);
+                code = remove_file(CLI_PATH("%s/%s", folder, name));
             }
         }
         free(items[i]);
@@ -189,11 +205,11 @@ static int write_kind(const char *folder, const struct form_kind *kind, const js
     } else if (json_array_size(documents) > 0) {
         code = write_file(folder, name, CLI_PATH(FOR_EDITORS "%s", note_of(kind->list)), documents);
     } else {
-        code = remove_file(folder, name);
+        code = remove_export(folder, file_of(kind));
     }
     for (const struct form_kind *part = kind; part->noun != NULL && code == CLI_OK; part++) {
         if (strcmp(part->noun, kind->noun) == 0 && file_of(part) != part->list) {
-            code = remove_file(folder, CLI_PATH("%s.yaml", part->list));
+            code = remove_export(folder, part->list);
         }
     }
     json_decref(documents);

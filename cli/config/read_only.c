@@ -52,7 +52,8 @@ static int run_list(const struct cli_args *args)
 
 static int prepare(struct setting_call *call)
 {
-    static const struct edit_member members[] = {{"reason", "text", &given.reason}, {0}};
+    static const struct edit_member members[] = {
+        {"reason", "text", &given.reason, .is_fixed = true}, {0}};
     int code = edit_by_pattern(call);
 
     if (code != CLI_OK || call->verb == SETTING_DELETE) {

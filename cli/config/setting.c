@@ -188,7 +188,10 @@ int cli_setting_create(const struct cli_args *args)
 
 int cli_setting_update(const struct cli_args *args)
 {
-    return cli_setting_change(args, SETTING_UPDATE, name_of(args), NULL);
+    return args->n_options > 0
+               ? cli_setting_change(args, SETTING_UPDATE, name_of(args), NULL)
+               : cli_fail(CLI_USAGE, "name what to change: see `caisson %s update --help`",
+                          args->setting->noun);
 }
 
 int cli_setting_delete(const struct cli_args *args)

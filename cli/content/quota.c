@@ -92,11 +92,7 @@ static int prepare(struct setting_call *call)
     if (code != CLI_OK || call->verb == SETTING_DELETE) {
         return code;
     }
-    for (size_t i = 0; call->verb == SETTING_UPDATE && members[i].key != NULL; i++) {
-        if (json_is_integer(json_object_get(current, members[i].key))) {
-            json_object_set(body, members[i].key, json_object_get(current, members[i].key));
-        }
-    }
+    edit_keep_members(call, members);
     code = edit_apply(call, members);
     if (code == CLI_OK && json_object_get(body, "max_bytes") == NULL &&
         json_object_get(body, "max_tags") == NULL) {

@@ -229,9 +229,9 @@ static bool set_other(json_t *body, const char *assignment)
 
 /* If the upstream changes to another registry, drop the old login and the hosts that may receive
  * it. */
-static void forget_login(json_t *body)
+static void forget_login(json_t *body, const char *new_preset)
 {
-    const struct preset *preset = given.preset != NULL ? preset_find(given.preset) : NULL;
+    const struct preset *preset = new_preset != NULL ? preset_find(new_preset) : NULL;
     const char *upstream = given.upstream != NULL ? given.upstream
                            : preset != NULL       ? preset->upstream
                                                   : NULL;
@@ -242,25 +242,25 @@ static void forget_login(json_t *body)
         return;
     }
     if (given.credentials == NULL) {
-        fprintf(stderr,
-                "caisson: %s does not get the login %s, which is for another registry: name its "
-                "own with --credentials\n",
-                upstream, cli_text(body, "credentials"));
+        cli_note("%s does not get the login %s, which is for another registry: name its "
+                 "own with --credentials",
+                 upstream, cli_text(body, "credentials"));
     }
     json_object_del(body, "credentials");
     json_object_del(body, "auth_hosts");
 }
 
-static void forget_registry(json_t *body)
+/* new_preset: one that names the registry, too; NULL: none. */
+static void forget_registry(json_t *body, const char *new_preset)
 {
-    forget_login(body);
+    forget_login(body, new_preset);
     /* A preset and its hosts belong to one registry. */
     if ((given.upstream != NULL && strcmp(given.upstream, cli_text(body, "upstream")) != 0) ||
-        given.preset != NULL) {
+        new_preset != NULL) {
         json_object_del(body, "preset");
         json_object_del(body, "serves");
     }
-    if (given.preset != NULL && given.upstream == NULL) {
+    if (new_preset != NULL && given.upstream == NULL) {
         json_object_del(body, "upstream");
     }
 }
@@ -336,7 +336,7 @@ static int prepare(struct setting_call *call)
     if (given.file == NULL) {
         json_object_del(edit_keep(call), "state"); /* All other members are settings. */
     }
-    forget_registry(body);
+    forget_registry(body, call->verb == SETTING_PUT ? given.preset : NULL);
     code = edit_apply(call, members);
     for (size_t i = 0; i < given.set.n && code == CLI_OK; i++) {
         code = set_other(body, given.set.items[i]) ? CLI_OK : CLI_USAGE;

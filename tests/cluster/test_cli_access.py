@@ -148,6 +148,9 @@ def test_approvers_count_as_different_people(node, name):
     for change in (("update", bob, "--person", ann), ("delete", bob)):
         said = run(node, "user", *change, "--dry-run")
         assert "the gate two" in said and "the gate either" not in said
+    run(node, "user", "update", bob, "--person", ann)
+    run(node, "user", "update", bob, "--unset", "person")
+    assert shown(node, "user", bob).get("person") != ann
 
 
 def test_groups_and_robots(node, name):
@@ -179,7 +182,8 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
     first, second = "ldaps://127.0.0.1:1", "ldaps://127.0.0.1:2"
     run(node, "directory", "create", name, "--url", first, "--search-user", "cn=svc", "--search-password-file", secret,
         "--user-filter", "(a=b)")
-    run(node, "directory", "update", name, "--base", "dc=example", "--user-filter", "")
+    assert "--unset user-filter" in run(node, "directory", "update", name, "--user-filter", "", code=64)
+    run(node, "directory", "update", name, "--base", "dc=example", "--unset", "user-filter")
     run(node, "directory", "update", name, "--add-url", second, "--search-password-file", secret)
     directory = shown(node, "directory", name)
     assert directory["has_password"] and "user_filter" not in directory
@@ -198,7 +202,7 @@ def test_issuers_and_rules_keep_what_is_not_named(node, name, secret, tmp_path):
         run(node, "issuer", "create", name, "--url", issuer.url, "--preset", "github", "--client-id", "caisson",
             "--client-secret-file", secret, "--name-claim", "upn")
         before = shown(node, "issuer", name)
-        run(node, "issuer", "update", name, "--name-claim", "", "--lapse", "7d")
+        run(node, "issuer", "update", name, "--unset", "name-claim", "--lapse", "7d")
         del before["name_claim"]
         assert shown(node, "issuer", name) == {**before, "lapse": "7d"} and before["has_secret"]
         assert "--client-secret-file" in run(node, "issuer", "update", name, "--url", issuer.url + "/x", code=64)

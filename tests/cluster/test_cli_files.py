@@ -155,6 +155,8 @@ def test_a_new_spelling_changes_no_digest(node, tmp_path):
                                                         "require": {"max_age": "x"}}]
     assert SAME in apply(node, before.json())
     assert node.call(1, "/api/v1/pipelines/shop", "PUT", SHOP).headers["ETag"] == before.headers["ETag"]
+    wrong = json.loads(json.dumps(SHOP).replace('"30d"', '"long"'))
+    assert "gate young: max_age" in node.call(1, "/api/v1/pipelines/shop", "PUT", wrong).error()[1]
     (tmp_path / "shop.json").write_text(json.dumps(SHOP))
     assert "has this document already" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
 
@@ -234,7 +236,8 @@ def test_it_asks_before_it_removes(node, tmp_path):
         node.push_image(1, "asked/web", tag, tag)
     rule = {"kind": "retention", "name": "asked", "repositories": ["asked/**"], "keep": {"newest": 1}}
     smaller = {"kind": "group", "name": "web", "members": ["ann"]}
-    for document, words in (rule, "6 tags will be removed: asked/web:"), (smaller, "- members: bot"):
+    for document, words in ((rule, "6 tags will be removed: asked/web:"), (smaller, "- members: bot"),
+                            ({"kind": "replication", "copies": 2}, "+ copies: 2")):
         with at_terminal(document, "apply") as terminal:
             assert words in terminal.expect("[y/N]")
             terminal.answer("n")
@@ -256,6 +259,12 @@ def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
     apply(node, {"kind": "scanner", "name": "ann"})
     assert "- scanner ann" in ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all", code=1).stdout
     ask(node, "config", "diff", "-f", tmp_path, auth=("admin", "wrong"), code=2)
+
+
+def test_an_export_removes_no_file_that_a_person_wrote(node, tmp_path):
+    (tmp_path / "leases.yaml").write_text("# Of Kubernetes.\napiVersion: coordination.k8s.io/v1\n")
+    assert "leases.yaml stays" in ask(node, "config", "export", "--to", tmp_path).stderr
+    assert (tmp_path / "leases.yaml").exists()
 
 
 def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):

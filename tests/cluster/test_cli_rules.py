@@ -97,7 +97,15 @@ def test_wrong_options_change_nothing(me):
     assert "--repositories is needed" in me.run("retention create wrong --keep-newest 1", code=64)
     assert "what stays" in me.run("retention create wrong --repositories wrong/**", code=64)
     me.run("virtual create typo --member a")
-    assert "not in the list" in me.run("virtual update typo --remove-member b", code=64)
+    assert "not in the list" in me.run("virtual update typo --remove-member b", code=1)
+
+
+def test_another_preset_keeps_the_registry(me, hub):
+    me.run(f"remote create own --upstream {hub.url} --offline yes --serves own.test")
+    me.run("remote update own --preset gitlab")
+    shown = me.show("remote show own")
+    assert (shown["upstream"], shown["serves"]) == (hub.url, ["own.test"])
+    me.run("remote delete own")
 
 
 def test_a_rule_shows_its_tags_and_asks(me):

@@ -78,31 +78,41 @@ static json_t *translate_objects(struct translation *translation, const struct f
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static json_t *read_grant(struct translation *translation, const char *key, json_t *grant)
+json_t *form_grant_read(struct bytes grant)
 {
-    const char *text = json_string_value(grant), *colon = text != NULL ? strchr(text, ':') : NULL;
+    const char *text = (const char *)grant.data, *end = text + grant.size;
+    const char *colon = memchr(text, ':', grant.size);
     json_t *actions;
 
-    if (text == NULL) {
-        return json_incref(grant);
-    }
-    if (colon == NULL || colon == text || colon[1] == '\0') {
-        translation->error = fail(translation->why, ERROR_INVALID,
-                                  "%s: \"%.64s\" is not ACTIONS:PATTERN; between [ and ], write it "
-                                  "in quotes: \"pull,push:dev/**\"",
-                                  key, text);
-        return json_null();
+    if (colon == NULL || colon == text || colon + 1 == end) {
+        return NULL;
     }
     actions = json_array();
     while (text < colon) {
-        size_t size = strcspn(text, ",:");
+        const char *comma = memchr(text, ',', (size_t)(colon - text));
+        size_t size = (size_t)((comma != NULL ? comma : colon) - text);
 
-        json_array_append_new(actions, json_stringn(text, size));
+        if (json_array_append_new(actions, json_stringn(text, size)) != 0) {
+            json_decref(actions);
+            return NULL;
+        }
         text += size + 1;
     }
-    return json_pack("{s:s%, s:o}", "repositories", colon + 1,
-                     json_string_length(grant) - (size_t)(text - json_string_value(grant)),
-                     "actions", actions);
+    return json_pack("{s:s%, s:o}", "repositories", colon + 1, (size_t)(end - colon - 1), "actions",
+                     actions);
+}
+
+static json_t *read_grant(struct translation *translation, const char *key, json_t *grant)
+{
+    json_t *out = json_is_string(grant) ? form_grant_read(json_bytes(grant)) : json_incref(grant);
+
+    if (out == NULL) {
+        translation->error = fail(translation->why, ERROR_INVALID,
+                                  "%s: \"%.64s\" is not ACTIONS:PATTERN; between [ and ], write it "
+                                  "in quotes: \"pull,push:dev/**\"",
+                                  key, json_string_value(grant));
+    }
+    return out != NULL ? out : json_null();
 }
 
 static json_t *read_value(struct translation *translation, const struct form_field *field,

@@ -1,6 +1,7 @@
 #ifndef NODE_API_FORMS_FORM_H
 #define NODE_API_FORMS_FORM_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 
 #include <jansson.h>
@@ -86,5 +87,8 @@ enum error form_read(const struct form_kind *kind, const json_t *document, json_
 json_t *form_write(const struct form_kind *kind, const json_t *object);
 /* Replace the API's words in a sentence of a parser: maxAge becomes max_age. */
 void form_reword(struct reason *sentence);
+
+/* "pull,push:dev/web" as the API takes it; the caller owns that. NULL: it has not this form. */
+json_t *form_grant_read(struct bytes grant);
 
 #endif

@@ -125,6 +125,15 @@ enum error pipeline_list_revisions(struct api_call *call)
 
 /* --- PUT /pipelines/{pipeline} --------------------------------------------------------------- */
 
+/* The checks of a document know only the words of the log. */
+static enum error in_new_words(enum error error, struct reason *why)
+{
+    if (error != OK) {
+        form_reword(why);
+    }
+    return error;
+}
+
 /* Write the document in the words of the log, with the rules of its time zones. */
 static enum error write_document(const json_t *given, struct buffer *out, struct reason *why)
 {
@@ -132,7 +141,7 @@ static enum error write_document(const json_t *given, struct buffer *out, struct
     enum error error = form_read(form_kind_find("pipeline"), copy, &document, why);
 
     json_decref(copy);
-    error = error != OK ? error : zone_rules_add(document, why);
+    error = error != OK ? error : in_new_words(zone_rules_add(document, why), why);
     if (error == OK) {
         json_write(out, document);
         if (out->size > PIPELINE_SIZE_MAX) {
@@ -229,6 +238,17 @@ static enum error check_names(struct api_call *call, const struct pipeline *pipe
     return error;
 }
 
+/* The caller releases *out, also after an error. */
+static enum error check_document(struct api_call *call, struct bytes text, struct pipeline **out)
+{
+    enum error error =
+        pipeline_parse_at(catalog_level(call->txn), text, call->name, out, call->why);
+
+    error = error != OK ? error : policy_check(call->txn, *out, call->why);
+    error = error != OK ? error : pipeline_check_keys(*out, call->why);
+    return error != OK ? error : check_names(call, *out);
+}
+
 /* Checks everything that needs no log entry, so that a bad document does not cost one. */
 enum error pipeline_put(struct api_call *call)
 {
@@ -240,12 +260,9 @@ enum error pipeline_put(struct api_call *call)
     buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
     error = write_document(call->body, &text, call->why);
     error = error != OK ? error : pipeline_check_name(call);
-    error = error != OK ? error
-                        : pipeline_parse_at(catalog_level(call->txn), buffer_view(&text),
-                                            call->name, &pipeline, call->why);
-    error = error != OK ? error : policy_check(call->txn, pipeline, call->why);
-    error = error != OK ? error : pipeline_check_keys(pipeline, call->why);
-    error = error != OK ? error : check_names(call, pipeline);
+    error = error != OK
+                ? error
+                : in_new_words(check_document(call, buffer_view(&text), &pipeline), call->why);
     if (error == OK && call->exchange != NULL) {
         error = read_condition(call, &expected);
     }
