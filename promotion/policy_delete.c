@@ -6,20 +6,28 @@
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/holds.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
 #include "promotion/view.h"
 #include "promotion/vote.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/pins.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
 
 /* pipeline.delete: the name. */
 
 #define CANCELLED_BECAUSE "its pipeline was deleted"
+/* So that one command stays short. Further pins end when somebody deletes their images. */
+#define UNPINNED_MAX 20000u
 
 void command_pipeline_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes name)
@@ -28,22 +36,98 @@ void command_pipeline_delete(struct buffer *out, const struct command_id *id, st
     pack_string(out, name);
 }
 
+static bool may_match(const struct hold *hold, const struct stage *stage)
+{
+    return hold->repositories.size == 0 ||
+           (stage != NULL && repository_pattern_may_meet(&stage->repos, hold->repositories));
+}
+
+/* Does it name the pipeline, or freeze one of its guarded stages together with those of others? */
+static bool concerns(const struct hold *hold, const struct pipeline *pipeline)
+{
+    if (hold->pipeline.size > 0) {
+        return bytes_equal_string(hold->pipeline, pipeline->name);
+    }
+    for (size_t i = 0; i < pipeline->n_stages && hold->kind == HOLD_FREEZE; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        if (stage->is_promotion_only &&
+            (hold->stage.size == 0 || bytes_equal_string(hold->stage, stage->name)) &&
+            (may_match(hold, stage) || may_match(hold, stage->from))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Deleting opens every stage to pushes, so it must not be a way around a freeze. */
 static bool is_free(const struct command_context *context, struct bytes name,
                     struct outcome *outcome)
 {
+    struct pipeline *pipeline;
     struct hold hold;
 
+    outcome->error = policy_load(context->txn, name, &pipeline, &outcome->why);
+    if (outcome->error != OK) {
+        return false;
+    }
     HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
-        if (bytes_equal(hold.pipeline, name)) {
+        if (concerns(&hold, pipeline)) {
             (void)outcome_fail(outcome, ERROR_CONFLICT,
                                "a hold is in force in pipeline " BYTES_FMT
                                ": end it first, with caisson hold delete " BYTES_FMT,
                                BYTES_ARG(name), BYTES_ARG(hold.id));
-            return false;
+            break;
         }
     }
-    return true;
+    pipeline_release(pipeline);
+    return outcome->error == OK;
+}
+
+/* Append the pins that keep images for rollbacks of the pipeline's stages, packed. */
+static size_t find_revisions(const struct command_context *context, struct bytes name,
+                             struct buffer *out)
+{
+    struct write_rule rule;
+    struct pin pin;
+    size_t n = 0;
+
+    PIN_FOR_EACH (pin, context->txn, BYTES_NONE, NULL, context->time_ms) {
+        if (!bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+            continue;
+        }
+        catalog_write_rule(context->txn, pin.repository, &rule);
+        if (!bytes_equal(rule.pipeline, name)) {
+            continue;
+        }
+        pack_string(out, pin.repository);
+        pack_digest(out, &pin.digest);
+        pack_string(out, pin.holder);
+        if (++n == UNPINNED_MAX) {
+            break;
+        }
+    }
+    return n;
+}
+
+/* Only the next promotion ends such a pin, so retention would keep these images for ever. */
+static void unpin_revisions(const struct command_context *context, struct bytes name)
+{
+    struct buffer pins;
+    struct unpacker in;
+    size_t n;
+
+    buffer_init(&pins, SIZE_MAX / 8);
+    n = find_revisions(context, name, &pins);
+    unpack_start(&in, buffer_view(&pins));
+    for (; n > 0; n--) {
+        struct pin pin = {.repository = unpack_string(&in, pins.size)};
+
+        unpack_digest(&in, &pin.digest);
+        pin.holder = unpack_string(&in, pins.size);
+        (void)catalog_unpin(context->txn, &pin);
+    }
+    buffer_release(&pins);
 }
 
 static void cancel_promotions(const struct command_context *context, struct bytes name)
@@ -73,6 +157,7 @@ static void cancel_promotions(const struct command_context *context, struct byte
 static void carry_out(const struct command_context *context, const struct policy_record *record)
 {
     cancel_promotions(context, record->name);
+    unpin_revisions(context, record->name);
     policy_change_drop(context->txn, record->name);
     pending_changes_drop(context->txn, record->name);
     policy_remove(context->txn, record->name);

@@ -34,9 +34,10 @@ static void find_in_stage(struct roster *roster, const struct pipeline *pipeline
     }
 }
 
-json_t *shortfalls_find(struct catalog_txn *txn)
+/* JSON's null if looks_max (struct roster) was not enough. */
+static json_t *find_within(struct catalog_txn *txn, size_t looks_max)
 {
-    struct roster roster = {.txn = txn};
+    struct roster roster = {.txn = txn, .looks_max = looks_max};
     struct policy_record policy;
     json_t *list = json_array();
 
@@ -56,23 +57,49 @@ json_t *shortfalls_find(struct catalog_txn *txn)
         pipeline_release(pipeline);
     }
     roster_release(&roster);
+    if (roster.is_cut) {
+        json_decref(list);
+        return json_null();
+    }
     return list;
+}
+
+json_t *shortfalls_find(struct catalog_txn *txn)
+{
+    return find_within(txn, 0);
 }
 
 /* --- dry runs --------------------------------------------------------------------------------- */
 
-void shortfalls_note(struct catalog_txn *after, json_t *difference)
+/* A dry run holds up the thread that applies the log. */
+#define DRY_RUN_LOOKS_MAX 25000u
+
+/* Not a new password, which is also all that people without rights can try on an account. */
+static bool may_cause_shortfall(const json_t *change)
 {
     static const char *const kinds[] = {"user", "group", "robot", "trust", "directory", "issuer"};
+    const json_t *after = json_object_get(change, "after");
+
+    if (json_object_size(json_object_get(change, "before")) == 0 && json_object_size(after) == 1 &&
+        json_object_get(after, "password") != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (bytes_equal_string(json_member_bytes(change, "kind"), kinds[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void shortfalls_note(struct catalog_txn *after, json_t *difference)
+{
     const json_t *changes = json_object_get(difference, "changes");
 
     for (size_t i = 0; i < json_array_size(changes); i++) {
-        for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
-            if (bytes_equal_string(json_member_bytes(json_array_get(changes, i), "kind"),
-                                   kinds[k])) {
-                json_object_set_new(difference, "shortfalls", shortfalls_find(after));
-                return;
-            }
+        if (may_cause_shortfall(json_array_get(changes, i))) {
+            json_object_set_new(difference, "shortfalls", find_within(after, DRY_RUN_LOOKS_MAX));
+            return;
         }
     }
 }
@@ -102,6 +129,10 @@ json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference)
     const json_t *after = json_object_get(difference, "shortfalls");
     json_t *known = json_array_size(after) > 0 ? find_places(before) : NULL, *warnings = NULL;
 
+    if (json_is_null(after)) {
+        return json_pack("[s]", "there are too many accounts to foresee whether all gates can "
+                                "still pass: run caisson doctor afterwards");
+    }
     for (size_t i = 0; i < json_array_size(after); i++) {
         const json_t *shortfall = json_array_get(after, i);
         json_t *place = place_of(shortfall);

@@ -12,7 +12,7 @@ struct catalog_txn;
 json_t *shortfalls_find(struct catalog_txn *txn);
 
 /* For catalog_try(): if the command changes accounts or rights, keep the shortfalls of the state
- * after it in the difference. */
+ * after it in the difference. Its work is bounded: with too many accounts it only notes that. */
 void shortfalls_note(struct catalog_txn *after, json_t *difference);
 /* A sentence for each of those that the state before does not have; NULL: there is none. The caller
  * owns the list. */

@@ -135,3 +135,15 @@ bool repository_pattern_overlap(const struct repository_pattern *a,
     }
     return reached[a->text.size * columns + b->text.size];
 }
+
+bool repository_pattern_may_meet(const struct repository_pattern *pattern, struct bytes glob)
+{
+    ptrdiff_t star = bytes_find(glob, '*');
+    struct bytes start;
+
+    if (star < 0) {
+        return repository_pattern_match(pattern, glob, &start);
+    }
+    start = bytes_slice(glob, 0, (size_t)star);
+    return bytes_starts_with(start, pattern->prefix) || bytes_starts_with(pattern->prefix, start);
+}

@@ -32,5 +32,7 @@ enum error repository_pattern_map(const struct repository_pattern *source,
 /* True if some name matches both. */
 bool repository_pattern_overlap(const struct repository_pattern *a,
                                 const struct repository_pattern *b);
+/* False only if no name can match both the pattern and the glob (store/catalog/name.h). */
+bool repository_pattern_may_meet(const struct repository_pattern *pattern, struct bytes glob);
 
 #endif

@@ -21,19 +21,6 @@ struct right_search {
     bool is_granted, is_refused;
 };
 
-/* False only if no name can match both. */
-static bool may_meet(struct bytes glob, const struct repository_pattern *pattern)
-{
-    ptrdiff_t star = bytes_find(glob, '*');
-    struct bytes start;
-
-    if (star < 0) {
-        return repository_pattern_match(pattern, glob, &start);
-    }
-    start = bytes_slice(glob, 0, (size_t)star);
-    return bytes_starts_with(start, pattern->prefix) || bytes_starts_with(pattern->prefix, start);
-}
-
 /* True only if the glob matches all names of the pattern. */
 static bool covers(struct bytes glob, const struct repository_pattern *pattern)
 {
@@ -54,7 +41,8 @@ static void visit_grants(void *data, struct bytes through, struct bytes grants)
             search->is_refused |= (grant.bits & ACTION_APPROVE) != 0 && pattern != NULL &&
                                   covers(grant.glob, pattern);
         } else if ((grant.bits & (ACTION_APPROVE | ACTION_ADMIN)) != 0) {
-            search->is_granted |= pattern == NULL || may_meet(grant.glob, pattern);
+            search->is_granted |= pattern == NULL ||
+                                  repository_pattern_may_meet(pattern, grant.glob);
         }
     }
 }
@@ -70,6 +58,13 @@ static bool may_approve(struct catalog_txn *txn, struct bytes user,
 }
 
 /* --- all accounts ----------------------------------------------------------------------------- */
+
+/* Count a look at an account. False: there were too many. */
+static bool may_look(struct roster *roster)
+{
+    roster->is_cut |= roster->looks_max > 0 && ++roster->n_looks > roster->looks_max;
+    return !roster->is_cut;
+}
 
 static void add_account(struct roster *roster, struct bytes user)
 {
@@ -101,6 +96,9 @@ static void read_accounts(struct roster *roster)
     roster->everybody = json_array();
     roster->approvers = json_array();
     USER_FOR_EACH (user, roster->txn) {
+        if (!may_look(roster)) {
+            break;
+        }
         add_account(roster, user.name);
     }
 }
@@ -126,7 +124,9 @@ static void add_people(struct people_search *search, const json_t *subjects)
 {
     struct catalog_txn *txn = search->roster->txn;
 
-    for (size_t i = 0; i < json_array_size(subjects) && search->n < search->most; i++) {
+    for (size_t i = 0;
+         i < json_array_size(subjects) && search->n < search->most && may_look(search->roster);
+         i++) {
         const char *name = json_string_value(json_array_get(subjects, i));
         struct user_record user;
 

@@ -14,10 +14,13 @@ struct catalog_txn;
 struct people_rule;
 struct repository_pattern;
 
-/* Set txn, and zero the rest. */
+/* Set txn and looks_max, and zero the rest. */
 struct roster {
     struct catalog_txn *txn;
+    size_t looks_max; /* How often it may look at an account; 0: without limit. */
+    bool is_cut;      /* That was not enough, so its answers mean nothing. */
     /* Private. */
+    size_t n_looks;
     json_t *members;   /* {GROUP: [USER]}, also through other groups. */
     json_t *everybody; /* [USER]. */
     json_t *approvers; /* Those of them who may approve somewhere. */

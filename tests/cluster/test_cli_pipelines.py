@@ -17,9 +17,12 @@ def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     promotion = json.loads(command.run(cluster, "promote", f"dev/{name}/web:1.0", "--to", "test", "-o", "json", code=3))
 
-    hold = cluster.call(1, "/api/v1/holds", "POST", json.dumps({"pipeline": name, "reason": "audit"}).encode()).json()
-    assert hold["id"] in command.run(cluster, "pipeline", "delete", name, code=4)
-    assert cluster.call(1, f"/api/v1/holds/{hold['id']}?reason=over", "DELETE").status < 300
+    for scope, code in (({"pipeline": name}, 4), ({"stage": "prod", "repositories": f"prod/{name}/**"}, 4),
+                        ({"repositories": f"other/{name}/**"}, 0)):
+        hold = put_json(cluster, 1, "/api/v1/holds", {**scope, "reason": "audit"}, "POST").json()
+        said = command.run(cluster, "pipeline", "delete", name, "--dry-run", code=code)
+        assert (hold["id"] in said) == (code != 0)
+        assert cluster.call(1, f"/api/v1/holds/{hold['id']}?reason=over", "DELETE").status < 300
 
     assert f"no gate guards prod/{name}/" in command.run(cluster, "pipeline", "delete", name, "--dry-run")
     for answer, code in (("n", 1), ("y", 0)):
@@ -32,6 +35,8 @@ def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster
     assert cluster.call(3, f"/api/v1/promotions/{promotion['id']}").json()["state"] == "cancelled"
     cluster.push_image(1, f"prod/{name}/web", "direct", name)
 
+    again = put_json(cluster, 1, f"/api/v1/dry-run/pipelines/{name}", document).json()
+    assert [one["action"] for one in again["changes"]] == ["add"]
     assert put_json(cluster, 1, path, document).json()["number"] == 3
     assert command.run(cluster, "pipeline", "history", name, "-q").split() == ["3", "2", "1"]
     first = command.run(cluster, "pipeline", "show", name, "--number", "1", "-o", "yaml")

@@ -176,8 +176,10 @@ static void test_change__a_document_without_people_is_refused(void **state)
     }
 }
 
-static enum error delete(struct catalog_fixture *fixture, const char *actor) {
-    struct buffer command = fixture_command(); struct command_id id = fixture_id(fixture);
+static enum error delete_shop(struct catalog_fixture *fixture, const char *actor)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
 
     command_pipeline_delete(&command, &id, text_of(actor), text_of("shop"));
     return fixture_apply(fixture, &command);
@@ -188,7 +190,7 @@ static void test_change__a_deletion_waits_for_the_same_people(void **state)
     struct catalog_fixture *fixture = *state;
     struct policy_result owned = put(fixture, "admin", OWNED("*", OWNERS)), deletion, changed;
 
-    assert_int_equal(delete (fixture, "admin"), OK);
+    assert_int_equal(delete_shop(fixture, "admin"), OK);
     assert_true(policy_result_waits(fixture->result.body, &deletion));
     assert_int_equal(decide(fixture, "admin", &deletion.revision, true), ERROR_NOT_ELIGIBLE);
     assert_int_equal(decide(fixture, "alice", &deletion.revision, true), OK);
@@ -197,10 +199,10 @@ static void test_change__a_deletion_waits_for_the_same_people(void **state)
     (void)put(fixture, "alice", OWNED("x-*", OWNERS));
     changed = put(fixture, "bob", OWNED("x-*", OWNERS));
     assert_int_equal(decide(fixture, "bob", &deletion.revision, true), ERROR_CONFLICT);
-    assert_int_equal(delete (fixture, "alice"), OK);
+    assert_int_equal(delete_shop(fixture, "alice"), OK);
     assert_true(policy_result_waits(fixture->result.body, &deletion));
     assert_int_equal(decide(fixture, "bob", &deletion.revision, true), OK);
-    assert_int_equal(delete (fixture, "alice"), ERROR_NOT_FOUND);
+    assert_int_equal(delete_shop(fixture, "alice"), ERROR_NOT_FOUND);
     /* No earlier document is overwritten. */
     assert_int_equal(put(fixture, "admin", OWNED("*", OWNERS)).number, changed.number + 1);
 }

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "promotion/policy_delete.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/renames.h"
 #include "tests/lib/sweep_fixture.h"
@@ -146,6 +147,48 @@ static void test_protection__what_a_stage_can_be_rolled_back_to(void **state)
     assert_true(has_tag(fixture, "prod/shop/web", "1.3"));
 }
 
+static uint64_t count_pins(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    uint64_t n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = table_count(&txn, TABLE_PINS);
+    catalog_read_end(&txn);
+    return n;
+}
+
+static void delete_pipeline(struct catalog_fixture *fixture, const char *name)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_pipeline_delete(&command, &id, text_of("admin"), text_of(name));
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static void test_protection__no_rollback_in_a_deleted_pipeline(void **state)
+{
+    static const char *const images[] = {"A", "B", "C"};
+    static const char other[] =
+        "{\"stages\":[{\"name\":\"dev\",\"repos\":\"other/*\",\"write\":\"open\"}]}";
+    struct catalog_fixture *fixture = *state;
+    struct digest image;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", KEEPS_TWO), OK);
+    assert_int_equal(shop_pipeline(fixture, "other", other), OK);
+    for (size_t i = 0; i < 3; i++) {
+        image = fixture_image(fixture, WEB, images[i], "latest");
+        assert_int_equal(shop_create(fixture, images[i], "prod", WEB, "latest").status, OK);
+        assert_int_equal(shop_commit(fixture, images[i]).status, OK);
+    }
+    lease(fixture, &image, 0);
+    delete_pipeline(fixture, "other");
+    assert_int_equal(count_pins(fixture), 3);
+    delete_pipeline(fixture, "shop");
+    assert_int_equal(count_pins(fixture), 1); /* The lease. */
+}
+
 #define HAS_STABLE                                                                                 \
     "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \
     "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\",\"from\":\"dev\","  \
@@ -246,6 +289,7 @@ int main(void)
         SWEEP_TEST(test_protection__what_a_later_stage_has),
         SWEEP_TEST(test_protection__what_a_later_stage_has_since_an_earlier_name),
         SWEEP_TEST(test_protection__what_a_stage_can_be_rolled_back_to),
+        SWEEP_TEST(test_protection__no_rollback_in_a_deleted_pipeline),
         SWEEP_TEST(test_protection__a_channel_and_its_image),
         SWEEP_TEST(test_protection__what_is_under_a_hold),
         SWEEP_TEST(test_protection__an_index_with_a_layer_under_a_hold),

@@ -96,7 +96,8 @@ bool event_part(struct catalog_txn *txn, struct bytes key, struct part *part)
         return false;
     }
     details = part_document(record.after.size > 0 ? record.after : record.details);
-    is_first = json_member_int(details, "number", 0) == 1; /* Revision of a pipeline. */
+    is_first = bytes_equal_string(record.kind, "policy.changed") &&
+               json_member_bytes(details, "previous").size == 0;
     part_set_kind(part, event->kind);
     part_set_name(part, name_of(&record, event->effect, details));
     part->is_own = event->is_own;
