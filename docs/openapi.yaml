@@ -4161,7 +4161,7 @@ components:
               after: {type: object, nullable: true}
         more: {type: boolean, description: "Not all is listed: there is too much, the request takes further steps, or the caller may not see the rest"}
         warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass'}
-        waits: {type: object, description: "The request would only wait for a pipeline's vote: its answer 202"}
+        waits: {type: object, description: "The request would only wait for a pipeline's vote: its answer 202. For /config, its member changes lists all that would wait, each with what and pipeline"}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}
     PastTime: {type: string, description: 'RFC 3339, or a duration such as 2h for so long ago'}
     NextPage: {type: string, nullable: true, description: 'For the next page, as its parameter last; null at the end'}

@@ -188,6 +188,7 @@ static void answer_dry_run(struct run *run, const struct command_result *result)
     if (result != NULL && policy_result_waits(result->body, &vote)) {
         waits = api_waiting_json(&vote, bytes_of_string(vote.pipeline));
     } else if (result != NULL) {
+        waits = operation->tried != NULL ? operation->tried(&run->call, result) : NULL;
         more = run->call.has_more || run->call.starts_again ||
                (operation->has_more != NULL && operation->has_more(result));
     }

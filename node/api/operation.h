@@ -118,6 +118,9 @@ struct api_operation {
     /* Sees a command that failed, and returns the error to answer; call->why has its sentence. OK:
      * go on without that command. */
     enum error (*refused)(struct api_call *call, const struct command_result *result);
+    /* For a command that contains others: sees its success in a dry run, corrects call->has_more,
+     * and returns the answer's "waits", or NULL. */
+    json_t *(*tried)(struct api_call *call, const struct command_result *result);
     /* Answer only when all reachable members have applied the change, so that none of them still
      * goes by the old right or name. */
     bool waits_for_all;

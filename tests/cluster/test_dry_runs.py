@@ -6,6 +6,7 @@ import jsonschema
 import pytest
 
 import caisson
+import tokens
 from test_documents import GOOD, PLACES
 from test_openapi import with_nulls
 from test_promotion import ask, new_user, put_json, stages
@@ -114,6 +115,26 @@ def test_it_answers_no_secret(node):
         answer = dry(node, *request)
         assert answer.status == 200 and answer.json().keys() == {"changes"} and answer.json()["changes"], answer
         assert not any(word in answer.body for word in (b"long secret", b"caisson-", b"cai_", b"BEGIN")), answer
+
+
+def test_other_keys_of_an_issuer_are_a_change(node, tmp_path):
+    key = tokens.Key(tmp_path, "a", "ES256").public()
+    first, second = ({"url": "https://127.0.0.1:1", "preset": "kubernetes", "audience": "caisson",
+                      "jwks": {"keys": [{**key, "kid": kid}]}} for kid in "ab")
+    assert change(node, "PUT", "issuers/fixed", first).status in (200, 201)
+    assert changes(node, "PUT", "issuers/fixed", first) == []
+    assert changes(node, "PUT", "issuers/fixed", second) == [("change", "issuer", "fixed", {}, {"jwks": "changed"})]
+
+
+def test_files_say_what_would_wait_for_a_vote(node):
+    guarded = {**stages("voted", []), "changes": {"users": ["somebody"], "min": 1}}
+    assert change(node, "PUT", "pipelines/voted", guarded).status == 200
+    request = {"revision": node.call(1, f"{API}/config").json()["revision"],
+               "settings": {"groups": [{"name": "fresh"}], "pipelines": [stages("voted", [])]}}
+    answer = dry(node, "POST", "config", request).json()
+    assert answer["waits"]["changes"] == [{"what": "the pipeline voted", "pipeline": "voted"}] and "more" not in answer
+    del request["settings"]["pipelines"]
+    assert dry(node, "POST", "config", request).json().keys() == {"changes"}
 
 
 def test_people_see_their_own_changes(node):

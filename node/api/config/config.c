@@ -170,6 +170,34 @@ static enum error config_refused(struct api_call *call, const struct command_res
     return fail(call->why, result->error, "%.240s: %.260s", what.text, text);
 }
 
+/* The first vote, with all changes that would wait for one. */
+static json_t *config_tried(struct api_call *call, const struct command_result *result)
+{
+    struct applying *applying = call->state;
+    json_t *waits = NULL;
+
+    note_results(&applying->plan, result->body);
+    call->has_more = false;
+    for (size_t i = 0; i < applying->plan.n; i++) {
+        const struct config_step *step = &applying->plan.steps[i];
+        struct reason what;
+
+        call->has_more |= step->is_ending;
+        if (step->waits == NULL) {
+            continue;
+        }
+        if (waits == NULL) {
+            waits = json_copy(step->waits);
+            json_object_set_new(waits, "changes", json_array());
+        }
+        config_plan_step_name(step, &what);
+        json_array_append_new(json_object_get(waits, "changes"),
+                              json_pack("{s:s, s:O}", "what", what.text, "pipeline",
+                                        json_object_get(step->waits, "pipeline")));
+    }
+    return waits;
+}
+
 static enum error config_show_plan(struct api_call *call)
 {
     const struct applying *applying = call->state;
@@ -189,6 +217,7 @@ const struct route routes_config[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/config", ACCESS_ADMIN, .body = API_BODY_TEXT,
               .body_max = CONFIG_SIZE_MAX, .state_size = sizeof(struct applying),
               .state_release = applying_release, .reads_first = true, .change = config_apply,
-              .refused = config_refused, .waits_for_all = true, .view = config_show_plan),
+              .refused = config_refused, .tried = config_tried, .waits_for_all = true,
+              .view = config_show_plan),
     {0},
 };

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/access/keys.h"
+#include "store/catalog/access/providers.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/audit/changes/records.h"
@@ -24,6 +25,7 @@ struct reading {
     const struct command_context *context;
     struct bytes key;
     struct bytes value; /* The new one, or the old one if the record is gone. */
+    struct bytes old;   /* Only if the part has a "before". */
     struct part *part;
 };
 
@@ -138,10 +140,27 @@ static void refine_settings(const struct reading *reading)
     unfold_settings(reading->part->after);
 }
 
+/* The audit trail leaves out an issuer's keys, since most are fetched. A request sets fixed ones.
+ */
+static bool has_other_keys(const struct reading *reading)
+{
+    struct identity_provider before, after;
+
+    if (reading->part->before == NULL || reading->part->after == NULL) {
+        return false;
+    }
+    provider_unpack(reading->key, reading->old, &before);
+    provider_unpack(reading->key, reading->value, &after);
+    return after.keys.size > 0 && !bytes_equal(before.keys, after.keys);
+}
+
 static void refine_provider(const struct reading *reading)
 {
     struct part *part = reading->part;
 
+    if (has_other_keys(reading)) {
+        json_object_set_new(part->after, "jwks", json_string("changed"));
+    }
     part_set_kind(part, text_of(part->after != NULL ? part->after : part->before, "kind"));
     part_drop_member(part, "kind");
     part_drop_member(part, "state");
@@ -392,7 +411,8 @@ bool record_part(const struct command_context *context, const struct undo_change
     part_set_kind(part, noun->kind);
     part->is_in_repository = noun->is_in_repository;
     if (noun->refine != NULL) {
-        noun->refine(&(struct reading){context, change->key, exists ? value : change->old, part});
+        noun->refine(&(struct reading){context, change->key, exists ? value : change->old,
+                                       change->old, part});
     }
     return true;
 }
