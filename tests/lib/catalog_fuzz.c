@@ -1,5 +1,8 @@
 #include "tests/lib/catalog_fuzz.h"
 
+#include "store/catalog/content/deleted.h"
+#include "store/catalog/repositories/removal.h"
+
 uint64_t fuzz_number(struct fuzz *fuzz, uint64_t below)
 {
     fuzz->seed = fuzz->seed * 6364136223846793005u + 1442695040888963407u;
@@ -173,6 +176,34 @@ static void fuzz_retention(struct fuzz *fuzz, struct buffer *out, const struct c
     }
 }
 
+static void fuzz_removal(struct fuzz *fuzz, struct buffer *out, const struct command_id *id)
+{
+    struct bytes repository = fuzz_repository(fuzz);
+    struct undeletion items[3];
+
+    for (size_t i = 0; i < 3; i++) {
+        items[i].tag = fuzz_number(fuzz, 2) == 0 ? fuzz_tag(fuzz) : text_of("");
+        items[i].digest = fuzz_digest(fuzz);
+    }
+    switch (fuzz_number(fuzz, 16)) {
+    case 0:
+        command_repository_delete(out, id, text_of("ci"), repository, &items[0].digest);
+        return;
+    case 1:
+        command_repository_delete(out, id, text_of("ci"), repository, &(struct digest){0});
+        return;
+    case 2:
+    case 3:
+    case 4:
+    case 5:
+        command_undelete_all(out, id, text_of("ci"), repository, items, 1 + fuzz_number(fuzz, 3));
+        return;
+    default:
+        command_manifest_delete(out, id, text_of("ci"), repository, &items[0].digest);
+        return;
+    }
+}
+
 static void fuzz_user(struct fuzz *fuzz, struct buffer *out, const struct command_id *id)
 {
     static const uint8_t zeros[32];
@@ -259,9 +290,7 @@ void fuzz_next(struct fuzz *fuzz, struct buffer *out)
     } else if (which < 75) {
         fuzz_blob(fuzz, out, &id);
     } else if (which < 82) {
-        struct digest digest = fuzz_digest(fuzz);
-
-        command_manifest_delete(out, &id, text_of("ci"), fuzz_repository(fuzz), &digest);
+        fuzz_removal(fuzz, out, &id);
     } else if (which < 90) {
         struct digest expected = fuzz_digest(fuzz);
 

@@ -356,7 +356,7 @@ static bool changes_many_images(uint64_t kind)
     return kind == COMMAND_REMOTE_DELETE || kind == COMMAND_REMOTE_DROP ||
            kind == COMMAND_REMOTE_EVICT || kind == COMMAND_CACHE_PUT ||
            kind == COMMAND_REPOSITORY_RENAME || kind == COMMAND_REPOSITORY_DELETE ||
-           kind == COMMAND_TAGS_SWEEP ||
+           kind == COMMAND_TAGS_SWEEP || kind == COMMAND_UNDELETE ||
            kind == COMMAND_SETTINGS_BUNDLE; /* It may contain some of these. */
 }
 

@@ -9,12 +9,14 @@
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy_delete.h"
 #include "promotion/policy_load.h"
 #include "store/catalog/cached/remote_commands.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/config/bundle.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/repositories/removal.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 #include "tests/sim/world/client_private.h"
@@ -95,7 +97,8 @@ static void build_bundle(struct operation *operation, struct catalog_txn *txn)
     buffer_release(&commands[1]);
 }
 
-/* The next step in the life of an alias: a push to the name, its renaming, its end. */
+/* The next step in the life of an alias: a push to the name, its renaming (or its deletion), its
+ * end. */
 static void build_alias(struct operation *operation, struct catalog_txn *txn)
 {
     const char *repository = names[draw(0, NAMES_N - 1)].repository;
@@ -105,6 +108,9 @@ static void build_alias(struct operation *operation, struct catalog_txn *txn)
 
     if (catalog_alias(txn, name, &alias) == OK) {
         command_alias_delete(&operation->command, &operation->id, ACTOR, name);
+    } else if (catalog_repository_exists(txn, name) == OK && one_in(4)) {
+        command_repository_delete(&operation->command, &operation->id, ACTOR, name,
+                                  &(struct digest){0});
     } else if (catalog_repository_exists(txn, name) == OK) {
         snprintf(to, sizeof to, "away/%llu", (unsigned long long)operation->value);
         command_repository_rename(&operation->command, &operation->id, ACTOR, name,
@@ -123,6 +129,8 @@ void stages_build(struct operation *operation, struct catalog_txn *txn)
                                 &change.revision, true);
     } else if (one_in(3)) {
         build_alias(operation, txn);
+    } else if (one_in(12)) {
+        command_pipeline_delete(&operation->command, &operation->id, ACTOR, PIPELINE);
     } else if (one_in(4)) {
         build_bundle(operation, txn);
     } else {
