@@ -5,6 +5,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -51,38 +52,7 @@ static int fetch_keys(const struct cli_client *client, const char *text, json_t 
     return code;
 }
 
-static int pick_by_prefix(const json_t *keys, const char *prefix, json_t **out)
-{
-    for (size_t i = 0; i < json_array_size(keys); i++) {
-        const char *name = cli_text(json_array_get(keys, i), "name");
-
-        if (prefix[0] == '\0' || strncmp(name, prefix, strlen(prefix)) != 0) {
-            continue;
-        }
-        if (*out != NULL) {
-            return cli_fail(CLI_USAGE, "several keys begin with %s, such as %s and %s", prefix,
-                            cli_text(*out, "name"), name);
-        }
-        *out = json_array_get(keys, i);
-    }
-    return *out != NULL
-               ? CLI_OK
-               : cli_fail(CLI_FAILED, "there is no key %s: see `caisson key list`", prefix);
-}
-
-/* The caller owns *out, which is NULL unless the result is CLI_OK. */
-static int find_key(const struct cli_args *args, json_t **out)
-{
-    json_t *keys, *key;
-    int code = fetch_keys(args->client, args->items[0], &keys, &key);
-
-    if (code == CLI_OK && key == NULL) {
-        code = pick_by_prefix(keys, args->items[0], &key);
-    }
-    *out = code == CLI_OK ? json_incref(key) : NULL;
-    json_decref(keys);
-    return code;
-}
+static const struct cli_id_kind key_ids = {"key", "key list", "name"};
 
 /* --- list, show ------------------------------------------------------------------------------- */
 
@@ -108,15 +78,18 @@ static int run_list(const struct cli_args *args)
 static int run_show(const struct cli_args *args)
 {
     static const struct cli_column fields[] = {COLUMNS, {"Limits", "limits", cli_cell_grants}, {0}};
-    json_t *key;
-    int code = find_key(args, &key);
+    json_t *keys, *key;
+    int code = fetch_keys(args->client, args->items[0], &keys, &key);
 
+    if (code == CLI_OK && key == NULL) {
+        code = cli_id_find(&key_ids, keys, args->items[0], &key);
+    }
     if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(key);
     } else if (code == CLI_OK) {
         cli_fields_print(fields, key);
     }
-    json_decref(key);
+    json_decref(keys);
     return code;
 }
 
@@ -194,21 +167,24 @@ static int delete_key(const struct cli_args *args, const char *name)
     return cli_change(args, &change);
 }
 
+/* Only by the whole name, which people choose: a script that names a key that is gone must not end
+ * another one, whose name begins so. */
 static int run_delete(const struct cli_args *args)
 {
-    json_t *key;
-    int code = find_key(args, &key);
+    json_t *keys, *key;
+    int code = fetch_keys(args->client, args->items[0], &keys, &key);
 
-    if (code == CLI_OK) {
+    if (code == CLI_OK && key == NULL) {
+        code = cli_id_check(&key_ids, args->items[0], NULL);
+    } else if (code == CLI_OK) {
         code = is_key_name(cli_text(key, "name"))
                    ? delete_key(args, cli_text(key, "name"))
                    : cli_fail(CLI_FAILED, "the answer has an invalid name of a key");
     }
-    json_decref(key);
+    json_decref(keys);
     return code;
 }
 
-/* A script that names a key that is gone must not end another one, whose name begins so. */
 static int run_remove(const struct cli_args *args)
 {
     return delete_key(args, args->items[0]);
@@ -237,8 +213,8 @@ const struct cli_command cli_key_commands[] = {
     {"key delete", CLI_NEW, "revoke a key",
      "Usage: caisson key delete KEY\n"
      "\n"
-     "Ends a key at once, on all nodes. KEY is as for `caisson key show`.\n"
-     "Administrators may end any key.\n"
+     "Ends a key at once, on all nodes. KEY is its whole name, or the place of one of\n"
+     "your own. Administrators may end any key.\n"
      "\n"
      "Example:\n"
      "  caisson key delete alice@laptop\n",

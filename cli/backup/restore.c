@@ -236,9 +236,16 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
 static int show_dry_run(const struct restoring *restoring)
 {
     struct reason why = {""};
+    struct restore_point_state state = {.catalog = NULL};
     json_t *about = NULL;
-    enum error error = restore_point_about(restoring->store, restoring->name, &about, &why);
+    enum error error = cluster_restore_check_directory(restoring->cluster.files.directory, &why);
 
+    error = error != OK
+                ? error
+                : restore_point_state_open_named(restoring->store, restoring->name, &state, &why);
+    restore_point_state_close(&state);
+    error = error != OK ? error
+                        : restore_point_about(restoring->store, restoring->name, &about, &why);
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
@@ -287,9 +294,6 @@ static int start_new(struct restoring *restoring, bool is_dry_run)
                            &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
-    if (is_dry_run) {
-        return show_dry_run(restoring);
-    }
     if (given.password_file != NULL) {
         password = cli_read_new_password(given.password_file);
         if (password == NULL) {
@@ -297,7 +301,7 @@ static int start_new(struct restoring *restoring, bool is_dry_run)
         }
     }
     restoring->cluster.admin_password = password;
-    code = run_new(restoring);
+    code = is_dry_run ? show_dry_run(restoring) : run_new(restoring);
     cluster_restore_release(&restoring->cluster);
     if (password != NULL) {
         memory_wipe(password, strlen(password));

@@ -102,10 +102,12 @@ enum error restore_point_find(struct backup_store *store, const char *wanted,
     }
     if (error == OK && points.n == 0) {
         error = fail(why, ERROR_NOT_FOUND, "there is no complete backup");
-    } else if (error == OK && n != 1) {
-        error = fail(why, n == 0 ? ERROR_NOT_FOUND : ERROR_INVALID,
-                     "%s %.40s; caisson backup list shows them",
-                     n == 0 ? "there is no backup" : "several backups begin with", wanted);
+    } else if (error == OK && n == 0) {
+        error = fail(why, ERROR_NOT_FOUND, "there is no backup %.40s: see `caisson backup list`",
+                     wanted);
+    } else if (error == OK && n > 1) {
+        error = fail(why, ERROR_INVALID, "%.40s fits several backups: see `caisson backup list`",
+                     wanted);
     }
     restore_points_release(&points);
     return error;

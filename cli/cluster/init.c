@@ -8,6 +8,7 @@
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
+#include "cli/output.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/report.h"
@@ -87,6 +88,9 @@ static void print_init(const struct cluster_init *init)
     if (cli_node_print_for_scripts(&init->files.identity,
                                    json_pack("{s:s, s:s*}", "token", init->token, "password",
                                              init->password[0] != '\0' ? init->password : NULL))) {
+        if (!cli_wants_data() && init->password[0] != '\0') { /* Nobody could log in without it. */
+            cli_note("the admin's password, not shown again: %s", init->password);
+        }
         return;
     }
     printf("Cluster %s has its first node, %s (%016" PRIx64 ").\n", init->files.identity.cluster,

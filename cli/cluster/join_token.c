@@ -1,9 +1,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/account_argument.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/place.h"
@@ -84,40 +86,36 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, TOKENS, print_list);
 }
 
-static int show_one(const json_t *tokens, const char *id)
+/* Pass the token that the argument names to the next step. */
+static int with_token(const struct cli_args *args,
+                      int (*next)(const struct cli_args *args, const json_t *token))
 {
-    const json_t *found = NULL;
+    static const struct cli_id_kind kind = {"join token", "join-token list", "id", {"expires"}};
+    json_t *body, *token = NULL;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = TOKENS}, &body);
 
-    for (size_t i = 0; i < json_array_size(tokens); i++) {
-        const json_t *token = json_array_get(tokens, i);
+    code = code != CLI_OK
+               ? code
+               : cli_id_find(&kind, json_object_get(body, "tokens"), args->items[0], &token);
+    code = code != CLI_OK ? code : next(args, token);
+    json_decref(body);
+    return code;
+}
 
-        if (strncmp(cli_text(token, "id"), id, strlen(id)) != 0) {
-            continue;
-        }
-        if (found != NULL) {
-            return cli_fail(CLI_USAGE, "the ids of several join tokens begin with %s", id);
-        }
-        found = token;
-    }
-    if (found == NULL) {
-        return cli_fail(CLI_FAILED, "there is no join token %s: see `caisson join-token list`", id);
-    }
+static int show(const struct cli_args *args, const json_t *token)
+{
+    (void)args;
     if (cli_wants_data()) {
-        cli_print_data(found);
+        cli_print_data(token);
     } else {
-        cli_fields_print(columns, found);
+        cli_fields_print(columns, token);
     }
     return CLI_OK;
 }
 
 static int run_show(const struct cli_args *args)
 {
-    json_t *body;
-    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = TOKENS}, &body);
-
-    code = code == CLI_OK ? show_one(json_object_get(body, "tokens"), args->items[0]) : code;
-    json_decref(body);
-    return code;
+    return with_token(args, show);
 }
 
 static void print_token(const json_t *body)
@@ -142,16 +140,21 @@ static int run_create(const struct cli_args *args)
     return cli_change(args, &change);
 }
 
-static int run_delete(const struct cli_args *args)
+static int delete_token(const struct cli_args *args, const json_t *token)
 {
-    const char *id = args->items[0];
+    const char *id = cli_text(token, "id");
     const struct cli_change change = {
-        .call = {.method = "DELETE", .path = CLI_PATH(TOKENS "/%s", id)},
+        .call = {.method = "DELETE", .path = CLI_PATH(TOKENS "/%s", CLI_ENCODED(id))},
         .name = id,
         .done = CLI_TEXT_OF("Deleted the join token %s.", id),
         .question = CLI_TEXT_OF("Delete the join token %s?", id)};
 
     return cli_change(args, &change);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    return with_token(args, delete_token);
 }
 
 /* A whole token is refused here, and not repeated in a message or a log. */

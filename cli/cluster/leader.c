@@ -96,12 +96,8 @@ static int wait_for_change(const struct cli_client *client, const char *before)
 /* Whether the other node has caught up, only the leader can tell when it hands over. */
 static int show_dry_run(const json_t *cluster, const char *leader, const char *wanted)
 {
-    const json_t *member = wanted != NULL ? cli_member_find(cluster, wanted) : NULL;
-    const char *next = wanted != NULL ? cli_text(member, "name") : "(any other node)";
+    const char *next = wanted != NULL ? wanted : "(any other node)";
 
-    if (wanted != NULL && member == NULL) {
-        return CLI_FAILED;
-    }
     if (strcmp(next, leader) == 0) {
         return cli_fail(CLI_CONFLICT, "that member leads already");
     }
@@ -115,10 +111,14 @@ static int show_dry_run(const json_t *cluster, const char *leader, const char *w
 
 static int run_transfer(const struct cli_args *args)
 {
-    const char *wanted = args->n == 1 ? args->items[0] : NULL;
-    json_t *cluster;
+    const char *wanted = NULL;
+    json_t *cluster, *member;
     int code = read_cluster(args->client, &cluster);
 
+    if (code == CLI_OK && args->n == 1) {
+        code = cli_member_find(cluster, args->items[0], &member);
+        wanted = cli_text(member, "name");
+    }
     if (code == CLI_OK && args->is_dry_run) {
         code = show_dry_run(cluster, cli_text(leader_of(cluster), "name"), wanted);
     } else if (code == CLI_OK) {

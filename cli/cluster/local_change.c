@@ -2,30 +2,22 @@
 
 #include "base/error.h"
 #include "cli/cli.h"
-#include "cli/difference.h"
 #include "cli/output.h"
+#include "cli/preview.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 int cli_show_local_dry_run(const char *kind, const char *name, json_t *before_taken,
                            json_t *after_taken)
 {
-    json_t *trial = json_pack("{s:[{s:s, s:s, s:s, s:o?, s:o}]}", "changes", "kind", kind, "name",
-                              name, "action", before_taken == NULL ? "add" : "change", "before",
-                              before_taken, "after", after_taken);
+    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o?, s:o}]", "kind", kind, "name", name,
+                                "action", before_taken == NULL ? "add" : "change", "before",
+                                before_taken, "after", after_taken);
 
-    if (cli_wants_data()) {
-        cli_print_data(trial);
-    } else if (cli_is_quiet()) {
-        cli_line("%s", name);
-    } else {
-        cli_difference_print(stdout, json_object_get(trial, "changes"));
-        cli_line("This was a dry run: nothing was changed.");
-    }
-    json_decref(trial);
+    cli_preview_print(changes);
+    json_decref(changes);
     return CLI_OK;
 }
 

@@ -1,7 +1,8 @@
 #include "cli/cluster/members.h"
 
 #include "cli/answers.h"
-#include "cli/report.h"
+#include "cli/cli.h"
+#include "cli/id_argument.h"
 #include "cli/table.h"
 
 #include <string.h>
@@ -65,26 +66,16 @@ const struct cli_column cli_member_report_columns[] = {
     {0},
 };
 
-const json_t *cli_member_find(const json_t *cluster, const char *name)
+int cli_member_find(const json_t *cluster, const char *name, json_t **out)
 {
-    const json_t *members = json_object_get(cluster, "members"), *found = NULL;
-    size_t n = 0;
+    static const struct cli_id_kind kind = {"node", "node list", "id", {"name"}};
+    const json_t *members = json_object_get(cluster, "members");
 
     for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-
-        if (strcmp(cli_text(member, "name"), name) == 0) {
-            return member;
-        }
-        if (name[0] != '\0' && strncmp(cli_text(member, "id"), name, strlen(name)) == 0) {
-            found = member;
-            n++;
+        *out = json_array_get(members, i);
+        if (strcmp(cli_text(*out, "name"), name) == 0) {
+            return CLI_OK;
         }
     }
-    if (n > 1) {
-        cli_note("the ids of %zu nodes begin with %s", n, name);
-    } else if (n == 0) {
-        cli_note("there is no node %s: see `caisson node list`", name);
-    }
-    return n == 1 ? found : NULL;
+    return cli_id_find(&kind, members, name, out);
 }

@@ -1,6 +1,7 @@
 #ifndef CLI_CLUSTER_MEMBERS_H
 #define CLI_CLUSTER_MEMBERS_H
 
+#include "base/error.h"
 #include "cli/table.h"
 
 #include <jansson.h>
@@ -14,7 +15,7 @@ extern const struct cli_column cli_member_columns[];
 /* What they report beside it: distance from the answering node, clocks, sizes of files. */
 extern const struct cli_column cli_member_report_columns[];
 
-/* The member with this name, or the only one whose id begins so; borrowed. NULL after a message. */
-const json_t *cli_member_find(const json_t *cluster, const char *name);
+/* The member with this name, or else by its id, as cli_id_find() finds it. */
+int cli_member_find(const json_t *cluster, const char *name, json_t **out) MUST_USE;
 
 #endif

@@ -4,7 +4,6 @@
 #include "cli/client.h"
 #include "cli/cluster/members.h"
 #include "cli/output.h"
-#include "cli/report.h"
 #include "cli/table.h"
 
 /* `caisson node list`, `show` and `delete`. `node move` is in cli/cluster/init.c. */
@@ -68,17 +67,17 @@ static void print_member(const json_t *member)
 
 static int run_show(const struct cli_args *args)
 {
-    json_t *cluster;
+    json_t *cluster, *member = NULL;
     int code = cli_fetch(args->client, &read_cluster, &cluster);
-    const json_t *member = code == CLI_OK ? cli_member_find(cluster, args->items[0]) : NULL;
 
+    code = code != CLI_OK ? code : cli_member_find(cluster, args->items[0], &member);
     if (member != NULL && cli_wants_data()) {
         cli_print_data(member);
     } else if (member != NULL) {
         print_member(member);
     }
     json_decref(cluster);
-    return code == CLI_OK && member == NULL ? CLI_FAILED : code;
+    return code;
 }
 
 /* --- delete ----------------------------------------------------------------------------------- */
@@ -115,13 +114,12 @@ static int delete_node(const struct cli_args *args, const char *key, const char 
 /* By its id: a node that joins under the name during the question is another one. */
 static int run_delete(const struct cli_args *args)
 {
-    json_t *cluster;
+    json_t *cluster, *member = NULL;
     int code = cli_fetch(args->client, &read_cluster, &cluster);
-    const json_t *member = code == CLI_OK ? cli_member_find(cluster, args->items[0]) : NULL;
 
+    code = code != CLI_OK ? code : cli_member_find(cluster, args->items[0], &member);
     if (code == CLI_OK) {
-        code = member != NULL ? delete_node(args, cli_text(member, "id"), cli_text(member, "name"))
-                              : CLI_FAILED;
+        code = delete_node(args, cli_text(member, "id"), cli_text(member, "name"));
     }
     json_decref(cluster);
     return code;

@@ -1,14 +1,16 @@
 /* `caisson upload`: unfinished uploads of clients. */
 
 #include "base/json.h"
+#include "cli/account_argument.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/preview.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/repositories/preview.h"
 #include "cli/table.h"
 
 #include <string.h>
@@ -63,26 +65,6 @@ static bool is_id(const char *text)
     return cli_is_name(text) && text[strspn(text, "0123456789abcdef-")] == '\0';
 }
 
-/* The one upload whose id begins with the text. *out is borrowed from the list. */
-static int choose(const json_t *list, const char *text, const json_t **out)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *id = cli_text(json_array_get(list, i), "id");
-
-        if (strncmp(id, text, strlen(text)) == 0 && is_id(id)) {
-            *out = json_array_get(list, i);
-            n++;
-        }
-    }
-    if (n > 1) {
-        return cli_fail(CLI_USAGE, "%zu uploads begin with %s: see `caisson upload list`", n, text);
-    }
-    return n == 1 ? CLI_OK
-                  : cli_fail(CLI_FAILED, "there is no upload %s: see `caisson upload list`", text);
-}
-
 /* An upload is not in the log, so the server has no dry run for it. */
 static int preview(const struct cli_args *args, const json_t *upload)
 {
@@ -99,7 +81,8 @@ static int preview(const struct cli_args *args, const json_t *upload)
 
 static int cancel(const struct cli_client *client, const char *id)
 {
-    const struct cli_call call = {.method = "DELETE", .path = CLI_PATH("/api/v1/uploads/%s", id)};
+    const struct cli_call call = {.method = "DELETE",
+                                  .path = CLI_PATH("/api/v1/uploads/%s", CLI_ENCODED(id))};
     int code = cli_fetch(client, &call, NULL);
 
     if (code == CLI_OK && cli_wants_data()) {
@@ -115,16 +98,17 @@ static int cancel(const struct cli_client *client, const char *id)
 
 static int run_delete(const struct cli_args *args)
 {
-    const json_t *upload = NULL;
-    json_t *body;
+    static const struct cli_id_kind kind = {"upload", "upload list", "id", {"repository", "user"}};
+    json_t *body, *upload = NULL;
     int code;
 
     if (args->spelling == CLI_OLD && !args->is_dry_run) {
         return cancel(args->client, args->items[0]);
     }
     code = cli_fetch(args->client, &list_call, &body);
-    code = code != CLI_OK ? code
-                          : choose(json_object_get(body, "uploads"), args->items[0], &upload);
+    code = code != CLI_OK
+               ? code
+               : cli_id_find(&kind, json_object_get(body, "uploads"), args->items[0], &upload);
     code = code != CLI_OK ? code : preview(args, upload);
     if (code == CLI_OK && !args->is_dry_run) {
         code = cancel(args->client, cli_text(upload, "id"));

@@ -2,6 +2,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
@@ -100,22 +101,15 @@ static int get_by_digits(const struct cli_client *client, const char *pipeline, 
                                   .path = CLI_PATH("/api/v1/candidates?pipeline=%s", pipeline),
                                   .after = lowest,
                                   .most = 2};
-    size_t size = strlen("sha256:") + digits.size;
-    const char *first, *second;
-    const json_t *list;
+    const struct cli_id_kind kind = {"candidate",
+                                     CLI_PATH("candidate list --pipeline %s", pipeline), "id"};
     json_t *answer;
     int code = cli_fetch(client, &call, &answer);
 
-    list = json_object_get(answer, "candidates");
-    first = cli_text(json_array_get(list, 0), "id");
-    second = cli_text(json_array_get(list, 1), "id");
-    if (code == CLI_OK && strncmp(first, lowest, size) != 0) {
-        code = cli_fail(CLI_FAILED, "pipeline %s has no candidate with this id", pipeline);
-    } else if (code == CLI_OK && strncmp(second, lowest, size) == 0) {
-        code =
-            cli_fail(CLI_USAGE, "this fits several candidates, such as %s and %s", first, second);
-    }
-    *out = code == CLI_OK ? json_incref(json_array_get(list, 0)) : NULL;
+    code = code != CLI_OK ? code
+                          : cli_id_find(&kind, json_object_get(answer, "candidates"),
+                                        CLI_PATH(BYTES_FMT, BYTES_ARG(digits)), out);
+    json_incref(*out);
     json_decref(answer);
     return code;
 }

@@ -1,4 +1,5 @@
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
@@ -19,7 +20,7 @@ static struct {
 } given;
 
 struct decision {
-    const char *verb;   /* As in "you.may" of a promotion. */
+    const char *verb;   /* For sentences. */
     const char *route;  /* Below the promotion's. */
     bool is_about_plan; /* It is shown first, and the decision is for exactly this one. */
 };
@@ -56,63 +57,43 @@ static void print_state(const char *id, const json_t *promotion)
     }
 }
 
-static bool may(const json_t *you, const char *verb)
-{
-    const json_t *verbs = json_object_get(you, "may");
-
-    for (size_t i = 0; i < json_array_size(verbs); i++) {
-        const char *one = json_string_value(json_array_get(verbs, i));
-
-        if (one != NULL && strcmp(one, verb) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* These routes have no dry run, but a promotion says what the caller may do with it. */
-static int try_decision(const struct decision *decision, const json_t *promotion, json_t *body)
+static int try_decision(const struct cli_client *client, const struct cli_call *call,
+                        const char *verb, const json_t *promotion)
 {
     const json_t *you = json_object_get(promotion, "you");
     const char *id = cli_text(promotion, "id");
-    bool is_approval = strcmp(decision->verb, "approve") == 0;
-    bool finishes = is_approval && json_is_true(json_object_get(you, "approval_finishes"));
+    bool finishes = strcmp(verb, "approve") == 0 &&
+                    json_is_true(json_object_get(you, "approval_finishes"));
+    json_t *trial;
+    int code = cli_dry_run(client, call, &trial);
 
-    if (cli_promotion_is_closed(promotion)) {
-        return cli_fail(CLI_CONFLICT, "%s is %s already", id, cli_text(promotion, "state"));
-    }
-    if (decision->is_about_plan &&
-        strcmp(cli_text(body, "plan_hash"), cli_text(promotion, "plan_hash")) != 0) {
-        return cli_fail(CLI_CONFLICT, "the plan is %s now", cli_text(promotion, "plan_hash"));
-    }
-    if (!may(you, decision->verb)) {
-        return cli_fail(CLI_BLOCKED, "you cannot %s %s%s%s", decision->verb, id,
-                        is_approval ? ": " : "", is_approval ? cli_text(you, "why_not") : "");
+    json_decref(trial);
+    if (code != CLI_OK) {
+        return code;
     }
     if (cli_wants_data()) {
         json_t *result = json_pack("{s:[{s:s, s:s, s:s, s:{s:O}}]}", "changes", "kind", "promotion",
-                                   "name", id, "action", "change", "after", decision->verb, body);
+                                   "name", id, "action", "change", "after", verb, call->body);
 
         cli_print_data(result);
         json_decref(result);
     } else if (cli_is_quiet()) {
         cli_line("%s", id);
     } else {
-        cli_line("You would %s %s%s.", decision->verb, id, finishes ? ", which commits it" : "");
+        cli_line("You would %s %s%s.", verb, id, finishes ? ", which commits it" : "");
         cli_line("This was a dry run: nothing was changed.");
     }
     return CLI_OK;
 }
 
-static int send_decision(const struct cli_client *client, const char *id, const char *route,
-                         json_t *body)
+static int send_decision(const struct cli_client *client, const struct cli_call *call,
+                         const char *id)
 {
-    const struct cli_call call = {.method = "POST",
-                                  .path = CLI_PATH("/api/v1/promotions/%s/%s", id, route),
-                                  .body = json_incref(body)};
     json_t *promotion;
-    int code = cli_fetch(client, &call, &promotion);
+    int code;
 
+    json_incref(call->body);
+    code = cli_fetch(client, call, &promotion);
     if (code == CLI_OK && (cli_wants_data() || cli_is_quiet())) {
         cli_promotion_print(promotion);
     } else if (code == CLI_OK) {
@@ -161,8 +142,11 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
         code = bind_plan(args->client, promotion, body);
     }
     if (code == CLI_OK) {
-        code = args->is_dry_run ? try_decision(decision, promotion, body)
-                                : send_decision(args->client, id, decision->route, body);
+        const struct cli_call call = {
+            "POST", CLI_PATH("/api/v1/promotions/%s/%s", id, decision->route), body};
+
+        code = args->is_dry_run ? try_decision(args->client, &call, decision->verb, promotion)
+                                : send_decision(args->client, &call, id);
     }
     json_decref(promotion);
     json_decref(body);

@@ -4,6 +4,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -42,43 +43,7 @@ static int with_holds(const struct cli_args *args,
     return code;
 }
 
-/* The holds whose member begins with prefix; the caller owns the list. */
-static json_t *holds_by(const json_t *holds, const char *key, const char *prefix)
-{
-    json_t *matches = json_array(), *hold;
-    size_t i;
-
-    json_array_foreach(holds, i, hold)
-    {
-        if (strncmp(cli_text(hold, key), prefix, strlen(prefix)) == 0) {
-            json_array_append(matches, hold);
-        }
-    }
-    return matches;
-}
-
-static int refuse_several(const char *text, const json_t *matches)
-{
-    const json_t *hold;
-    size_t i;
-
-    cli_note("%s fits several holds; name one of them:", text);
-    json_array_foreach(matches, i, hold)
-    {
-        cli_note("  %s  %s: %s", cli_text(hold, "id"), cli_text(hold, "kind"),
-                 cli_text(hold, "reason"));
-    }
-    return CLI_USAGE;
-}
-
-/* CLI_OK if exactly one hold has an id with this prefix. */
-static int check_one(const char *prefix, const json_t *matches)
-{
-    if (json_array_size(matches) == 0) {
-        return cli_fail(CLI_FAILED, "there is no hold %s: see caisson hold list", prefix);
-    }
-    return json_array_size(matches) == 1 ? CLI_OK : refuse_several(prefix, matches);
-}
+static const struct cli_id_kind hold_ids = {"hold", "hold list", "id", {"kind", "reason"}};
 
 /* --- list, show ------------------------------------------------------------------------------- */
 
@@ -147,15 +112,14 @@ static int show(const struct cli_args *args, const json_t *holds)
         {"REASON", "reason"},
         {0},
     };
-    json_t *matches = holds_by(holds, "id", args->items[0]);
-    int code = check_one(args->items[0], matches);
+    json_t *hold;
+    int code = cli_id_find(&hold_ids, holds, args->items[0], &hold);
 
     if (code == CLI_OK && cli_wants_data()) {
-        cli_print_data(json_array_get(matches, 0));
+        cli_print_data(hold);
     } else if (code == CLI_OK) {
-        cli_fields_print(fields, json_array_get(matches, 0));
+        cli_fields_print(fields, hold);
     }
-    json_decref(matches);
     return code;
 }
 
@@ -296,7 +260,7 @@ enum wanted { ANY_HOLD, NO_QUARANTINE, A_QUARANTINE };
 static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wanted wanted)
 {
     const char *prefix = args->items[0];
-    json_t *matches = holds_by(holds, "id", prefix);
+    json_t *matches = cli_id_matches(holds, "id", prefix);
     const json_t *hold = json_array_get(matches, 0);
     int code = CLI_OK;
 
@@ -304,7 +268,7 @@ static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wan
         /* The server tells a missing right from a missing hold. */
         json_array_append_new(matches, json_pack("{s:s}", "id", prefix));
     } else {
-        code = check_one(prefix, matches);
+        code = cli_id_check(&hold_ids, prefix, matches);
     }
     if (code == CLI_OK && hold != NULL && wanted != ANY_HOLD &&
         has(hold, "kind", "quarantine") != (wanted == A_QUARANTINE)) {
@@ -358,11 +322,12 @@ static int unquarantine(const struct cli_args *args, const json_t *holds)
     if (code != CLI_OK) {
         return code;
     }
-    matches = holds_by(holds, "digest", image.digest);
+    matches = cli_id_matches(holds, "digest", image.digest);
     if (json_array_size(matches) == 0) {
         code = cli_fail(CLI_FAILED, "%s is not quarantined: see caisson hold list", text);
     } else {
-        code = have_one_digest(matches) ? lift(args, matches) : refuse_several(text, matches);
+        code = have_one_digest(matches) ? lift(args, matches)
+                                        : cli_id_check(&hold_ids, text, matches);
     }
     json_decref(matches);
     return code;

@@ -3,6 +3,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/image_argument.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
@@ -14,7 +15,7 @@
 #include <unistd.h>
 
 #define PREFIX_MIN  4
-#define CHOICES_MAX 10
+#define MATCHES_MAX 11 /* One more than a message lists. */
 
 bool cli_is_id(const char *text)
 {
@@ -62,49 +63,36 @@ void cli_ids_shorten(const json_t *list, const char *key, size_t size)
 
 /* --- finding a promotion ---------------------------------------------------------------------- */
 
-/* matches: one at least. */
 static int choose(const char *text, const json_t *matches, char id[CLI_ID_MAX])
 {
+    static const struct cli_id_kind kind = {
+        "promotion", "promotion list", "id", {"image", "state", "requester"}};
     const char *first = cli_text(json_array_get(matches, 0), "id");
-    size_t n = json_array_size(matches);
+    int code;
 
-    if (n == 1) {
-        snprintf(id, CLI_ID_MAX, "%s", first);
-        return cli_is_id(first) ? CLI_OK : cli_fail(CLI_FAILED, "the server's answer has no id");
-    }
-    cli_note("%s fits several promotions; name one of them:", text);
-    for (size_t i = 0; i < n && i < CHOICES_MAX; i++) {
-        const json_t *promotion = json_array_get(matches, i);
+    for (size_t i = 0; i < json_array_size(matches); i++) {
+        json_t *promotion = json_array_get(matches, i);
 
-        cli_note("  %s  %s  %s, by %s", cli_text(promotion, "id"), CLI_PROMOTION_IMAGE(promotion),
-                 cli_text(promotion, "state"), cli_text(promotion, "requester"));
+        json_object_set_new(promotion, "image", json_string(CLI_PROMOTION_IMAGE(promotion)));
     }
-    if (n > CHOICES_MAX) {
-        cli_note("  and more");
-    }
-    return CLI_USAGE;
+    code = cli_id_check(&kind, text, matches);
+    snprintf(id, CLI_ID_MAX, "%s", first);
+    return code != CLI_OK || cli_is_id(first)
+               ? code
+               : cli_fail(CLI_FAILED, "the server's answer has no id");
 }
 
 /* The list is in the order of the ids, so those with the prefix come right after it. */
-static int find_by_prefix(const struct cli_client *client, const char *prefix, json_t *matches)
+static int find_by_prefix(const struct cli_client *client, const char *prefix, json_t **matches)
 {
     const struct cli_call call = {
-        .method = "GET", .path = "/api/v1/promotions", .after = prefix, .most = CHOICES_MAX + 1};
-    json_t *answer, *promotion;
+        .method = "GET", .path = "/api/v1/promotions", .after = prefix, .most = MATCHES_MAX};
+    json_t *answer;
     int code = cli_fetch(client, &call, &answer);
-    size_t i;
 
-    json_array_foreach(json_object_get(answer, "promotions"), i, promotion)
-    {
-        if (strncmp(cli_text(promotion, "id"), prefix, strlen(prefix)) == 0) {
-            json_array_append(matches, promotion);
-        }
-    }
+    *matches = cli_id_matches(json_object_get(answer, "promotions"), "id", prefix);
     json_decref(answer);
-    return code == CLI_OK && json_array_size(matches) == 0
-               ? cli_fail(CLI_FAILED, "no promotion begins with %s: see caisson promotion list",
-                          prefix)
-               : code;
+    return code;
 }
 
 struct search {
@@ -169,9 +157,10 @@ static int search_list(const struct cli_client *client, const char *query, struc
 }
 
 static int find_by_image(const struct cli_client *client, const char *text, enum cli_pick pick,
-                         json_t *matches)
+                         json_t **out)
 {
-    struct search search = {.most = CHOICES_MAX + 1, .matches = matches};
+    json_t *matches = *out = json_array();
+    struct search search = {.most = MATCHES_MAX, .matches = matches};
     int code = cli_image_try(client, text, &search.image);
 
     if (search.image.digest[0] != '\0' && strchr(text, '@') != NULL) {
@@ -209,9 +198,8 @@ int cli_promotion_find(const struct cli_client *client, const char *text, enum c
                         "caisson promotion list",
                         text);
     }
-    matches = json_array();
-    code = is_id ? find_by_prefix(client, text, matches)
-                 : find_by_image(client, text, pick, matches);
+    code = is_id ? find_by_prefix(client, text, &matches)
+                 : find_by_image(client, text, pick, &matches);
     code = code != CLI_OK ? code : choose(text, matches, id);
     json_decref(matches);
     return code;

@@ -8,6 +8,7 @@
 #include "cli/client.h"
 #include "cli/config/document.h"
 #include "cli/difference.h"
+#include "cli/id_argument.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/quantity.h"
@@ -151,19 +152,41 @@ static int take(struct deciding *deciding, const char *revision, bool is_all)
     return code;
 }
 
+/* Take the change whose revision begins with text. */
+static int take_by_start(struct deciding *deciding, const char *text)
+{
+    const struct cli_id_kind kind = {"waiting change",
+                                     CLI_TEXT_OF("pipeline show %s --pending", deciding->name)};
+    struct cli_reply first;
+    json_t *revision;
+    int code = get_change(deciding, NULL, &first);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    code = cli_id_find(&kind, json_object_get(first.body, "waiting"), text, &revision);
+    code = code != CLI_OK ? code : take(deciding, json_string_value(revision), false);
+    cli_reply_release(&first);
+    return code;
+}
+
 static int run(const struct cli_args *args, const char *decision, const char *revision)
 {
     struct deciding deciding = {.args = args, .name = args->items[0], .decision = decision};
     const struct cli_call call = {.method = "GET",
                                   .path = CLI_PATH("/api/v1/pipelines/%s", args->items[0])};
+    bool is_start = revision != NULL && !cli_is_digest(revision);
+    bool is_approval = decision != NULL && strcmp(decision, "approve") == 0;
     int code;
 
-    if (revision != NULL && (given.is_all || !cli_is_digest(revision))) {
+    /* An author could put another change in its place, whose revision begins the same. */
+    if ((revision != NULL && given.is_all) || (is_start && is_approval)) {
         return cli_fail(CLI_USAGE, "give either --all, or --revision with a whole sha256:...");
     }
     code = cli_fetch(args->client, &call, &deciding.document);
     if (code == CLI_OK) {
-        code = take(&deciding, revision, given.is_all);
+        code = is_start ? take_by_start(&deciding, revision)
+                        : take(&deciding, revision, given.is_all);
         json_decref(deciding.document);
     }
     return code;

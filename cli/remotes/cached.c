@@ -6,6 +6,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/id_argument.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -257,37 +258,23 @@ static int run_block(const struct cli_args *args)
 /* A blocked image is gone, so only the list of blocks can complete its digest. */
 static int run_unblock(const struct cli_args *args)
 {
-    const char *start, *found = NULL;
-    json_t *answer = NULL, *one;
+    struct cli_id_kind kind = {"blocked digest", .key = "digest"};
+    json_t *answer, *drop = NULL;
     struct target target;
-    size_t n = 0, i;
     int code = read_target(args, &target);
 
     if (code != CLI_OK) {
         return code;
     }
-    start = digest_part(target.image);
     code = cli_fetch(
         args->client,
         &(struct cli_call){.method = "GET", .path = CLI_PATH(REMOTE_PATH "/drops", target.remote)},
         &answer);
-    json_array_foreach(json_object_get(answer, "drops"), i, one)
-    {
-        const char *digest = cli_text(one, "digest"), *digits = strchr(digest, ':');
-
-        if (start[0] != '\0' && digits != NULL &&
-            strncmp(strchr(start, ':') != NULL ? digest : digits + 1, start, strlen(start)) == 0) {
-            found = digest;
-            n++;
-        }
-    }
-    if (code == CLI_OK && n != 1) {
-        code = cli_fail(n == 0 ? CLI_FAILED : CLI_USAGE,
-                        "%s digest that %s blocks begins with %s: see `caisson remote show %s`",
-                        n == 0 ? "no" : "more than one", target.remote, start, target.remote);
-    } else if (code == CLI_OK) {
-        code = unblock(args, target.remote, found);
-    }
+    kind.lister = CLI_TEXT_OF("remote show %s", target.remote);
+    code = code != CLI_OK ? code
+                          : cli_id_find(&kind, json_object_get(answer, "drops"),
+                                        digest_part(target.image), &drop);
+    code = code != CLI_OK ? code : unblock(args, target.remote, cli_text(drop, "digest"));
     json_decref(answer);
     return code;
 }

@@ -9,10 +9,10 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/preview.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/repositories/preview.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
 #include "store/catalog/name.h"
@@ -297,7 +297,7 @@ const struct cli_command cli_repository_commands[] = {
      "\n"
      "Refused if it only takes promotions, is read-only, belongs to a remote, or has\n"
      "an image with a lease. If it is interrupted, run it again. `caisson tag restore`\n"
-     "brings everything back until it is collected; `caisson gc show` says how soon.\n"
+     "brings its tags back until they are collected; `caisson gc show` says how soon.\n"
      "\n"
      "Example:\n  caisson repository delete dev/old-web\n",
      CLI_ACTION(run_delete, ONE_REPOSITORY, .changes = true)},

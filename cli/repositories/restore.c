@@ -9,8 +9,8 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/preview.h"
 #include "cli/report.h"
-#include "cli/repositories/preview.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
 #include "store/catalog/content/deleted.h"
@@ -242,13 +242,28 @@ static int preview_all(const struct cli_args *args, const char *repository, cons
     return code;
 }
 
+/* An image that had lost its tags before `since` is listed only by those, and so is left out, even
+ * if it was itself deleted later. chosen: the list since then. */
+static void note_earlier(const char *repository, const json_t *all, const json_t *chosen)
+{
+    if (json_array_size(json_object_get(all, "deleted")) >
+        json_array_size(json_object_get(chosen, "deleted"))) {
+        cli_note("tags that were deleted earlier stay so, and images that had only those may, too: "
+                 "see `caisson tag list %s --deleted`",
+                 repository);
+    }
+}
+
 static int restore_repository(const struct cli_args *args, const char *repository,
                               const char *since)
 {
-    json_t *document, *items = json_array(), *item;
+    json_t *document, *all = NULL, *items = json_array(), *item;
     int code = fetch_deleted(args->client, repository, since, &document);
     size_t n_lost = 0, i;
 
+    if (code == CLI_OK && args->spelling == CLI_NEW) {
+        code = fetch_deleted(args->client, repository, NULL, &all);
+    }
     json_array_foreach(json_object_get(document, "deleted"), i, item)
     {
         if (json_is_true(json_object_get(item, "can_return"))) {
@@ -264,6 +279,7 @@ static int restore_repository(const struct cli_args *args, const char *repositor
         code = args->is_dry_run ? preview_all(args, repository, items)
                                 : restore_all(args->client, repository, items);
     }
+    note_earlier(repository, all, document);
     if (code == CLI_OK && n_lost > 0 && args->spelling == CLI_NEW) {
         code = cli_fail(CLI_FAILED,
                         "%zu more cannot return, as the content was collected: see `caisson tag "
@@ -271,6 +287,7 @@ static int restore_repository(const struct cli_args *args, const char *repositor
                         n_lost, repository);
     }
     json_decref(items);
+    json_decref(all);
     json_decref(document);
     return code;
 }

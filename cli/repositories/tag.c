@@ -8,9 +8,9 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/preview.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/repositories/preview.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
 

@@ -69,8 +69,7 @@ static enum error empty(const struct cluster_restore *restore, const char *name,
     return error;
 }
 
-/* Is the directory empty, or from an earlier try? */
-static enum error check_directory(const char *directory, struct reason *why)
+enum error cluster_restore_check_directory(const char *directory, struct reason *why)
 {
     enum cluster_files_state found = CLUSTER_FILES_EMPTY;
     enum error error = cluster_files_state(directory, &found, why);
@@ -90,14 +89,14 @@ static enum error claim(struct cluster_restore *restore, struct reason *why)
 {
     static const char *const names[] = {"log", "snapshots", "meta"};
     const char *directory = restore->files.directory;
-    enum error error = check_directory(directory, why);
+    enum error error = cluster_restore_check_directory(directory, why);
 
     if (error == ERROR_FOREIGN) {
         return error;
     }
     error = cluster_files_lock(&restore->files, why);
     if (error == OK) {
-        error = check_directory(directory, why);
+        error = cluster_restore_check_directory(directory, why);
     }
     if (error == OK) {
         error = durable_write(directory, RESTORING_FILE, 0600,

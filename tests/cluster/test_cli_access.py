@@ -173,8 +173,10 @@ def test_keys_by_name_place_or_prefix(node, name):
         run(node, "key", "create", place, "--for", "1h", auth=own)
     assert "exists already" in run(node, "key", "create", "lab", auth=own, code=4)
     assert run(node, "key", "show", "lab", "-q", auth=own) == f"{name}@lab\n"
-    assert "several keys" in run(node, "key", "delete", f"{name}@la", code=64)
-    run(node, "key", "delete", f"{name}@lap")
+    assert "several keys" in run(node, "key", "show", f"{name}@la", code=64)
+    assert run(node, "key", "show", f"{name}@lap", "-q") == f"{name}@laptop\n"
+    run(node, "key", "delete", f"{name}@lap", code=1)  # It may be the name of one that is gone.
+    run(node, "key", "delete", f"{name}@laptop")
     assert run(node, "key", "list", "-q", auth=own) == f"{name}@lab\n"
 
 

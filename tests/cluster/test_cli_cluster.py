@@ -31,6 +31,7 @@ def test_nodes_go_by_their_names_and_the_start_of_their_ids(cluster):
     node = json.loads(run(cluster, "node", "show", "node-3", "-o", "json"))
     assert re.search(r"Name: +node-3\n", run(cluster, "node", "show", node["id"][:12]))
     assert "caisson node list" in run(cluster, "node", "show", "node-9", code=1)
+    assert "there is no node" in run(cluster, "node", "delete", node["id"][:3], "--dry-run", code=1)
 
 
 def test_deleting_a_node_shows_it_and_asks(cluster):
@@ -81,3 +82,5 @@ def test_a_dry_run_of_init_makes_no_directory(run, tmp_path):
     assert "+ node a" in run(*init, "--dry-run").stdout and not (tmp_path / "a").exists()
     assert json.loads(run(*init, "-o", "json").stdout).keys() >= {"cluster", "id", "password", "token"}
     assert run(*init, "--dry-run").returncode == run(*init).returncode != 0
+    quiet = run("cluster", "init", "--data-dir", tmp_path / "b", "--name", "b", "-q")
+    assert quiet.stdout == "b\n" and "password" in quiet.stderr

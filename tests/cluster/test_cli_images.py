@@ -180,6 +180,7 @@ def test_a_repository_is_deleted_and_restored_with_one_command(team, cluster):
     output = team.run("repository", "delete", team.web)
     assert team.run("repository", "list", f"{team.name}/**", "-q") == ""
     team.undo(output)
+    assert "deleted earlier" in team.run("tag", "restore", team.web, "--since", output.split()[-1], code=1)
     # They return in batches, so neighbours have one time.
     history = [cluster.call(1, f"/v2/{team.web}/_oci/tag-history/{tag}").json()["manifests"][0] for tag in ("b8", "b9")]
     assert len({one["annotations"]["org.opencontainers.distribution.tag.timestamp"] for one in history}) == 1

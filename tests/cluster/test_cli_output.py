@@ -196,3 +196,4 @@ def test_deleting_a_backup_keeps_what_the_others_need(node, say, tmp_path):
     restore = ("backup", "restore", place, "--data-dir", tmp_path / "new", "--name", "one")
     assert old in say(*restore, "--dry-run") and not (tmp_path / "new").exists()
     assert json.loads(say(*restore, "-o", "json"))["backup"] == old
+    assert say(*restore, "--dry-run", code=4) == say(*restore, code=4)

@@ -47,6 +47,10 @@ def test_a_deletion_waits_for_the_people_of_the_pipeline(cluster):
     guarded = Guarded(cluster)
     assert "caisson pipeline approve" in command.run(cluster, "pipeline", "delete", guarded.name, code=3)
     assert "deletion of pipeline" in command.run(cluster, "pipeline", "show", guarded.name, "--pending")
+    pending = ("pipeline", "show", guarded.name, "--pending", "-q")
+    revision = command.run(cluster, *pending).strip()
+    assert command.run(cluster, *pending, "--revision", revision[7:15]).strip() == revision
+    command.run(cluster, "pipeline", "approve", guarded.name, "--revision", revision[:19], code=64)
     for person in guarded.people:
         command.run(cluster, "pipeline", "approve", guarded.name, "--dry-run", auth=person)
     assert cluster.call(3, guarded.path).status == 200

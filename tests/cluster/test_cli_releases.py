@@ -86,6 +86,8 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     shop(*report, "--for", "1h")
     assert shop("check", "list", digest[:19], "-q").stdout == "e2e\n"
     shop("approve", image, "--dry-run", code=2)
+    shop("promotion", "cancel", image, "--reason", "x" * 5000, "--dry-run", code=1)
+    shop("promotion", "cancel", image, "--dry-run")
     assert "which commits it" in shop("promotion", "approve", image, "--dry-run", user=ann).stdout
     assert shop.json("promotion", "show", image)["approvals"] == []
     shop("promotion", "approve", image, "--reason", "read it", user=ann)
@@ -106,7 +108,7 @@ def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):
     assert "several promotions" in shop("why", os.path.commonprefix(ids), code=64).stderr
     # A prefix counts only among those that the caller may see.
     edgar = new_user(cluster, "edgar" + shop.name, f"{edge}/**")
-    assert "no promotion begins" in shop("why", ids[0][:14], code=1, user=edgar).stderr
+    assert "there is no promotion" in shop("why", ids[0][:14], code=1, user=edgar).stderr
     for one in ids:
         assert shop("promotion", "cancel", one[:14], "-q").stdout == one + "\n"
 

@@ -267,7 +267,7 @@ def test_access_test_shows_each_step(company, run):
     assert done.returncode == 0, done
     for word in ("connect", "search", "groups", f"uid=alice,{slapd.PEOPLE}", "in group developers", "active"):
         assert word in done.stdout
-    done = run("access", "test", "corp", "nobody", "-o", "json", env=env)
+    done = run("directory", "test", "corp", "nobody", "-o", "json", env=env)
     assert done.returncode == 1 and not json.loads(done.stdout)["works"]
 
 

@@ -112,6 +112,7 @@ def test_explain(cluster, name):
         assert refused.status == 403 and first["detail"]["request"] == request, refused
         assert "is refused by push:" in run(cluster, "explain", "--request", request, auth=ann,
                                             code=2)
+    assert "is refused by push:" in run(cluster, "request", "show", request, auth=ann, code=2)
     run(cluster, "access", "revoke", ann[0], f"push:{app}")
     then = cluster.call(1, f"/api/v1/access/explain?request={request}").json()
     assert (then["allowed"], then["user"], then["way_out"] is None) == (False, ann[0], False)

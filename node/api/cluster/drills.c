@@ -82,7 +82,8 @@ static enum error find(struct api_call *call, struct drill_record *out)
         }
     }
     if (n > 1 && !is_latest) {
-        return fail(call->why, ERROR_INVALID, "the ids of %zu drills begin with " BYTES_FMT, n,
+        return fail(call->why, ERROR_INVALID,
+                    BYTES_FMT " fits several drills: see `caisson drill list`",
                     BYTES_ARG(call->name));
     }
     return n > 0 ? OK

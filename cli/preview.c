@@ -1,4 +1,4 @@
-#include "cli/repositories/preview.h"
+#include "cli/preview.h"
 
 #include "cli/answers.h"
 #include "cli/change.h"
@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static void show_dry_run(json_t *changes)
+void cli_preview_print(json_t *changes)
 {
     if (cli_wants_data()) {
         json_t *document = json_pack("{s:O}", "changes", changes);
@@ -29,7 +29,7 @@ static void show_dry_run(json_t *changes)
 int cli_preview(const struct cli_args *args, json_t *changes, const char *question)
 {
     if (args->is_dry_run) {
-        show_dry_run(changes);
+        cli_preview_print(changes);
     } else if (question != NULL && cli_asks(args)) {
         cli_difference_print(stderr, changes);
         return cli_confirm(args, question);

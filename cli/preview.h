@@ -1,5 +1,5 @@
-#ifndef CLI_REPOSITORIES_PREVIEW_H
-#define CLI_REPOSITORIES_PREVIEW_H
+#ifndef CLI_PREVIEW_H
+#define CLI_PREVIEW_H
 
 #include "base/error.h"
 
@@ -10,6 +10,8 @@
 
 struct cli_args;
 
+/* Print these changes as cli_change() prints a dry run. */
+void cli_preview_print(json_t *changes);
 /* Show the changes (cli/difference.h) for --dry-run, or else before the question (NULL: none), if
  * the command asks. CLI_OK: unless this is a dry run, go on. */
 int cli_preview(const struct cli_args *args, json_t *changes, const char *question) MUST_USE;
