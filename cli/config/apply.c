@@ -230,6 +230,19 @@ static void correct_remotes(const json_t *changes, const json_t *trial)
     }
 }
 
+static void warn_of_votes(const json_t *trial, json_t *warnings)
+{
+    json_t *change;
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(trial, "waits"), "changes"), i, change)
+    {
+        json_array_append_new(warnings,
+                              json_sprintf("%s would wait for the people of pipeline %s to approve",
+                                           cli_text(change, "what"), cli_text(change, "pipeline")));
+    }
+}
+
 /* Let the server try the changes, and collect what they would do. */
 static int try_plan(struct applying *applying, bool *destroys)
 {
@@ -243,6 +256,7 @@ static int try_plan(struct applying *applying, bool *destroys)
     }
     (void)json_array_extend(applying->warnings, json_object_get(trial, "warnings"));
     correct_remotes(applying->changes, trial);
+    warn_of_votes(args->is_dry_run ? trial : NULL, applying->warnings);
     json_decref(trial);
     *destroys =
         config_effects_on_content(args->client, settings, applying->plan, applying->warnings) ||

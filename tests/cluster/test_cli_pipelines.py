@@ -58,6 +58,13 @@ def test_a_deletion_waits_for_the_people_of_the_pipeline(cluster):
     assert cluster.call(3, guarded.path).status == 404
 
 
+def test_a_dry_run_of_apply_names_the_vote(cluster, tmp_path):
+    guarded, file = Guarded(cluster), tmp_path / "pipeline.json"
+    file.write_text(json.dumps({key: value for key, value in guarded.document.items() if key != "changes"}))
+    assert f"would wait for the people of pipeline {guarded.name}" in command.run(
+        cluster, "apply", "-f", file, "--dry-run")
+
+
 def test_the_file_in_the_help_creates_a_pipeline_once(cluster, tmp_path):
     shown = command.run(cluster, "pipeline", "create", "--help")
     text = textwrap.dedent(shown[shown.index("    kind:"):shown.index("Example:")]).replace("shop", "from-help")
