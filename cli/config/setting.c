@@ -136,7 +136,7 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
                                                         : "Create",
                                 what),
         .unchanged = call->verb == SETTING_UPDATE
-                         ? CLI_TEXT_OF("Nothing changed: %s has these values already.", what)
+                         ? CLI_TEXT_OF("Nothing changed: these are the values of %s already.", what)
                          : NULL,
         .asks_if_removing = !deletes,
         .is_stale = is_stale,

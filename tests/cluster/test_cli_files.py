@@ -23,7 +23,7 @@ EVERY_KIND = """\
 ---
 {kind: robot, name: bot, person: ann, grants: ["pull:dev/**"]}
 ---
-{kind: trust, name: jobs, issuer: ci, claims: {sub: main, max_age: x}, grants: ["push:dev/**"]}
+{kind: trust, name: jobs, issuer: ci, claims: {sub: main, max_age: x}, grants: ["push:dev/**"], deny: ["push:dev/x"]}
 ---
 {kind: group, name: web, members: [ann, bot]}
 ---
@@ -236,7 +236,9 @@ def test_it_asks_before_it_removes(node, tmp_path):
         node.push_image(1, "asked/web", tag, tag)
     rule = {"kind": "retention", "name": "asked", "repositories": ["asked/**"], "keep": {"newest": 1}}
     smaller = {"kind": "group", "name": "web", "members": ["ann"]}
+    unrefused = {key: value for key, value in DOCUMENTS[5].items() if key != "deny"}
     for document, words in ((rule, "6 tags will be removed: asked/web:"), (smaller, "- members: bot"),
+                            (unrefused, "- deny: push:dev/x"),
                             ({"kind": "replication", "copies": 2}, "+ copies: 2")):
         with at_terminal(document, "apply") as terminal:
             assert words in terminal.expect("[y/N]")
@@ -259,6 +261,13 @@ def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
     apply(node, {"kind": "scanner", "name": "ann"})
     assert "- scanner ann" in ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all", code=1).stdout
     ask(node, "config", "diff", "-f", tmp_path, auth=("admin", "wrong"), code=2)
+
+
+def test_an_earlier_export_leaves_the_refusals_of_a_rule(node, tmp_path):
+    rule = node.call(1, "/api/v1/config").json()["settings"]["trust"][0]
+    del rule["deny"]
+    (tmp_path / "trust.yaml").write_text(json.dumps({"trust": [rule]}))
+    assert SAME in ask(node, "config", "apply", "-f", tmp_path).stdout
 
 
 def test_an_export_removes_no_file_that_a_person_wrote(node, tmp_path):

@@ -60,6 +60,7 @@ json_t *trust_rules_export(struct catalog_txn *txn)
         object = json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", view_text(rule.name), "issuer",
                            view_text(rule.issuer), "claims", claims, "bindings",
                            grants_json(user.bindings, 0), "expires", life_json(rule.life_ms));
+        subject_show_deny(object, user.bindings);
         if (user.person.size > 0) {
             json_object_set_new(object, "person", view_text(user.person));
         }
@@ -73,17 +74,7 @@ json_t *trust_rules_export(struct catalog_txn *txn)
 
 static enum error trust_view(struct api_call *call)
 {
-    json_t *rules = trust_rules_export(call->txn);
-
-    for (size_t i = 0; i < json_array_size(rules); i++) {
-        json_t *rule = json_array_get(rules, i);
-        struct user_record user;
-
-        if (catalog_user(call->txn, json_member_bytes(rule, "name"), &user) == OK) {
-            subject_show_deny(rule, user.bindings);
-        }
-    }
-    call->answer = json_pack("{s:o}", "rules", rules);
+    call->answer = json_pack("{s:o}", "rules", trust_rules_export(call->txn));
     return OK;
 }
 

@@ -159,6 +159,9 @@ static enum error plan_object(struct planning *planning, const char *key, json_t
             json_object_set_new(planning->current, key, before);
         }
     }
+    if (planning->kind->kept != NULL && json_object_get(after, planning->kind->kept) == NULL) {
+        json_object_set(after, planning->kind->kept, json_object_get(before, planning->kind->kept));
+    }
     if (before != NULL && is_same(planning, name, before, after)) {
         return OK;
     }

@@ -65,6 +65,7 @@ const struct setting_kind setting_kinds[] = {
      .one = "trust rule",
      .key = "name",
      .defaults = "{\"bindings\": []}",
+     .kept = "deny",
      .list = trust_rules_export,
      .put = trust_put,
      .remove = trust_delete},
