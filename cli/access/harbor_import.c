@@ -221,6 +221,23 @@ static int make_rows(const struct cli_client *client, json_t *rows)
     return code;
 }
 
+static int report_left_out(const json_t *rows)
+{
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *problem = json_member_string(row, "problem");
+
+        if (problem != NULL) {
+            code = cli_fail(CLI_FAILED, "the %s %s is left out: %s",
+                            json_member_string(row, "kind"), json_member_string(row, "name"),
+                            problem);
+        }
+    }
+    return code;
+}
+
 static int read_rows(const struct import_order *order, json_t **rows)
 {
     struct reason why = {""};
@@ -259,6 +276,9 @@ int harbor_import(const struct cli_args *args, const struct import_order *order,
         cli_print_data(rows);
     } else {
         print_secrets(rows);
+    }
+    if (code == CLI_OK && args->spelling == CLI_NEW) {
+        code = report_left_out(rows);
     }
     json_decref(rows);
     return code;

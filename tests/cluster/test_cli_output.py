@@ -136,6 +136,9 @@ def test_users_come_from_harbor_after_a_question(node, say, tmp_path):
             assert node.call(1, "/api/v1/access/subjects/anna").status == 404
             terminal.answer("y")
             assert "user anna is new" in terminal.wait()
+        harbor.apis["/api/v2.0/projects/shop/members"] = [{"entity_name": "A & B", "entity_type": "g", "role_id": 2}]
+        for more in (("--dry-run",), ("-q",)):
+            say(*arguments, *more, code=1)  # The group is left out.
 
 
 def test_keys_of_other_clusters(node, say, tmp_path):
