@@ -14,6 +14,7 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 #include "store/catalog/access/account_name.h"
 
 #include <inttypes.h>
@@ -26,6 +27,8 @@
 #define COLUMNS       6
 #define ENTRIES       "/api/v1/audit/entries"
 #define SUMMARY_MAX   160 /* Bytes of a change in a table. */
+#define WHOLE_MAX     640 /* So many are more than that even with short digests. */
+#define DIGITS_SHOWN  12
 
 enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
 
@@ -139,7 +142,7 @@ static void add_value(struct buffer *text, const json_t *value)
 static void add_items(struct buffer *text, const char *sign, const json_t *list,
                       const json_t *other)
 {
-    for (size_t i = 0; i < json_array_size(list) && text->size <= SUMMARY_MAX; i++) {
+    for (size_t i = 0; i < json_array_size(list) && text->size <= WHOLE_MAX; i++) {
         size_t k = 0;
 
         while (k < json_array_size(other) &&
@@ -196,15 +199,33 @@ static void add_members(struct buffer *text, const json_t *before, const json_t 
     }
 }
 
+/* Cut each digest to its first digits, as in other tables: a word cannot wrap. */
+static void shorten_digests(char *text)
+{
+    for (char *at = text; (at = strstr(at, "sha256:")) != NULL;) {
+        size_t n;
+
+        at += strlen("sha256:");
+        n = strspn(at, "0123456789abcdef");
+        if (n > DIGITS_SHOWN) {
+            memmove(at + DIGITS_SHOWN, at + n, strlen(at + n) + 1);
+        }
+    }
+}
+
 static void change_cell(struct cli_table *table, const json_t *entry)
 {
-    char summary[SUMMARY_MAX];
+    char summary[SUMMARY_MAX], whole[WHOLE_MAX];
     struct buffer text;
 
     buffer_init(&text, CLI_REPLY_MAX);
     add_members(&text, json_object_get(entry, "before"), json_object_get(entry, "after"));
     add_members(&text, NULL, json_object_get(entry, "details"));
-    snprintf(summary, sizeof summary, "%s", buffer_string(&text));
+    snprintf(whole, sizeof whole, "%s", buffer_string(&text));
+    if (terminal_columns(STDOUT_FILENO) > 0) {
+        shorten_digests(whole);
+    }
+    snprintf(summary, sizeof summary, "%.*s", SUMMARY_MAX - 1, whole);
     letters_mark_cut(summary, sizeof summary);
     cli_table_cell(table, "%s", summary);
     buffer_release(&text);

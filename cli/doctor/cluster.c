@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "cli/doctor/findings.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 
 #include <inttypes.h>
@@ -280,13 +281,11 @@ void frozen_find(const json_t *answer, struct findings *out)
     json_array_foreach(json_object_get(answer, "read_only"), i, item)
     {
         const char *glob = json_member_string(item, "repositories");
-        const char *since = json_member_string(item, "since");
-
         bool is_all = glob == NULL || strcmp(glob, "**") == 0;
 
         findings_add(out, FINDING_SOON, "read-only", "%s %s read-only since %s",
                      is_all ? "all repositories" : glob, is_all ? "are" : "is",
-                     since != NULL ? since : "?");
+                     CLI_TIME(cli_time_of(json_object_get(item, "since"))));
         findings_fix(out, "To end this: caisson read-only delete '%s'.",
                      glob != NULL ? glob : "**");
     }

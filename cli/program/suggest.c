@@ -101,6 +101,14 @@ static size_t suggest_commands(const struct cli_command *commands, const char *f
     return n;
 }
 
+/* "get users", as for kubectl. */
+static bool wants_list(const struct cli_command *commands, const char *first, const char *second)
+{
+    const struct cli_word *noun = second != NULL ? cli_noun_meant(commands, second) : NULL;
+
+    return strcmp(first, "get") == 0 && noun != NULL && strlen(second) > strlen(noun->name);
+}
+
 int cli_unknown_command(const struct cli_command *commands, const char *first, const char *second)
 {
     const struct cli_word *noun = cli_noun_meant(commands, first);
@@ -112,7 +120,8 @@ int cli_unknown_command(const struct cli_command *commands, const char *first, c
     cli_note("there is no command '%s%s%s'.", first, second != NULL ? " " : "",
              second != NULL ? second : "");
     for (size_t distance = 0; distance <= 2 && n == 0; distance++) {
-        n = suggest_commands(commands, first, second, distance);
+        n = suggest_commands(commands, wants_list(commands, first, second) ? "list" : first, second,
+                             distance);
     }
     if (n == 0 && noun != NULL) {
         fprintf(stderr, "\n");

@@ -256,9 +256,13 @@ void cli_promotion_print(const json_t *promotion)
         }
         return;
     }
-    cli_table_open(&table, columns);
-    cli_table_row(&table, columns, promotion);
-    cli_table_print(&table);
+    if (cli_promotion_is_narrow()) {
+        cli_fields_print(columns, promotion);
+    } else {
+        cli_table_open(&table, columns);
+        cli_table_row(&table, columns, promotion);
+        cli_table_print(&table);
+    }
     if (cli_text(promotion, "reason")[0] != '\0') {
         cli_line("reason: %s", cli_text(promotion, "reason"));
     }

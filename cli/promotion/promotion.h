@@ -37,8 +37,8 @@ const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION
 /* " rollback" or " sync" for these kinds of a promotion or a revision, else "": to follow its
  * images. */
 const char *cli_promotion_mark(const json_t *promotion);
-/* Is stdout a terminal at which a list of promotions or revisions has no room for its last column?
- * It would take a second line in each row. */
+/* Is stdout a terminal at which a table of promotions or revisions has no room for all columns?
+ * They would take a second line in each row. */
 bool cli_promotion_is_narrow(void);
 /* Add a cell with the promotion's two stages. */
 void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion);

@@ -115,22 +115,39 @@ static void waits_cell(struct cli_table *table, const json_t *promotion)
     cli_table_cell(table, "%s", CLI_PROMOTION_WAITS(promotion));
 }
 
+/* "awaiting_approval (4eyes)": only the rows that wait may need a second line. */
+static void state_and_waits_cell(struct cli_table *table, const json_t *promotion)
+{
+    const char *waits = CLI_PROMOTION_WAITS(promotion);
+
+    cli_table_cell(table, "%s%s%s%s", cli_text(promotion, "state"), waits[0] != '\0' ? " (" : "",
+                   waits, waits[0] != '\0' ? ")" : "");
+}
+
 static void print_list(const json_t *body)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column narrow_columns[] = {
+        {"PROMOTION", "id"},
+        {"IMAGE", .cell = image_cell},
+        {"STATE", .cell = state_and_waits_cell},
+        {"AGE", "created", cli_cell_age},
+        {"BY", "requester"},
+        {0},
+    };
+    static const struct cli_column columns[] = {
         {"PROMOTION", "id"},
         {"IMAGE", .cell = image_cell},
         {"STATE", "state"},
         {"AGE", "created", cli_cell_age},
         {"WAITS FOR", .cell = waits_cell},
         {"BY", "requester"},
-        {cli_promotion_is_narrow() ? NULL : "REASON", "reason"},
+        {"REASON", "reason"},
         {0},
     };
     const json_t *list = json_object_get(body, "promotions");
 
     cli_ids_shorten(list, "id", CLI_ID_SHORT);
-    cli_table_list(columns, list);
+    cli_table_list(cli_promotion_is_narrow() ? narrow_columns : columns, list);
 }
 
 static void target_cell(struct cli_table *table, const json_t *items)

@@ -26,7 +26,8 @@ static struct {
 struct rollback_request {
     const struct cli_client *client;
     const char *stage, *revision; /* The number to go back to. */
-    char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_revision[24];
+    char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_stage[CLI_NAME_MAX],
+        found_revision[24];
     uint64_t wait_ms;
     enum cli_spelling spelling;
     bool is_dry_run;
@@ -285,6 +286,30 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
+static bool is_stage_or_repository(const char *text)
+{
+    return cli_is_pipeline_name(text) ||
+           (strchr(text, '/') != NULL && repository_name_is_valid(bytes_of_string(text)));
+}
+
+/* A repository in place of the stage stands for both. */
+static int find_stage(const struct cli_args *args, struct rollback_request *request)
+{
+    if (cli_is_pipeline_name(request->stage)) {
+        return given.repository != NULL ? cli_pipeline_of(args->client, given.pipeline,
+                                                          given.repository, request->pipeline, NULL)
+                                        : cli_pipeline_find(args->client, given.pipeline,
+                                                            request->stage, request->pipeline);
+    }
+    if (given.repository != NULL) {
+        return cli_fail(CLI_USAGE, "with --repository, name its stage: see caisson stage list");
+    }
+    given.repository = request->stage;
+    request->stage = request->found_stage;
+    return cli_stage_of(args->client, given.pipeline, given.repository, request->pipeline,
+                        request->found_stage);
+}
+
 static int read_request(const struct cli_args *args, struct rollback_request *request)
 {
     struct reason why = {""};
@@ -298,10 +323,7 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
         duration_parse(bytes_of_string(given.wait), &request->wait_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
     }
-    code = given.repository != NULL
-               ? cli_pipeline_of(args->client, given.pipeline, given.repository, request->pipeline,
-                                 NULL)
-               : cli_pipeline_find(args->client, given.pipeline, request->stage, request->pipeline);
+    code = find_stage(args, request);
     code = code != CLI_OK || request->revision != NULL ? code : find_revision(request);
     return code != CLI_OK ? code
                           : cli_instant_query(args, request->revision, NULL, request->instant);
@@ -323,6 +345,10 @@ static int run_rollback(const struct cli_args *args)
     return code;
 }
 
+#define ONE_PLACE                                                                                  \
+    {1, 1, "name one stage, or a repository without a tag: see caisson stage list",                \
+     is_stage_or_repository}
+
 #define OPTIONS                                                                                    \
     CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
         CLI_OPTION("--repository", given.repository), CLI_OPTION("--reason", given.reason),        \
@@ -333,9 +359,9 @@ static const struct cli_option released_options[] = {
     OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {0}};
 
 #define HELP(name)                                                                                 \
-    "Usage: caisson " name " STAGE [OPTIONS]\n"                                                    \
+    "Usage: caisson " name " STAGE|REPOSITORY [OPTIONS]\n"                                         \
     "\n"                                                                                           \
-    "  --repository NAME      only this image of the stage\n"                                      \
+    "  --repository NAME      only this image of STAGE\n"                                          \
     "  --to-revision N        one of caisson stage history; default: the one before\n"             \
     "                         the last change, even if that was a rollback\n"                      \
     "  --reason TEXT          shown to the approvers\n"                                            \
@@ -348,13 +374,13 @@ static const struct cli_option released_options[] = {
     "removed. It must pass the gates that the stage's \"rollback\" lists, or else all\n"           \
     "gates but those about newness, such as soak and age. More than 200 images take\n"             \
     "several promotions.\n" PROMOTION_EXIT_CODES "\nExamples:\n"                                   \
-    "  caisson " name " prod --repository prod/shop/web\n"                                         \
+    "  caisson " name " prod/shop/web\n"                                                           \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 
 const struct cli_command cli_rollback_commands[] = {
     {"stage rollback", CLI_NEW, "return a stage or an image to an earlier revision",
-     HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_STAGE, options, .changes = true)},
+     HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
     {"rollback", CLI_KEPT, "return a stage or an image to an earlier revision", HELP("rollback"),
-     CLI_ACTION(run_rollback, ONE_STAGE, released_options, .changes = true)},
+     CLI_ACTION(run_rollback, ONE_PLACE, released_options, .changes = true)},
     {0},
 };

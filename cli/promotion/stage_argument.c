@@ -178,17 +178,14 @@ static int take_next(const struct place *place, char to[CLI_NAME_MAX])
     return code;
 }
 
-int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
-                    char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX])
+/* stage, to: NULL, or get the repository's stage and the one that follows it. */
+static int locate(const struct cli_client *client, const char *named, const char *repository,
+                  char pipeline[CLI_NAME_MAX], char *stage, char *to)
 {
     struct place place;
     json_t *answer;
-    int code;
+    int code = get_pipelines(client, &answer);
 
-    if (named != NULL && to == NULL) {
-        return take_name(named, pipeline);
-    }
-    code = get_pipelines(client, &answer);
     if (code != CLI_OK) {
         return code;
     }
@@ -201,10 +198,26 @@ int cli_pipeline_of(const struct cli_client *client, const char *named, const ch
                         named != NULL ? named : "", named != NULL ? " " : "", repository);
     } else {
         code = take_name(cli_text(place.pipeline, "name"), pipeline);
+        if (code == CLI_OK && stage != NULL) {
+            code = take_name(cli_text(place.stage, "name"), stage);
+        }
         code = code != CLI_OK || to == NULL ? code : take_next(&place, to);
     }
     json_decref(answer);
     return code;
+}
+
+int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
+                    char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX])
+{
+    return named != NULL && to == NULL ? take_name(named, pipeline)
+                                       : locate(client, named, repository, pipeline, NULL, to);
+}
+
+int cli_stage_of(const struct cli_client *client, const char *named, const char *repository,
+                 char pipeline[CLI_NAME_MAX], char stage[CLI_NAME_MAX])
+{
+    return locate(client, named, repository, pipeline, stage, NULL);
 }
 
 /* --- the past --------------------------------------------------------------------------------- */

@@ -22,6 +22,10 @@ int cli_pipeline_find(const struct cli_client *client, const char *named, const 
 int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
                     char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX]) MUST_USE;
 
+/* The pipeline and the stage that have the repository. */
+int cli_stage_of(const struct cli_client *client, const char *named, const char *repository,
+                 char pipeline[CLI_NAME_MAX], char stage[CLI_NAME_MAX]) MUST_USE;
+
 #define CLI_INSTANT_MAX (sizeof "&revision=" + 20 + CLOCK_TEXT_MAX)
 
 /* --revision or --at, each of which may be NULL, as the end of a query: "&revision=7", or "". */

@@ -319,8 +319,9 @@ const struct cli_command cli_image_commands[] = {
      "Usage: caisson search TEXT\n"
      "\n"
      "TEXT is a part of a repository's name; the start of a tag, also as\n"
-     "REPOSITORY:TAG; the start of a digest or a commit; or a vulnerability's id.\n"
-     "It fails if there are more than the 100 matches of a kind that it shows.\n"
+     "REPOSITORY:TAG; at least the first 6 digits of a digest or 7 of a commit; or a\n"
+     "vulnerability's id. It fails if there are more than the 100 matches of a kind\n"
+     "that it shows.\n"
      "\n"
      "Examples:\n  caisson search web\n  caisson search CVE-2026-1111\n",
      CLI_ACTION(run_search, {1, 1, "name one text to look for"})},

@@ -72,6 +72,10 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
 
     lines = shop.at_terminal("promotion", "list", "--pipeline", shop.name)
     assert max(map(len, lines)) <= 80 and asked[:14] in " ".join(lines).split(), lines
+    assert lines[0].split() == ["PROMOTION", "IMAGE", "STATE", "AGE", "BY"] and "4eyes)" in "".join(lines), lines
+    assert shop.at_terminal("promotion", "show", asked)[0].split() == ["Promotion:", asked]
+    lines = shop.at_terminal("audit", "list", "--object", asked)
+    assert max(map(len, lines)) <= 80 and f"digest={digest[:19]}" in " ".join(lines).split(), lines
     row = shop("promotion", "list", "--pipeline", shop.name).stdout.splitlines()[1]
     assert re.match(rf"{asked} +{shop.prod}/web:stable +\w+ +.* e2e, 4eyes", row), row
 
@@ -133,7 +137,10 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     back = ("stage", "rollback", shop.prod, "--wait", "5m")
     shop(*back, "--dry-run")
     assert shop.stable() == before
-    assert "going back to 2" in shop(*back, "--repository", f"{shop.prod}/web").stderr
+    assert "going back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
+    shop("rollback", f"{shop.prod}/web:stable", code=64)
+    shop("rollback", f"{shop.prod}/web", "--repository", f"{shop.prod}/web-api", code=64)
+    assert "going back to 2" in shop("rollback", f"{shop.prod}/web", "--wait", "5m").stderr
     assert shop.stable() == {"web": web, "web-api": newest}
     assert shop.json(*back, "--to-revision", 2)["state"] == "committed"
     assert shop.stable() == {"web": web, "web-api": api}

@@ -52,3 +52,8 @@ def test_an_old_spelling_names_its_successor_and_is_not_offered(run, old):
         assert f".B caisson {name}\n" not in page
         assert all(f"'{name}'" not in script for script in lists.values()), name
     assert all(script == run("help", "--completion", shell).stdout for shell, script in lists.items())
+
+
+def test_the_habits_of_kubectl_lead_to_the_command(run):
+    assert "  caisson user list\n" in run("get", "users").stderr
+    assert "  caisson user show\n" in run("get", "user", "ann").stderr

@@ -166,8 +166,9 @@ static enum error new_key_view(struct api_call *call)
 static enum error key_check_caller(struct api_call *call)
 {
     if (exchange_login_key(call->exchange).size > 0 || exchange_job(call->exchange) != NULL) {
-        return fail(call->why, ERROR_DENIED,
-                    "a key cannot make another one: log in with your password");
+        return fail(
+            call->why, ERROR_DENIED,
+            "a key cannot make another one: log in with your password, as with --user NAME");
     }
     return exchange_check_online(call->exchange, call->why);
 }
