@@ -172,6 +172,8 @@ static void show_result(const struct cli_change *change, const json_t *trial, bo
         change->print(answer);
     } else if (cli_is_quiet()) {
         print_name(change);
+    } else if (change->was_silent && cli_prints_as_released()) {
+        fprintf(stderr, "%s\n", change->done);
     } else if (change->unchanged != NULL && trial != NULL &&
                json_array_size(json_object_get(trial, "changes")) == 0) {
         cli_line("%s", change->unchanged);

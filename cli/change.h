@@ -24,6 +24,7 @@ struct cli_change {
     /* The question, if it destroys content or rights: "Delete the tag web:v1?" */
     const char *question;
     bool asks_if_removing; /* Ask only if the difference removes something. */
+    bool was_silent; /* When it was released: `done` goes to stderr if cli_prints_as_released(). */
     /* Sentences on what the difference does not show: "12 cached images (1.2 GiB) go, too". Taken
      * over; NULL: none. They stand before the question, or go to stderr. */
     json_t *warnings;

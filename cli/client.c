@@ -45,7 +45,7 @@ static int ask_password(struct cli_client *client)
 {
     static char *password;
 
-    if (password == NULL && isatty(STDERR_FILENO) == 1) {
+    if (password == NULL && client->may_ask && isatty(STDERR_FILENO) == 1) {
         password = cli_ask(CLI_PATH("Password of %s: ", client->user), true);
     }
     client->password = password;

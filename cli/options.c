@@ -176,7 +176,8 @@ int cli_start(const struct cli_command *command, int argc, char **argv)
     int n, code;
 
     PRE(action->arity.hint != NULL || action->arity.most == 0);
-    client = (struct cli_client){.blames_input = command->spelling == CLI_NEW};
+    client = (struct cli_client){.blames_input = command->spelling == CLI_NEW,
+                                 .may_ask = command->spelling == CLI_NEW};
     started = (struct cli_args){.items = argv + 1,
                                 .hint = action->arity.hint != NULL ? action->arity.hint
                                                                    : "see its --help",

@@ -6,11 +6,14 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct {
     const char *format;
     bool is_quiet;
 } given;
+
+static bool is_as_released;
 
 const struct cli_option cli_output_options[] = {
     CLI_OPTION("--output", given.format),
@@ -61,6 +64,16 @@ bool cli_wants_yaml(void)
 bool cli_is_quiet(void)
 {
     return given.is_quiet && !cli_wants_data();
+}
+
+void cli_output_begin(enum cli_spelling spelling)
+{
+    is_as_released = spelling != CLI_NEW && isatty(STDOUT_FILENO) != 1;
+}
+
+bool cli_prints_as_released(void)
+{
+    return is_as_released;
 }
 
 void cli_print_data(const json_t *document)

@@ -23,6 +23,12 @@ bool cli_wants_yaml(void);
 /* -q: stdout gets only names or ids, one in each line. -o json and -o yaml win over it. */
 bool cli_is_quiet(void);
 
+/* Scripts cut the columns of what a released spelling prints into a pipe or a file. There, tables
+ * keep the forms of their release: times are whole and one word, and cli/table.h has the rest.
+ * cli_output_begin() is told the spelling before the command runs. */
+void cli_output_begin(enum cli_spelling spelling);
+bool cli_prints_as_released(void);
+
 /* Print a document on stdout: as YAML for -o yaml, otherwise as JSON, indented and sorted. */
 void cli_print_data(const json_t *document);
 

@@ -1,6 +1,7 @@
 #include "cli/table.h"
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/controls.h"
 #include "base/memory.h"
 #include "cli/answers.h"
@@ -82,7 +83,9 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
     cli_table_init(table, n, NULL);
     table->has_headings = true;
     for (size_t i = 0; i < n; i++) {
-        cli_table_cell(table, "%s", columns[i].heading);
+        bool is_old = columns[i].old_heading != NULL && cli_prints_as_released();
+
+        cli_table_cell(table, "%s", is_old ? columns[i].old_heading : columns[i].heading);
     }
 }
 
@@ -96,6 +99,8 @@ static void add_cell(struct cli_table *table, const struct cli_column *column, c
 
     if (column->absent != NULL && is_absent) {
         cli_table_cell(table, "%s", column->absent);
+    } else if (column->old_cell != NULL && cli_prints_as_released()) {
+        column->old_cell(table, value);
     } else if (column->cell != NULL) {
         column->cell(table, value);
     } else {
@@ -158,7 +163,12 @@ void cli_fields_print(const struct cli_column *columns, const json_t *object)
     }
     cli_table_init(&table, 2, NULL);
     for (const struct cli_column *column = columns; column->heading != NULL; column++) {
-        add_label(&table, column->heading);
+        if (column->key != NULL && cli_prints_as_released()) {
+            cli_table_cell(&table, "%s%s%s", column->in != NULL ? column->in : "",
+                           column->in != NULL ? " " : "", column->key);
+        } else {
+            add_label(&table, column->heading);
+        }
         add_cell(&table, column, object);
         if (table.cells[table.n_cells - 1][0] == '\0') {
             free(table.cells[--table.n_cells]);
@@ -186,6 +196,14 @@ void cli_cell_size(struct cli_table *table, const json_t *value)
 void cli_cell_time(struct cli_table *table, const json_t *value)
 {
     cli_table_cell(table, "%s", CLI_TIME(cli_time_of(value)));
+}
+
+void cli_cell_minute(struct cli_table *table, const json_t *value)
+{
+    char exact[CLOCK_TEXT_MAX];
+
+    clock_format(cli_time_of(value), exact);
+    cli_table_cell(table, "%.10s %.5s", exact, exact + 11);
 }
 
 void cli_cell_age(struct cli_table *table, const json_t *value)

@@ -31,6 +31,9 @@ struct cli_column {
     const char *in;     /* The key belongs to this member of the object. */
     const char *absent; /* Shown if the value is missing or null. */
     const char *blank;  /* Shown instead of an empty cell. */
+    /* In place of heading and cell if cli_prints_as_released(); NULL: they have not changed. */
+    const char *old_heading;
+    void (*old_cell)(struct cli_table *table, const json_t *value);
 };
 
 /* Print the headings, and a row for each object of the list. */
@@ -39,7 +42,8 @@ void cli_table_list(const struct cli_column *columns, const json_t *list);
 void cli_table_open(struct cli_table *table, const struct cli_column *columns);
 void cli_table_row(struct cli_table *table, const struct cli_column *columns, const json_t *object);
 /* Print one object as rows of "Name: value", without the empty ones; -q: only the first value.
- * Headings in capitals are rewritten, so that `show` can use the columns of `list`. */
+ * Headings in capitals are rewritten, so that `show` can use the columns of `list`. If
+ * cli_prints_as_released(), the rows are "key value", or "in key value". */
 void cli_fields_print(const struct cli_column *columns, const json_t *object);
 
 /* Cells for common values. Times are read by cli_time_of(); cli/quantity.h has the same forms for
@@ -55,6 +59,9 @@ void cli_cell_short(struct cli_table *table, const json_t *value);    /* A diges
 void cli_cell_count(struct cli_table *table, const json_t *value);    /* The length of a list. */
 void cli_cell_list(struct cli_table *table, const json_t *value);     /* "a, b". */
 void cli_cell_words(struct cli_table *table, const json_t *value);    /* "a,b". */
+
+/* For old_cell: "2026-11-23 18:00", where cli_cell_time() would give the whole time. */
+void cli_cell_minute(struct cli_table *table, const json_t *value);
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 

@@ -5,6 +5,7 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/table.h"
 
 /* `caisson group ...`: groups of people and robots that share grants. */
@@ -32,6 +33,7 @@ static int prepare_group(struct setting_call *call)
     json_t *body = call->change.call.body, *outside;
     int code;
 
+    call->change.was_silent = true;
     if (call->verb == SETTING_DELETE) {
         losses_of_gates(call->args, &call->change);
         return CLI_OK;
@@ -50,6 +52,34 @@ static int prepare_group(struct setting_call *call)
     return edit_list_apply(outside, &given.outside);
 }
 
+static void print_old_grants(const json_t *list, const char *heading)
+{
+    const struct cli_column columns[] = {
+        {heading, "actions", cli_cell_words}, {"WHERE", "repositories", .absent = "?"}, {0}};
+
+    printf("\n");
+    cli_table_list(columns, list);
+}
+
+static void print_old_group(const json_t *group)
+{
+    const json_t *members = json_object_get(group, "members");
+    const json_t *outside = json_object_get(group, "outside");
+
+    printf("members:");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        printf(" %s", json_string_value(json_array_get(members, i)));
+    }
+    for (size_t i = 0; i < json_array_size(outside); i++) {
+        printf("\nall of: %s", json_string_value(json_array_get(outside, i)));
+    }
+    printf("\n");
+    print_old_grants(json_object_get(group, "bindings"), "MAY");
+    if (json_object_get(group, "deny") != NULL) {
+        print_old_grants(json_object_get(group, "deny"), "MAY NOT");
+    }
+}
+
 static void print_group(const json_t *group)
 {
     static const struct cli_column fields[] = {
@@ -61,7 +91,11 @@ static void print_group(const json_t *group)
         {0},
     };
 
-    cli_fields_print(fields, group);
+    if (cli_prints_as_released() && !cli_is_quiet()) {
+        print_old_group(group);
+    } else {
+        cli_fields_print(fields, group);
+    }
 }
 
 static const struct cli_setting group_setting = {"group", "/api/v1/groups", .read = read_group,

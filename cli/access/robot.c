@@ -40,6 +40,7 @@ static int prepare_robot(struct setting_call *call)
     struct cli_change *change = &call->change;
 
     if (call->verb == SETTING_DELETE) {
+        change->was_silent = true;
         losses_of_gates(call->args, change);
         return CLI_OK;
     }

@@ -102,6 +102,7 @@ static int prepare_user(struct setting_call *call)
     char names[256];
 
     cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
+    change->was_silent = true;
     if (call->verb != SETTING_DELETE) {
         int code = edit_apply(call, members);
 
@@ -163,7 +164,8 @@ static int set_password(const struct cli_args *args, int failure)
     const struct cli_change change = {
         {"PUT", CLI_PATH(USERS "/%s/password", CLI_ENCODED(name)), json_object()},
         name,
-        CLI_TEXT_OF("Changed the password of %s.", name)};
+        CLI_TEXT_OF("Changed the password of %s.", name),
+        .was_silent = true};
     int code = add_password(args, change.call.body);
 
     if (code != CLI_OK) {

@@ -231,6 +231,27 @@ static void change_cell(struct cli_table *table, const json_t *entry)
     buffer_release(&text);
 }
 
+static void add_document(struct buffer *text, const char *before, const json_t *document)
+{
+    if (json_object_size(document) > 0) {
+        buffer_append_string(text, text->size > 0 ? before : "");
+        json_write(text, document);
+    }
+}
+
+/* As JSON, and not summarised: scripts search it. */
+static void old_change_cell(struct cli_table *table, const json_t *entry)
+{
+    struct buffer text;
+
+    buffer_init(&text, CLI_REPLY_MAX);
+    add_document(&text, "", json_object_get(entry, "before"));
+    add_document(&text, " -> ", json_object_get(entry, "after"));
+    add_document(&text, " ", json_object_get(entry, "details"));
+    cli_table_cell(table, "%s", buffer_string(&text));
+    buffer_release(&text);
+}
+
 static const struct cli_column list_columns[] = {
     {"ENTRY", "number", cli_cell_number},
     {"TIME", "time", cli_cell_time},
@@ -247,7 +268,7 @@ static const struct cli_column released_columns[] = {
     {"FROM", "from"},
     {"ACTION", "action"},
     {"OBJECT", "object"},
-    {"CHANGE", NULL, change_cell},
+    {"CHANGE", NULL, change_cell, .old_heading = "BEFORE -> AFTER", .old_cell = old_change_cell},
     {0},
 };
 

@@ -23,7 +23,7 @@ static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories", .blank = "-"},
     {"SINCE", "since", cli_cell_time},
     {"BY", "by", .blank = "-"},
-    {"REASON", "text", .blank = "-"},
+    {"REASON", "text", .blank = "-", .old_heading = "TEXT"},
     {0},
 };
 

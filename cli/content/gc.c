@@ -45,7 +45,7 @@ static void print_preview(const json_t *body)
     static const struct cli_column columns[] = {
         {"WHAT", "what"},
         {"REPOSITORY", "repository", .absent = "(none)"},
-        {"SIZE", "size", cli_cell_size},
+        {"SIZE", "size", cli_cell_size, .old_cell = cli_cell_number},
         {"DIGEST", "digest"},
         {0},
     };
@@ -153,6 +153,9 @@ static int run_why(const struct cli_args *args)
     struct cli_image image;
     int code = cli_image_read(args->client, args->items[0], &image);
 
+    if (code == CLI_USAGE && cli_is_plain(args->items[0], ":", DIGEST_TEXT_MAX)) {
+        return CLI_FAILED; /* As released, when the server refused such a word. */
+    }
     return code != CLI_OK
                ? code
                : cli_get(args->client, CLI_PATH(PATH "/why/%s", image.digest), print_why);

@@ -22,8 +22,10 @@ static struct {
 
 static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories"},
-    {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-    {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
+    {"SIZE", "bytes", cli_cell_size, .absent = "-", .old_heading = "BYTES",
+     .old_cell = cli_cell_number},
+    {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-", .old_heading = "MAX BYTES",
+     .old_cell = cli_cell_number},
     {"TAGS", "tags", cli_cell_number, .absent = "-"},
     {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
     {0},
@@ -71,7 +73,11 @@ static int run_list(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    return args->n == 0 ? run_list(args) : cli_setting_show(args);
+    if (args->n == 0) {
+        return run_list(args);
+    }
+    cli_output_begin(CLI_NEW); /* It was released without a pattern. */
+    return cli_setting_show(args);
 }
 
 /* --- changing --------------------------------------------------------------------------------- */

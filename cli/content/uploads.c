@@ -19,6 +19,11 @@ static const struct cli_call list_call = {.method = "GET", .path = "/api/v1/uplo
 
 /* --- list ------------------------------------------------------------------------------------- */
 
+static void old_idle_cell(struct cli_table *table, const json_t *seconds)
+{
+    cli_table_cell(table, "%" JSON_INTEGER_FORMAT " s", json_integer_value(seconds));
+}
+
 static void print_uploads(const json_t *body)
 {
     static const struct cli_column ids[] = {{"ID", "id"}, {0}};
@@ -27,8 +32,9 @@ static void print_uploads(const json_t *body)
         {"USER", "user"},
         {"NODE", "node"},
         {"BEGUN", "begun", cli_cell_time},
-        {"BYTES", "bytes", cli_cell_size},
-        {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)"},
+        {"BYTES", "bytes", cli_cell_size, .old_cell = cli_cell_number},
+        {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)",
+         .old_cell = old_idle_cell},
         {"ID", "id"},
         {0},
     };

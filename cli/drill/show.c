@@ -54,7 +54,7 @@ static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"ID", "id", .absent = "-"},
-        {"RECORDED", "recorded", cli_cell_time, .absent = "-"},
+        {"RECORDED", "recorded", cli_cell_time, .absent = "-", .old_cell = cli_cell_short},
         {"BY", "actor", .absent = "-"},
         {"KINDS", "kinds", cli_cell_words},
         {"GAP", "write_gap_ms", gap_cell},

@@ -39,6 +39,22 @@ static void state_cell(struct cli_table *table, const json_t *state)
     }
 }
 
+/* Two words: "5 min". */
+static void old_age_cell(struct cli_table *table, const json_t *age)
+{
+    static const struct {
+        int64_t seconds;
+        const char *name;
+    } units[] = {{86400, "d"}, {3600, "h"}, {60, "min"}, {1, "s"}};
+    int64_t seconds = json_integer_value(age);
+    size_t i = 0;
+
+    while (units[i].seconds > 1 && seconds < 2 * units[i].seconds) {
+        i++;
+    }
+    cli_table_cell(table, "%lld %s", (long long)(seconds / units[i].seconds), units[i].name);
+}
+
 static void print_mirrors(const json_t *body)
 {
     static const struct cli_column columns[] = {
@@ -47,7 +63,7 @@ static void print_mirrors(const json_t *body)
         {"EVERY", "every"},
         {"REPOSITORIES", "repositories", cli_cell_number, .in = "state"},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
-        {"AGE", "lag_seconds", cli_cell_seconds, .in = "state"},
+        {"AGE", "lag_seconds", cli_cell_seconds, .in = "state", .old_cell = old_age_cell},
         {"STATE", "state", state_cell},
         {0},
     };

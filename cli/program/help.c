@@ -16,7 +16,7 @@ const char cli_common_usage[] =
     "  -q, --quiet           print only names or ids\n"
     "  --server URL          any node; default: CAISSON_URL, else your last login's\n"
     "  --user NAME           the user; default: CAISSON_USER, else your login's\n"
-    "  --password-file FILE  the password; default: CAISSON_PASSWORD, else it asks\n"
+    "  --password-file FILE  the password; default: CAISSON_PASSWORD\n"
     "  --ca-file FILE        the CA of the server; default: CAISSON_CA_FILE\n";
 
 const char cli_exit_usage[] =

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/login/credential_helper.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/program/grammar.h"
 #include "cli/program/help.h"
 #include "cli/proxy.h"
@@ -130,6 +131,7 @@ static int run_command(int argc, char **argv)
     if (command != NULL) {
         words = strchr(command->name, ' ') != NULL ? 2 : 1;
         cli_environment_clean();
+        cli_output_begin(command->spelling);
         return cli_start(command, argc - words, argv + words);
     }
     noun = cli_noun_meant(commands, argv[1]);

@@ -43,7 +43,7 @@ static void print_pipelines(const json_t *body)
         {"PIPELINE", "name"},
         {"STAGES", "stages", stages_cell, .in = "document"},
         {"NUMBER", "number", cli_cell_number},
-        {"CHANGED", "changed", cli_cell_age},
+        {"CHANGED", "changed", cli_cell_age, .old_cell = cli_cell_time},
         {"BY", "by"},
         {0},
     };

@@ -44,7 +44,7 @@ static int add_image(struct request *request, const char *text)
     int code = cli_image_name(request->client, text, &image);
 
     if (code != CLI_OK) {
-        return code;
+        return cli_image_exit(request->client, text, code);
     }
     if (image.digest[0] == '\0') {
         item = json_pack("{s:s, s:s}", "repo", image.repository, "tag", image.tag);

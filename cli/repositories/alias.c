@@ -12,7 +12,7 @@ static void print_aliases(const json_t *body)
     static const struct cli_column columns[] = {
         {"OLD NAME", "name"},
         {"REPOSITORY", "repository"},
-        {"UNTIL", "until", cli_cell_time, .absent = "-"},
+        {"UNTIL", "until", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
         {0},
     };
 

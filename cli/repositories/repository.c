@@ -63,8 +63,8 @@ static void print_usage(const json_t *document)
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
         {"ALONE", "alone", cli_cell_size, .absent = "-"},
         {"TAGS", "tags", cli_cell_number},
-        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-"},
-        {"LAST PULL", "pulled", cli_cell_time, .absent = "-"},
+        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
+        {"LAST PULL", "pulled", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
         {0},
     };
     const json_t *list = json_object_get(document, "repositories");

@@ -299,7 +299,7 @@ static int run_restore(const struct cli_args *args)
     int code = cli_image_split(args->client, args->items[0], &image);
 
     if (code != CLI_OK) {
-        return code;
+        return cli_image_exit(args->client, args->items[0], code);
     }
     if (image.tag[0] != '\0' || image.digest[0] != '\0') {
         return given.since != NULL && args->spelling == CLI_NEW

@@ -201,7 +201,7 @@ int cli_expiring_list(const struct cli_args *args)
     int code = args->n == 1 ? cli_repository_read(args->client, args->items[0], &name) : CLI_OK;
 
     return code != CLI_OK
-               ? code
+               ? cli_image_exit(args->client, args->items[0], code)
                : cli_get(args->client, CLI_PATH("/api/v1/tag-ends?repository=%s", name.repository),
                          print_ends);
 }
@@ -226,9 +226,12 @@ static int run_expire(const struct cli_args *args)
     if (given.is_list) {
         return cli_expiring_list(args);
     }
-    code = args->n == 1 ? cli_tag_read(args->client, args->items[0], &tag) : cli_usage(args);
+    if (args->n != 1) {
+        return cli_usage(args);
+    }
+    code = cli_tag_read(args->client, args->items[0], &tag);
     if (code != CLI_OK) {
-        return code;
+        return cli_image_exit(args->client, args->items[0], code);
     }
     change.name = CLI_IMAGE_TEXT(&tag);
     change.call.path = CLI_PATH("/api/v1/tag-ends?repository=%s&tag=%s", tag.repository, tag.tag);

@@ -28,7 +28,7 @@ static void print_tags(const json_t *document)
         {"TYPE", "type", .blank = "-"},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
         {"PLATFORMS", "platforms", cli_cell_words, .blank = "-"},
-        {"SINCE", "since", cli_cell_time, .absent = "-"},
+        {"SINCE", "since", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
         {"BY", "by"},
         {"DIGEST", "digest", cli_cell_digest},
         {0},

@@ -179,7 +179,15 @@ static void print_virtual(const json_t *reply)
     json_t *list, *claim;
     size_t i;
 
-    cli_fields_print(virtual_columns, reply);
+    if (cli_prints_as_released()) {
+        struct cli_table table;
+
+        cli_table_open(&table, virtual_columns);
+        cli_table_row(&table, virtual_columns, reply);
+        cli_table_print(&table);
+    } else {
+        cli_fields_print(virtual_columns, reply);
+    }
     json_object_foreach(json_object_get(reply, "claims"), member, list)
     {
         json_array_foreach(list, i, claim)

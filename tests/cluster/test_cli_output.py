@@ -59,8 +59,10 @@ def test_a_table_fits_a_terminal_and_is_whole_in_a_pipe(run, tmp_path):
     piped = run("backup", "list", tmp_path).stdout
     with Terminal("backup", "list", tmp_path, columns=40) as terminal:
         narrow = terminal.wait()
+    with Terminal("backup", "list", tmp_path, columns=200) as terminal:
+        wide = terminal.wait()
     assert len(piped.splitlines()) == 2 and max(map(len, narrow.splitlines())) <= 40
-    assert sorted(narrow.split()) == sorted(piped.split())
+    assert sorted(narrow.split()) == sorted(wide.split())
     assert run("backup", "list", tmp_path, "-q").stdout == "20261224T180099000Z\n"
     assert run("backup", "list", tmp_path, "-o", "yaml").stdout.startswith("- version: 1\n  bytes: 1073741824\n")
     assert json.loads(run("backup", "list", tmp_path, "-q", "-o", "json").stdout)[0]["blobs"] == 1
@@ -68,13 +70,14 @@ def test_a_table_fits_a_terminal_and_is_whole_in_a_pipe(run, tmp_path):
 
 
 @pytest.mark.long
-def test_the_page_writes_sizes_and_times_as_the_program_does(node, open_browser, run, tmp_path):
+def test_the_page_writes_sizes_and_times_as_the_program_does(node, open_browser, tmp_path):
     now = datetime.datetime.now(datetime.timezone.utc)
     sizes = (0, 1023, 1024, 1535, 1048575, 120935716, 32212254720, 5 << 50)
     hours = (1, 2, 23, 24, 47, 48, 24 * 30, 24 * 400)  # The ages stay the same for half an hour.
     rows = [(size, (now - datetime.timedelta(hours=age, minutes=30)).isoformat()) for size, age in zip(sizes, hours)]
     describe_backups(tmp_path, rows)
-    printed = [re.split(r"  +", line) for line in run("backup", "list", tmp_path).stdout.splitlines()[1:]]
+    with Terminal("backup", "list", tmp_path, columns=200) as terminal:
+        printed = [re.split(r"  +", line) for line in terminal.wait().splitlines()[1:]]
     source = (caisson.ROOT / "node" / "serve" / "page" / "elements.js").read_text()
     page = open_browser(node.url(1))
     shown = page.script(f"{source}; return arguments[0].map(([size, time]) => "

@@ -392,7 +392,7 @@ def test_commands(nodes, hub, remote, tmp_path):
                     "tags: {match: ['#.#'], newest: 5}\nplatforms: [linux/amd64]\nevery: 1h\nbudget: 50\n")
     assert f"nightly has {APP} of {remote.name}" in run(nodes, "mirror", "put", str(path))
     assert "nightly" in run(nodes, "mirror", "list")
-    assert "Newest:" in run(nodes, "mirror", "show", "nightly")
+    assert "tags newest" in run(nodes, "mirror", "show", "nightly")
     wait_until(lambda: "complete as of" in run(nodes, "mirror", "status", "nightly"), 60, "the mirror is complete")
     shown = run(nodes, "mirror", "show", "nightly", "-o", "json")
     path.write_text(shown)
