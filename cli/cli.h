@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The command line: tables of commands (cli/program/main.c), and the types that they share. A
+/* The command line: tables of commands (cli/program/tables.c), and the types that they share. A
  * command is `caisson NOUN VERB` (docs/decisions/0062-grammar.md). It prints its results on stdout
  * and errors on stderr, each as one sentence, and returns an exit code of this list. */
 
