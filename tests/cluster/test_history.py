@@ -34,7 +34,7 @@ def test_a_reason_does_not_steer_the_terminal(cluster, run):
                env=env)
     assert done.returncode == 0 and done.stdout.isascii() and json.loads(done.stdout)["reason"] == reason, done
     assert "a?2Jb?c?" in run("history", "test", "--pipeline", name, env=env).stdout
-    assert r"a\u009b2Jb" in run(reason, env=env).stderr
+    assert "a?2Jb?c?" in run(reason, env=env).stderr
 
 
 def test_history_and_lock_files(cluster, run):
