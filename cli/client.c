@@ -60,6 +60,7 @@ int cli_client_ready(struct cli_client *client)
 {
     int code;
 
+    client->is_implied = environment(client->server, "CAISSON_URL") == NULL;
     client->server = cli_server_named(client->server);
     client->user = environment(client->user, "CAISSON_USER");
     client->ca_file = environment(client->ca_file, "CAISSON_CA_FILE");
@@ -154,7 +155,9 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
 
     cli_proxy_hint(client->server, proxy);
     (void)fail(why, ERROR_UNAVAILABLE, "%s does not answer: %s%s%s", client->server, text,
-               advice(http->code, text), proxy);
+               nobody && client->is_implied ? "; for another node or registry: caisson login HOST"
+                                            : advice(http->code, text),
+               proxy);
     return report(call, nobody ? CLI_NO_QUORUM : CLI_FAILED, why);
 }
 

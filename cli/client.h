@@ -23,6 +23,7 @@ struct cli_client {
     const char *bearer;        /* A token instead of user and password; NULL: none. */
     bool ignores_login;        /* Ignore the login stored by `caisson login`. */
     bool blames_input;         /* The exit code for a 400 is CLI_USAGE, not CLI_FAILED. */
+    bool is_implied;           /* Neither --server nor CAISSON_URL named the server. */
     bool may_ask;              /* For a missing password, at a terminal. */
 };
 

@@ -68,17 +68,31 @@ static bool set_option(const struct cli_option *option, const char *value,
     return true;
 }
 
+/* The format in "-ojson" or "-o=yaml", as people write it for kubectl; NULL: it is none such. */
+static const char *attached_format(const char *argument)
+{
+    const char *format = argument + (strncmp(argument, "-o=", 3) == 0 ? 3 : 2);
+
+    return argument[1] == 'o' && (strcmp(format, "json") == 0 || strcmp(format, "yaml") == 0)
+               ? format
+               : NULL;
+}
+
 /* Read the option at argv[*i]. Advances *i if the value is an argument of its own. */
 static bool take_option(int argc, char **argv, int *i, const struct cli_command *command,
                         const struct cli_option **given)
 {
-    const struct cli_option *option = cli_option_find(command->action, argv[*i]);
-    const char *equals = strchr(argv[*i], '=');
+    const char *format = attached_format(argv[*i]), *equals = strchr(argv[*i], '=');
+    const struct cli_option *option =
+        cli_option_find(command->action, format != NULL ? "-o" : argv[*i]);
 
     if (option == NULL) {
         cli_fail(CLI_USAGE, "'%s' takes no option %s; its --help lists them", command->name,
                  argv[*i]);
         return false;
+    }
+    if (format != NULL) {
+        return set_option(option, format, given);
     }
     if (option->kind == CLI_FLAG) {
         if (equals != NULL) {

@@ -36,7 +36,7 @@ const struct cli_column cli_member_brief_columns[] = {
     {"UP", "reachable", up_cell},
     {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
     {"VERSION", "version", .absent = "-"},
-    {"CLIENTS", .cell = clients_cell},
+    {"CLIENTS", "address", .absent = "-"},
     {0},
 };
 

@@ -35,6 +35,8 @@ def test_commands_go_to_the_server_of_the_last_login(cluster, person):
     assert {"repositories": "login/**", "actions": ["pull", "push"]} in seen["grants"]
     text = person.must(caisson.BINARY, "whoami")
     assert all(part in text for part in (cluster.url(2), f"{person.login[0]}@two", "(in ", "login/**")), text
+    assert json.loads(person.must(caisson.BINARY, "whoami", "-ojson")) == seen
+    assert f"name: {person.login[0]}\n" in person.must(caisson.BINARY, "whoami", "-o=yaml")
     assert person.must(caisson.BINARY, "whoami", "-q") == person.login[0] + "\n"
 
     assert whoami(person, CAISSON_URL=host(cluster, 1))["server"] == cluster.url(1)
@@ -55,6 +57,15 @@ def test_the_server_outlasts_the_session_and_its_key(cluster, person):
     again = person.call(caisson.BINARY, "login", "--user", person.login[0], "--password-stdin", "-o", "json",
                         text=person.login[1])
     assert json.loads(again.stdout)["server"] == cluster.url(2) and cluster.url(2) in again.stderr
+
+
+def test_a_dead_node_of_the_last_login_is_no_dead_end(cluster, person):
+    person.log_in(host(cluster, 2))
+    state = person.home / ".local/state/caisson/login.json"
+    state.write_text(state.read_text().replace(cluster.url(2), NOWHERE))
+    dead, named = (person.call(caisson.BINARY, "whoami", *more) for more in ((), ("--server", NOWHERE)))
+    assert dead.returncode == named.returncode == 5
+    assert "caisson login HOST" in dead.stderr and "caisson login" not in named.stderr
 
 
 def test_without_the_helper_the_key_is_stored_and_ends_with_logout(cluster, person):
