@@ -14,6 +14,7 @@
 #include "cli/prompt.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
+#include "cli/respell.h"
 #include "cli/server.h"
 #include "node/core/peers/blocking.h"
 
@@ -418,7 +419,8 @@ int cli_reply_check(const struct cli_reply *reply)
     {
         const char *code = json_member_string(error, "code");
         const char *message = json_member_string(error, "message");
-        cli_fail(CLI_FAILED, "%s (%s, %ld)", message == NULL ? "no reason given" : message,
+        cli_fail(CLI_FAILED, "%s (%s, %ld)",
+                 message == NULL ? "no reason given" : CLI_RESPELLED(message),
                  code == NULL ? "UNKNOWN" : code, reply->status);
     }
     if (reply->wants_login_at != NULL) {

@@ -144,14 +144,19 @@ static void check_holds(struct catalog_txn *txn, const struct promotion *promoti
     out->is_abridged = gate_abridges(txn);
     snprintf(out->text, sizeof out->text, "%s by %.*s: %.*s", words[hold.kind],
              BYTES_ARG(hold.actor), BYTES_ARG(gate_quote(out, hold.reason, 200)));
-    /* The remedy is never stored: a promotion that is held is not committed. */
+    if (!gate_has_new_texts(txn, promotion)) {
+        snprintf(out->next, sizeof out->next, "%s: caisson %s lift %.*s",
+                 hold.until_ms != 0 ? "wait for its end, or somebody who may lifts it"
+                                    : "somebody who may lifts it",
+                 hold.kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold.id));
+        return;
+    }
     if (hold.until_ms != 0) {
         clock_format(hold.until_ms, until);
     }
-    snprintf(out->next, sizeof out->next,
-             "%s%s%sask an administrator to run: caisson hold delete %.*s",
+    snprintf(out->next, sizeof out->next, "%s%s%sask an administrator to run: caisson %s lift %.*s",
              hold.until_ms != 0 ? "wait until " : "", until, hold.until_ms != 0 ? ", or " : "",
-             BYTES_ARG(hold.id));
+             hold.kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold.id));
 }
 
 /* Metadata must not get ahead of the bytes: every blob needs two copies, or one in a cluster of

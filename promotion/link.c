@@ -30,14 +30,14 @@ static enum error check_holds(struct catalog_txn *txn, const struct promotion *p
     letters_copy(reason, sizeof reason, (const char *)hold.reason.data, hold.reason.size);
     if (hold.kind != HOLD_QUARANTINE) {
         return fail(why, ERROR_GATE,
-                    "stage " BYTES_FMT " is frozen (%s): wait for the end, or run caisson hold "
-                    "delete " BYTES_FMT,
+                    "stage " BYTES_FMT " is frozen (%s): wait for the end, or run caisson freeze "
+                    "lift " BYTES_FMT,
                     BYTES_ARG(promotion->to), reason, BYTES_ARG(hold.id));
     }
     digest_format(&hold.digest, digest);
     return fail(why, ERROR_GATE,
                 "%s is quarantined (%s): leave out the images that contain it, or run caisson "
-                "hold delete " BYTES_FMT,
+                "quarantine lift " BYTES_FMT,
                 digest, reason, BYTES_ARG(hold.id));
 }
 

@@ -265,9 +265,8 @@ static enum error check_history(struct catalog_txn *txn, const struct promotion 
             return fail(
                 why, ERROR_INVALID,
                 "%s was never promoted to %.*s, so that there is nothing to go back to: see "
-                "caisson %s",
-                digest, BYTES_ARG(item->target),
-                catalog_level(txn) >= LEVEL_GUARANTEES ? "stage history" : "env");
+                "caisson env",
+                digest, BYTES_ARG(item->target));
         }
     }
     return OK;

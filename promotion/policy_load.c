@@ -19,9 +19,8 @@ enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeli
     if (error != OK) {
         return fail(why, error,
                     "there is no pipeline \"%.*s\": see `caisson pipeline list`, or make it with "
-                    "`caisson %s -f FILE`",
-                    name.size > 64 ? 64 : (int)name.size, (const char *)name.data,
-                    catalog_level(txn) >= LEVEL_GUARANTEES ? "apply" : "pipeline apply");
+                    "`caisson pipeline apply -f FILE`",
+                    name.size > 64 ? 64 : (int)name.size, (const char *)name.data);
     }
     return pipeline_parse(record.document, name, out, why);
 }

@@ -284,11 +284,28 @@ static int prepare(struct setting_call *call)
 static const struct cli_setting gc = {"gc", PATH, .find = find, .prepare = prepare,
                                       .print = print_settings};
 
+/* Only the leader tells the settings, so a change that reads them first would not wait for an
+ * election. */
+static int find_nothing(const struct cli_client *client, const char *name, json_t **out,
+                        uint64_t *seen)
+{
+    (void)client;
+    (void)name;
+    *seen = 0;
+    *out = json_object();
+    return CLI_OK;
+}
+
 static int run_settings(const struct cli_args *args)
 {
     for (size_t i = 0; members[i].option != NULL; i++) {
         if (*members[i].value != NULL) {
-            return cli_setting_put(args);
+            struct cli_setting unread = gc;
+            struct cli_args changing = *args;
+
+            unread.find = find_nothing;
+            changing.setting = &unread;
+            return cli_setting_put(&changing);
         }
     }
     return cli_setting_show(args);

@@ -8,6 +8,7 @@
 #include "cli/promotion/promotion.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "cli/respell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +47,7 @@ static void print_earlier_approval(const struct cli_client *client, const json_t
 static void print_state(const char *id, const json_t *promotion)
 {
     const char *state = cli_text(promotion, "state");
-    const char *summary = cli_text(promotion, "summary");
+    const char *summary = CLI_RESPELLED(cli_text(promotion, "summary"));
     const char *waits = CLI_PROMOTION_WAITS(promotion);
     bool is_named = strncmp(summary, state, strlen(state)) == 0;
 

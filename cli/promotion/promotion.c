@@ -10,6 +10,7 @@
 #include "cli/cli.h"
 #include "cli/output.h"
 #include "cli/report.h"
+#include "cli/respell.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
 
@@ -83,17 +84,22 @@ static void print_remedies(const json_t *gate)
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const char *step = json_string_value(json_array_get(steps, i));
 
-        cli_line("-> %s: %s", cli_text(gate, "id"), step != NULL ? step : "?");
+        cli_line("-> %s: %s", cli_text(gate, "id"), step != NULL ? CLI_RESPELLED(step) : "?");
     }
     if (json_array_size(steps) == 0 && cli_text(gate, "fix")[0] != '\0') {
-        cli_line("-> %s: %s", cli_text(gate, "id"), cli_text(gate, "fix"));
+        cli_line("-> %s: %s", cli_text(gate, "id"), CLI_RESPELLED(cli_text(gate, "fix")));
     }
+}
+
+static void detail_cell(struct cli_table *table, const json_t *gate)
+{
+    cli_table_cell(table, "%s", CLI_RESPELLED(cli_text(gate, "detail")));
 }
 
 void cli_promotion_print_gates(const json_t *promotion)
 {
     static const struct cli_column columns[] = {
-        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", "detail"}, {0}};
+        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", NULL, detail_cell}, {0}};
     const json_t *gates = json_object_get(promotion, "gates");
 
     if (json_array_size(gates) == 0) {
@@ -204,7 +210,7 @@ void cli_promotion_print_summary(const json_t *promotion)
         return;
     }
     buffer_init(&line, 65536);
-    buffer_append_string(&line, cli_text(promotion, "summary"));
+    buffer_append_string(&line, CLI_RESPELLED(cli_text(promotion, "summary")));
     json_array_foreach((json_t *)(uintptr_t)approvals, i, approval)
     {
         if (strcmp(cli_text(approval, "decision"), "reject") == 0) {

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/text/duration.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
@@ -329,6 +330,23 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
                           : cli_instant_query(args, request->revision, NULL, request->instant);
 }
 
+/* Ask who named no revision. No release took that command line, so every spelling may. */
+static int confirm_revision(const struct cli_args *args, const struct rollback_request *request,
+                            const json_t *plan)
+{
+    const json_t *repositories = json_object_get(plan, "repositories");
+    struct cli_args asking = *args;
+
+    asking.spelling = CLI_NEW;
+    if (given.revision != NULL || json_array_size(repositories) == 0 || !cli_asks(&asking)) {
+        return CLI_OK;
+    }
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        cli_note("%s goes back", cli_text(json_array_get(repositories, i), "name"));
+    }
+    return cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision));
+}
+
 static int run_rollback(const struct cli_args *args)
 {
     struct rollback_request request = {.client = args->client,
@@ -340,6 +358,7 @@ static int run_rollback(const struct cli_args *args)
     int code = read_request(args, &request);
 
     code = code != CLI_OK ? code : get_tags(&request, &plan);
+    code = code != CLI_OK ? code : confirm_revision(args, &request, plan);
     code = code != CLI_OK ? code : roll_back(&request, plan);
     json_decref(plan);
     return code;

@@ -99,16 +99,12 @@ static struct newest find_newest(struct catalog_txn *txn, const char *kind)
 
 static void way_out(const struct gate_input *input, const char *kind, struct gate_outcome *out)
 {
-    const char *command = gate_abridges(input->txn) ? "caisson drill" : "caisson drill run";
-
     if (gate_has_new_texts(input->txn, input->promotion)) {
-        if (strcmp(kind, "handover") == 0) {
-            snprintf(out->next, sizeof out->next, "an administrator has to run: %s %s", command,
-                     kind);
-        } else {
-            snprintf(out->next, sizeof out->next,
-                     "an administrator has to run the drill %s: see %s --help", kind, command);
-        }
+        snprintf(out->next, sizeof out->next,
+                 strcmp(kind, "handover") == 0
+                     ? "an administrator has to run: caisson drill %s"
+                     : "an administrator has to run the drill %s: see caisson drill --help",
+                 kind);
         return;
     }
     snprintf(out->next, sizeof out->next,

@@ -106,9 +106,7 @@ static void refuse_unproven(const struct gate_input *input, const struct copies_
              "%zu of %zu digests were not proven on %u nodes within the last %s: %.19s",
              count->unproven, count->digests, (unsigned)settings->nodes, limit, digest);
     digest_format(&count->item->root, digest);
-    /* A commit stores the remedy of a gate that only warns, so all members must write the same. */
-    snprintf(out->next, sizeof out->next, "caisson %s --copies %u %.*s@%s",
-             gate_abridges(input->txn) ? "verify-copies" : "image verify",
+    snprintf(out->next, sizeof out->next, "caisson verify-copies --copies %u %.*s@%s",
              (unsigned)settings->nodes, BYTES_ARG(count->item->source), digest);
 }
 

@@ -165,8 +165,6 @@ static void decide_context(const struct gate_input *input, const struct digest *
     const char *first = json_is_string(wanted->reporters)
                             ? json_string_value(wanted->reporters)
                             : json_string_value(json_array_get(wanted->reporters, 0));
-    /* A commit stores the remedy of a gate that only warns, so all members must write the same. */
-    const char *command = gate_abridges(input->txn) ? "status-check" : "check create";
     int width = gate_width(out, 64);
     char text[DIGEST_TEXT_MAX];
 
@@ -175,8 +173,8 @@ static void decide_context(const struct gate_input *input, const struct digest *
         return;
     }
     snprintf(out->next, sizeof out->next,
-             "%.*s has to run: caisson %s %.*s%s --context '%.*s' --state success", width, first,
-             command, is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width,
+             "%.*s has to run: caisson status-check %.*s%s --context '%.*s' --state success", width,
+             first, is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width,
              wanted->name);
     if (report.is_found && report.is_fresh && report.status.state != STATUS_PENDING) {
         gate_refuse(out, GATE_FAIL, "STATUS_FAILED");

@@ -136,6 +136,10 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     before = shop.stable()
     back = ("stage", "rollback", shop.prod, "--wait", "5m")
     shop(*back, "--dry-run")
+    with Terminal("rollback", shop.prod, env=shop.env) as terminal:
+        terminal.expect("[y/N]")
+        terminal.answer("n")
+        assert f"{shop.prod}/web-api goes back" in terminal.wait(1)
     assert shop.stable() == before
     assert "going back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
     shop("rollback", f"{shop.prod}/web:stable", code=64)

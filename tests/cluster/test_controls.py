@@ -39,7 +39,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     digest = digest_at(cluster, f"dev/{name}/web", "1.0")
     waiting = ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
     missing = gate(waiting, "STATUS_MISSING")
-    assert "check create" in missing["fix"], missing
+    assert "status-check" in missing["fix"], missing
 
     done = run("status-check", digest, "--context", "e2e", "--state", "failure",
                "--url", "https://ci.example/1", env=client(cluster, 3))

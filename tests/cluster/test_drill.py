@@ -279,7 +279,7 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
     cluster.push_image(1, "drill-dev/web", "1.0", "drill")
     blocked = promote(cluster, 2)
     assert blocked.status == 412 and "DRILL_MISSING" in blocked.body.decode(), blocked
-    assert "caisson drill run handover" in blocked.body.decode()
+    assert "caisson drill handover" in blocked.body.decode()
     done = run("drill", "handover", "pause", *QUICK, "--cluster-dir", cluster.dir, *login,
                timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -191,8 +191,18 @@ function explain(visiting, error) {
 
 /* --- decisions ------------------------------------------------------------------------------------------------- */
 
-/* Capitalises a sentence, unless it starts with the reader's name. */
-function sentence(text) {
+/* Remedies of gates keep the commands that they were released with: cli/respell.h. */
+const SPELLINGS = {
+    'status-check': 'check create', 'freeze lift': 'hold delete', 'quarantine lift': 'hold delete',
+    'verify-copies': 'image verify', 'drill handover': 'drill run handover', 'drill --help': 'drill run --help',
+    'pipeline apply': 'apply', env: 'stage history'
+};
+
+/* Capitalises a sentence of the server, unless it starts with the reader's name. */
+function sentence(said) {
+    const text = Object.entries(SPELLINGS).reduce(
+        (rest, [released, today]) => rest.replaceAll(`caisson ${released}`, `caisson ${today}`), said);
+
     return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
