@@ -105,7 +105,8 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
     assert whole in stopped.error()[1] and whole in promotion["summary"], stopped
     shown = run("why", promotion["id"], env=client(cluster, 2)).stdout
-    assert shown.count(reason) == 1 and gate(stopped, "QUARANTINED")["fix"] in shown, shown
+    remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
+    assert shown.count(reason) == 1 and remedy in shown, shown
 
     done = run("quarantine", "lift", image, env=client(cluster, 2))
     assert done.returncode == 0 and done.stdout.count("is lifted") == 2, done
