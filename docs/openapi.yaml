@@ -11,7 +11,7 @@ info:
     X-Min-Raft-Index requires a state of at least that index. All methods but GET, HEAD and OPTIONS answer
     requests from a browser page of another web site with 403 CROSS_SITE. A member of a body that is
     unknown or of another type than described here is refused by name, with 400. x-caisson-right is the
-    right that an operation takes; docs/rights.md explains them.
+    right that an operation takes; docs/reference/api.md explains them.
     A dry run is the same request to /api/v1/dry-run/REST in place of /api/v1/REST. It takes the same rights,
     changes nothing, and answers with the refusal that the request would get, or 200 with the schema DryRun.
     Operations that are not changes of the cluster's state, and those that wait for gates or other servers,

@@ -68,8 +68,9 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
     return has_host && (host_is_address(&host) || is_own_name(&host)) ? NULL : wrong_host;
 }
 
-/* Proxies configured as in docs/proxy.md only add X-Forwarded-Proto, and forward the client's Host,
- * which may be "localhost". Without any configuration, nginx uses HTTP/1.0 and adds no header. */
+/* Proxies configured as in docs/install/load-balancers.md only add X-Forwarded-Proto, and forward
+ * the client's Host, which may be "localhost". Without any configuration, nginx uses HTTP/1.0 and
+ * adds no header. */
 static bool is_forwarded(const struct exchange *exchange)
 {
     static const char *const headers[] = {"Forwarded",        "X-Forwarded-For",

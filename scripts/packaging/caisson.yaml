@@ -1,4 +1,4 @@
-# Configuration of `caisson serve --config FILE`. All keys: docs/configuration.md.
+# Configuration of `caisson serve --config FILE`. All keys: docs/reference/configuration.md.
 # Check a change before you restart the node: caisson serve --check --config FILE
 
 # Everything that this node stores. The directory must exist and belong to the user that runs it.

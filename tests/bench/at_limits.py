@@ -1,4 +1,4 @@
-"""What it costs to bring as much as docs/limits.md allows, beside a tenth of it."""
+"""What it costs to bring as much as docs/reference/limits.md allows, beside a tenth of it."""
 import pathlib
 import re
 import statistics

@@ -1,5 +1,5 @@
-"""The first table of docs/benchmarks.md: Caisson by turns with zot, nginx and what the machine does by hand. Each
-row is one kind of work, and a NAME of `scripts/bench`; `--beside` chooses the peer."""
+"""The first table of docs/reference/benchmarks.md: Caisson by turns with zot, nginx and what the machine
+does by hand. Each row is one kind of work, and a NAME of `scripts/bench`; `--beside` chooses the peer."""
 import base64
 import contextlib
 import hashlib

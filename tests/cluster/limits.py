@@ -1,4 +1,4 @@
-"""The limits in docs/limits.md, and requests that reach each of them exactly: for the tests, and for
+"""The limits in docs/reference/limits.md, and requests that reach each of them exactly: for the tests, and for
 `scripts/bench limits`."""
 import collections
 import json
@@ -8,7 +8,7 @@ import re
 import caisson
 
 JSON = {"Content-Type": "application/json"}
-PAGE = pathlib.Path(__file__).parents[2] / "docs" / "limits.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/reference/limits.md"
 
 
 def stated():

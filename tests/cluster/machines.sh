@@ -1,4 +1,4 @@
-# Three machines of a company, as docs/clients.md and docs/proxy.md assume them: 10.0.0.1 to 10.0.0.3 run a cluster
+# Three machines of a company, as docs/install/tls.md and docs/install/load-balancers.md assume them: 10.0.0.1 to 10.0.0.3 run a cluster
 # whose nodes speak TLS with a certificate of the company's CA for registry.example, at PORT (5000). For the sandbox
 # of manual.py.
 # shellcheck shell=bash

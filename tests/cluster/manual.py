@@ -1,16 +1,19 @@
-"""Runs the commands of a page of the manual as they are printed, one after the other in one shell.
+"""Runs the `sh` blocks of a page of the manual as they are printed, one after the other in one shell.
 
-A page's indented blocks are commands, unless a comment before the block, which no reader sees, says otherwise:
+What a reader does not need to see is in the page's steps: tests/manual/PAGE.steps for PAGE.md. Lines with `#@`
+say something about the one block that contains TEXT, or with `TEXT #2` about the second of several:
 
-    <!-- test: exit 3 -->          the last command of the block ends with this code
-    <!-- test: file shop.yaml -->  the block is the content of a file that the reader saves
-    <!-- test: output -->          the commands before it printed these lines; `...` stands for any text
-    <!-- test: service -->         `caisson serve ...`: it goes on running, and the next block begins when it serves
-    <!-- test: syntax REASON -->   commands that cannot run here: bash only parses them
-    <!-- test: text -->            neither commands nor output, such as a diagram
+    #@ images nginx:1.27      docker.io provides these
+    #@ start                  the commands below run first
+    #@ before TEXT            ... or before that block
+    #@ after TEXT             ... or after it
+    #@ exit 3 TEXT            its last command ends with this code
+    #@ file shop.yaml TEXT    it is the content of a file that the reader saves
+    #@ output TEXT            the commands before it printed these lines; `...` stands for any text
+    #@ service TEXT           `caisson serve ...`: it goes on running, and the next block begins when it serves
+    #@ skip TEXT              it cannot run here; a comment below says why
 
-`<!-- test: run COMMANDS -->` anywhere runs commands that the page does not show. A word in capitals, such as ID,
-stands for the shell variable of that name, if such commands set it.
+A word in capitals, such as ID, stands for the shell variable of that name, if the steps set it.
 
 The shell has a network, a /tmp and a home of its own, and sees this checkout as it is; what it writes there
 vanishes. Images of docker.io come from a registry in the same network."""
@@ -25,11 +28,13 @@ import re
 import shlex
 import subprocess
 import tarfile
+import textwrap
 
 import caisson
 
 HUB = "127.0.0.1:4999"
-COMMENT = re.compile(r"<!-- test: (\w+)\s*(.*?)\s*-->", re.S)
+FENCE = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
+STEPS = caisson.ROOT / "tests" / "manual"
 SANDBOX = r"""
 set -euo pipefail
 root=$1 place=$2 hub=$3
@@ -74,27 +79,53 @@ serve() {
 
 @dataclasses.dataclass
 class Block:
-    line: int
-    kind: str
+    line: int  # In the page; negative: in its steps.
+    kind: str  # The language of the fence, until a step says more. "hidden": commands of the steps.
     argument: str
     text: str
 
 
+def pages():
+    """All that is written for people."""
+    return sorted([*caisson.ROOT.glob("*.md"), *(caisson.ROOT / "docs").rglob("*.md")])
+
+
+def steps_of(page):
+    return STEPS / page.relative_to(caisson.ROOT).with_suffix(".steps")
+
+
 def blocks(page):
-    """Returns the indented blocks of a page, and the commands in comments, in order."""
-    found, kind, argument, text = [], "run", "", page.read_text()
-    pattern = re.compile(r"(?P<comment><!-- test: [\s\S]*?-->)|(?<=\n\n)(?P<block>    .*\n(?:\n*    .*\n)*)")
-    for match in pattern.finditer(text):
-        line = text.count("\n", 0, match.start()) + 1
-        if match["comment"]:
-            kind, argument = COMMENT.fullmatch(match["comment"]).groups()
-            if kind == "run":
-                found.append(Block(line, "hidden", "", argument + "\n"))
-            continue
-        body = re.sub(r"^    ", "", match["block"], flags=re.M)
-        found.append(Block(line, kind, argument, body))
-        kind, argument = "run", ""
-    return found
+    """Returns the fenced blocks of a page."""
+    text = page.read_text()
+    return [Block(text.count("\n", 0, match.start()) + 1, match[2], "", textwrap.dedent(match[3]))
+            for match in FENCE.finditer(text)]
+
+
+def find(shown, words):
+    """Returns the block that contains the words."""
+    words, number = re.fullmatch(r"(.*?)(?: #(\d+))?", words).groups()
+    found = [block for block in shown if words in block.text]
+    assert len(found) >= int(number) if number else len(found) == 1, f"{len(found)} blocks contain {words!r}"
+    return found[int(number or 1) - 1]
+
+
+def with_steps(page):
+    """Returns the blocks of a page among the commands of its steps, and the images that it needs."""
+    shown, text = blocks(page), steps_of(page).read_text()
+    placed, images = [(block.line, block) for block in shown], []
+    for match in re.finditer(r"^#@ (\w+) ?(.*)\n((?:(?!#@).*\n)*)", text, re.M):
+        verb, rest, commands = match.groups()
+        if verb == "images":
+            images = rest.split()
+        elif verb in ("start", "before", "after"):
+            place = 0 if verb == "start" else find(shown, rest).line + (0.5 if verb == "after" else -0.5)
+            placed.append((place, Block(-text.count("\n", 0, match.start()) - 1, "hidden", "", commands)))
+        else:
+            assert verb in ("exit", "file", "output", "service", "skip"), match[0]
+            argument, words = rest.split(" ", 1) if verb in ("exit", "file") else ("", rest)
+            block = find(shown, words)
+            block.kind, block.argument = verb, argument
+    return [block for _, block in sorted(placed, key=lambda pair: pair[0])], images
 
 
 def layout(place, seed):
@@ -130,9 +161,9 @@ def script(parts):
             sourced = [(caisson.ROOT / name).read_text() for name in re.findall(r"^\. (tests\S+)", part.text, re.M)]
             known |= set(re.findall(r"^([A-Z]+)=", "\n".join([part.text, *sourced]), re.M))
         text = re.sub(r"(?<![\w$-])([A-Z]+)(?![\w=-])", lambda word: f"${word[1]}" if word[1] in known else word[0],
-                      part.text) if part.kind in ("run", "exit") else part.text
+                      part.text) if part.kind in ("sh", "exit") else part.text
         lines.append(f"echo '@@ {part.line}'")
-        if part.kind in ("run", "hidden"):
+        if part.kind in ("sh", "hidden"):
             lines.append(text)
         elif part.kind == "exit":
             lines += ["set +e; trap - ERR", text, f"code=$?; ((code == {part.argument})) || "
@@ -147,7 +178,7 @@ def script(parts):
 
 def check_output(parts, printed):
     """Checks that the lines on the page were printed before it."""
-    pieces = {int(line): text for line, text in re.findall(r"^@@ (\d+)\n(.*?)(?=^@@ |\Z)", printed, re.M | re.S)}
+    pieces = {int(line): text for line, text in re.findall(r"^@@ (-?\d+)\n(.*?)(?=^@@ |\Z)", printed, re.M | re.S)}
     before = ""
     for part in parts:
         if part.kind != "output":
@@ -159,16 +190,13 @@ def check_output(parts, printed):
             assert any(re.search(wanted, one) for one in said), f"line {part.line}: no {line!r} in\n{before}"
 
 
-def run(page, place, images):
-    """Runs a page. place: an empty directory; images: names such as nginx:1.27 that docker.io provides."""
-    parts = blocks(page)
+def run(page, place):
+    """Runs a page. place: an empty directory."""
+    parts, images = with_steps(page)
     files = pathlib.Path(f"{place}.files")
     files.mkdir()
     for image in images:
         layout(files / "oci" / image.replace(":", "="), image)
-    for part in parts:
-        if part.kind == "syntax":
-            subprocess.run(["bash", "-n"], input=part.text, text=True, check=True)
     (files / "page.sh").write_text(script(parts))
     done = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash",
                            "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB], stdout=subprocess.PIPE,

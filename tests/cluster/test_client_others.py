@@ -261,7 +261,7 @@ def test_helm_finds_charts(cluster, place):
              home=place)
     out = place / "out"  # The home of somebody who has not logged in yet.
     out.mkdir()
-    for line in re.findall(r"^    helm (.*)$", (caisson.ROOT / "docs/repositories.md").read_text(), re.M):
+    for line in re.findall(r"^helm (.*)$", (caisson.ROOT / "docs/use/images.md").read_text(), re.M):
         line = line.replace("https:", "http:").replace("registry.example", host(cluster, 1))
         words = line.replace("team/charts", repository).replace("alice", cluster.admin[0]).removesuffix("<pw").split()
         words += {"registry": ["--plain-http"], "pull": ["--plain-http", "--destination", out]}.get(words[0], [])

@@ -1,5 +1,5 @@
-"""The container image with the commands of docs/container.md: read-only, without root and as process 1, stored in
-Caisson and pulled from it; and three containers as one cluster, with the compose file. podman has its own
+"""The container image with the commands of docs/install/container.md: read-only, without root and as process
+1, stored in Caisson and pulled from it; and three containers as one cluster, with the compose file. podman has its own
 storage, networks and namespaces here, so it does not touch the machine's, and everything in them ends with the
 test."""
 import os
@@ -46,8 +46,9 @@ exec sleep infinity
 
 
 def printed(words):
-    """Returns the block of docs/container.md that contains these words."""
-    return next(block.text for block in manual.blocks(caisson.ROOT / "docs" / "container.md") if words in block.text)
+    """Returns the block of docs/install/container.md that contains these words."""
+    return next(block.text for block in manual.blocks(caisson.ROOT / "docs/install/container.md")
+                if words in block.text)
 
 
 class Namespaces:

@@ -47,7 +47,7 @@ def test_everything_is_in_its_place_and_works_there(installed, tmp_path):
         "share/doc/caisson/examples/caisson.yaml", "share/doc/caisson/examples/logrotate",
         "share/doc/caisson/examples/monitoring/caisson.rules.yml",
         "share/doc/caisson/examples/monitoring/dashboard.json"}
-    assert "share/doc/caisson/docs/operations.md" in documents
+    assert "share/doc/caisson/docs/README.md" in documents
     for name in {name for name in documents if name.endswith(".md")} | {"share/doc/caisson/README.md"}:
         page = installed / name
         for link in re.findall(r"\]\((?!https?:|#)([^)#\s]+)", page.read_text()):

@@ -193,7 +193,7 @@ def test_circleci(job):
     circleci = job("circleci")
     variables = {"CIRCLECI": "true", "CIRCLE_OIDC_TOKEN": "an older kind", "CIRCLE_OIDC_TOKEN_V2": circleci.token()}
     circleci.expect_login(circleci.log_in(variables))
-    # The command in docs/sign-on/circleci.md.
+    # The command in docs/ci/circleci.md.
     settings = {"url": circleci.url, "preset": "circleci", "audience": "registry.example"}
     assert circleci.cluster.call(1, "/api/v1/issuers/circleci", "PUT", settings).status == 200
     refused = circleci.log_in(variables)

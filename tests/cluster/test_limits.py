@@ -1,4 +1,5 @@
-"""docs/limits.md is true: each limit is accepted, and one more is refused with a message that names the limit."""
+"""docs/reference/limits.md is true: each limit is accepted, and one more is refused with a message that
+names the limit."""
 import re
 
 import pytest

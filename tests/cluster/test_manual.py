@@ -1,5 +1,4 @@
 """The commands in the README and the manual work as printed: see manual.py."""
-import re
 import sys
 
 import jsonschema
@@ -12,54 +11,21 @@ sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import go_tool  # noqa: E402
 import pip_tool  # noqa: E402
 
-PAGES = {
-    "README.md": ["debian:12"],
-    "docs/air-gaps.md": ["nginx:1.27"],
-    "docs/backup.md": ["nginx:1.27"],
-    "docs/clients.md": ["nginx:1.27"],
-    "docs/cluster.md": ["nginx:1.27"],
-    "docs/container.md": ["nginx:1.27"],
-    "docs/drills.md": ["nginx:1.27"],
-    "docs/garbage-collection.md": ["nginx:1.27"],
-    "docs/install.md": ["nginx:1.27"],
-    "docs/kubernetes.md": ["nginx:1.27"],
-    "docs/mirrors.md": ["nginx:1.27"],
-    "docs/moving-in.md": ["nginx:1.27"],
-    "docs/pipelines.md": ["nginx:1.27", "nginx:1.28", "nginx:1.29"],
-    "docs/proxy.md": ["nginx:1.27", "nginx:1.28"],
-    "docs/recovery.md": ["nginx:1.27"],
-    "docs/remotes.md": ["nginx:1.27"],
-    "docs/repositories.md": ["nginx:1.27"],
-    "docs/settings.md": ["nginx:1.27"],
-    "docs/sign-on/active-directory.md": ["nginx:1.27"],
-    "docs/sign-on/openldap.md": ["nginx:1.27"],
-    "docs/retention.md": ["nginx:1.27"],
-    "docs/storage.md": ["nginx:1.27"],
-    "docs/upgrades.md": ["nginx:1.27"],
-    "docs/users.md": ["nginx:1.27"],
-    "docs/virtual-repositories.md": ["nginx:1.27"],
-    "docs/promotion.md": ["nginx:1.27", "nginx:1.28"],
-    "docs/recipes/README.md": ["nginx:1.27"],
-    "docs/recipes/argo-cd.md": ["nginx:1.27", "nginx:1.28"],
-    "docs/recipes/evidence.md": ["nginx:1.27"],
-    "docs/recipes/github-actions.md": ["nginx:1.27"],
-    "docs/recipes/gitlab-ci.md": ["nginx:1.27"],
-    "docs/recipes/jenkins.md": ["nginx:1.27"],
-}
-FIRST_STEPS = ("README.md", "docs/promotion.md")
+PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages() if manual.steps_of(page).exists()]
+FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
 
 
 @pytest.mark.parametrize("page", [pytest.param(page, marks=() if page in FIRST_STEPS else pytest.mark.long)
                                   for page in PAGES])
 def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
-    if "recipes" in page:
+    if "tests/cluster/ci.sh" in manual.steps_of(caisson.ROOT / page).read_text():
         try:  # For jobs.py.
             monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
         except pip_tool.CannotRun as why:
             pytest.skip(str(why))
     place = tmp_path / "place"
     place.mkdir()
-    manual.run(caisson.ROOT / page, place, PAGES[page])
+    manual.run(caisson.ROOT / page, place)
 
 
 def strict(schema):
@@ -89,9 +55,8 @@ def test_flux_knows_the_documents_of_its_recipe(monkeypatch):
         spec = yaml.load(path.read_text())["spec"]
         kinds.update({(spec["names"]["kind"], f"{spec['group']}/{version['name']}"): version
                       for version in spec["versions"]})
-    page = (caisson.ROOT / "docs" / "recipes" / "flux.md").read_text()
-    block = re.search(r"(?:^    .*\n|^\n)*^    apiVersion(?:.*\n    )*.*", page, re.M)[0]
-    documents = list(yaml.load_all(re.sub("^    ", "", block, flags=re.M)))
+    block = manual.find(manual.blocks(caisson.ROOT / "docs/ci/flux.md"), "kind: ImagePolicy")
+    documents = list(yaml.load_all(block.text))
     assert [document["kind"] for document in documents] == ["ImageRepository", "ImagePolicy"]
     for document in documents:
         version = kinds[document["kind"], document["apiVersion"]]

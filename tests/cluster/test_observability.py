@@ -62,7 +62,7 @@ def parse_metrics(text):
 def test_metrics_keep_the_format_and_are_documented(cluster):
     cluster.push_image(1, "metrics/app", "one", "metrics")
     documented = set(re.findall(r"`((?:caisson|process)_[a-z0-9_]+)`",
-                                (caisson.ROOT / "docs" / "monitoring.md").read_text()))
+                                (caisson.ROOT / "docs/operate/monitoring.md").read_text()))
     for node in (1, 2, 3):
         answer = cluster.call(node, "/metrics", auth=None)
         assert answer.headers["Content-Type"].startswith("text/plain; version=0.0.4")

@@ -1,5 +1,5 @@
-"""A remote as the first stage of a pipeline, as in docs/remotes.md: a closed remote, a stage for the scanner, and
-tags that are followed for years."""
+"""A remote as the first stage of a pipeline, as in docs/use/pull-through-caches.md: a closed remote, a stage
+for the scanner, and tags that are followed for years."""
 import contextlib
 import random
 

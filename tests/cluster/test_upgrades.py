@@ -20,7 +20,7 @@ PUSHES = int(os.environ.get("CAISSON_PUSHES", "200"))
 CLIENTS = 4
 REPOSITORY = "upgrades/app"
 DATA = {"Content-Type": "application/octet-stream"}
-# As in docs/proxy.md.
+# As in docs/install/load-balancers.md.
 BALANCER = """defaults
   mode http
   timeout connect 2s

@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Each row of node/core/config_keys.def: its limits hold, and docs/configuration.md agrees with it.
+/* Each row of node/core/config_keys.def: its limits hold, and docs/reference/configuration.md
+ * agrees with it.
  */
 
 static uint64_t number_of(const struct config_key *key, const struct config *config)
@@ -78,7 +79,7 @@ static struct buffer manual;
 static int read_manual(void **state)
 {
     (void)state;
-    manual_read("docs/configuration.md", &manual);
+    manual_read("docs/reference/configuration.md", &manual);
     return 0;
 }
 
@@ -116,11 +117,11 @@ static void test_config_keys__the_manual_has_each_with_its_default(void **state)
         struct bytes last = BYTES_NONE;
 
         if (find_row(key->name, &last).size == 0) {
-            fail_msg("docs/configuration.md: %s has no row in the table", key->name);
+            fail_msg("docs/reference/configuration.md: %s has no row in the table", key->name);
         }
         if (key->initial != NULL && !manual_has(last, key->initial)) {
-            fail_msg("docs/configuration.md: the default of %s is %s, not %.*s", key->name,
-                     key->initial, BYTES_ARG(last));
+            fail_msg("docs/reference/configuration.md: the default of %s is %s, not %.*s",
+                     key->name, key->initial, BYTES_ARG(last));
         }
     }
 }
@@ -132,8 +133,8 @@ static void test_config_keys__the_manual_lists_those_that_need_no_restart(void *
     (void)state;
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         if (manual_names(text, key->name) != key->is_live) {
-            fail_msg("docs/configuration.md, \"Changes without a restart\": %s %s", key->name,
-                     key->is_live ? "is missing" : "needs one");
+            fail_msg("docs/reference/configuration.md, \"Changes without a restart\": %s %s",
+                     key->name, key->is_live ? "is missing" : "needs one");
         }
     }
 }

@@ -1,5 +1,5 @@
 /* docs/openapi.yaml says what is served: every call of the API is in it, and nothing else. It and
- * docs/rights.md name the right that the router asks for. */
+ * docs/reference/api.md name the right that the router asks for. */
 
 #include "node/api/openapi.h"
 #include "node/core/route.h"
@@ -144,11 +144,11 @@ static void test_openapi__is_valid(void **state)
 static const char *rights_page(void)
 {
     static char text[64 * 1024];
-    FILE *file = fopen("docs/rights.md", "r");
+    FILE *file = fopen("docs/reference/api.md", "r");
     size_t size;
 
     if (file == NULL) {
-        fail_msg("docs/rights.md is not there; run this from the root of the tree");
+        fail_msg("docs/reference/api.md is not there; run this from the root of the tree");
     }
     size = fread(text, 1, sizeof text - 1, file);
     assert_in_range(size, 1, sizeof text - 2);
@@ -210,12 +210,14 @@ static void check_right(const json_t *paths, const char *page, const struct rout
 
     find_right(page, method, route->pattern, right);
     if (!right_fits(route->access, right)) {
-        fail_msg("docs/rights.md has the right '%s' for %s %s, which the router does not ask for",
-                 right, method, route->pattern);
+        fail_msg(
+            "docs/reference/api.md has the right '%s' for %s %s, which the router does not ask for",
+            right, method, route->pattern);
     }
     if (is_described(route->pattern) && (described == NULL || strcmp(described, right) != 0)) {
-        fail_msg("docs/openapi.yaml: x-caisson-right of %s %s is not '%s' as in docs/rights.md",
-                 method, route->pattern, right);
+        fail_msg(
+            "docs/openapi.yaml: x-caisson-right of %s %s is not '%s' as in docs/reference/api.md",
+            method, route->pattern, right);
     }
 }
 

@@ -111,22 +111,22 @@ static void test_manual__has_each_type_of_gate(void **state)
     struct buffer page;
 
     (void)state;
-    manual_read("docs/gates.md", &page);
+    manual_read("docs/reference/gates.md", &page);
     text = buffer_view(&page);
     newness = manual_section(&page, "\n## Newness gates\n");
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         const char *name = kinds[i]->name;
 
         if (!manual_names(text, name)) {
-            fail_msg("docs/gates.md: the type %s is missing", name);
+            fail_msg("docs/reference/gates.md: the type %s is missing", name);
         }
         for (const char *const *member = kinds[i]->members; *member != NULL; member++) {
             if (!manual_has(text, *member)) {
-                fail_msg("docs/gates.md: %s of the type %s is missing", *member, name);
+                fail_msg("docs/reference/gates.md: %s of the type %s is missing", *member, name);
             }
         }
         if (manual_names(newness, name) != kinds[i]->is_about_newness) {
-            fail_msg("docs/gates.md, \"Newness gates\": %s %s", name,
+            fail_msg("docs/reference/gates.md, \"Newness gates\": %s %s", name,
                      kinds[i]->is_about_newness ? "is missing" : "is none");
         }
     }

@@ -1,5 +1,5 @@
-/* /metrics: the view as Prometheus text, format 0.0.4. docs/monitoring.md describes each metric (a
- * test compares them). */
+/* /metrics: the view as Prometheus text, format 0.0.4. docs/operate/monitoring.md describes each
+ * metric (a test compares them). */
 
 #include "node/api/cluster/cluster.h"
 

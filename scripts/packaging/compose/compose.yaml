@@ -1,4 +1,4 @@
-# A cluster of three nodes on one machine. docs/container.md shows how to start it, and how to run one node on each of
+# A cluster of three nodes on one machine. docs/install/container.md shows how to start it, and how to run one node on each of
 # three machines.
 name: caisson
 

@@ -1,4 +1,4 @@
-# Three nodes as one cluster, one on each machine. docs/kubernetes.md has the steps before this one.
+# Three nodes as one cluster, one on each machine. docs/install/kubernetes.md has the steps before this one.
 apiVersion: v1
 kind: ConfigMap
 metadata:

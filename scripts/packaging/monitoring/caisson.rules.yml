@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The job that scrapes the nodes must be called "caisson". docs/monitoring.md explains the
+# Alert rules for Prometheus. The job that scrapes the nodes must be called "caisson". docs/operate/monitoring.md explains the
 # metrics.
 groups:
   - name: caisson
