@@ -45,7 +45,7 @@ def cost(what, amount, turns):
 
 
 def bench_limits(options, say):
-    say("### At the limits")
+    say("## Requests at the limits")
     say()
     say("One node. Each figure is for a request of that size, or for one that comes on top of it; memory is the peak "
         "above an idle node.")

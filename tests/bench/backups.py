@@ -125,7 +125,7 @@ def bench_backup(options, say):
         rows.append(("`caisson backup verify`",
                      seconds(cluster, caisson.BINARY, "backup", "verify", place / "beside-0")))
     rows.append((f"`caisson backup restore` of {RESTORED_GB} GB", restored()))
-    say("### Backup")
+    say("## Backup")
     say()
     say(f"{GB} GB in blobs of {LAYER / 1e6:.0f} MB, just pushed, from three nodes into a directory on the same "
         f"disk; {options.busy()}:")

@@ -21,16 +21,13 @@ import network
 import peers
 import profile_nodes
 import rivals
-import test_leader_kills
 
 RANGES = caisson.ROOT / "build" / "tests" / "bench_base_ranges"
 MB = 1_000_000
 PIECE = 8 << 20  # Of a range.
 LINK = "1gbit"
-KILLS = 10
-ELECTION_MS = 1200  # The longest that a member waits for a silent leader: twice the election timeout.
-HEADING = "### Beside others"
-HEAD = ["work", "Caisson, ms", "beside it, ms", "ratio", "aim", "CPU of the servers, ms a MB"]
+HEADING = "## Pushes and pulls"
+HEAD = ["work", "Caisson, ms", "beside it, ms", "speed ratio", "aim", "CPU of the servers, ms a MB"]
 
 
 def two_copies(directory, data):
@@ -107,18 +104,17 @@ class Table:
             self.say("|" + "---|" * len(HEAD))
         self.say("| " + " | ".join(cells) + " |")
 
-    def row(self, work, found, other, aim, megabytes, is_limit=False):
-        """found: by_turns()'s, Caisson and other in it. The ratio is that of speeds beside a peer, and that of
-        times beside a limit; its median and spread are those of the turns."""
+    def row(self, work, found, other, aim, megabytes):
+        """found: by_turns()'s, Caisson and other in it. The ratio is that of speeds; its median and spread are those
+        of the turns."""
         ours, theirs = found["Caisson"], found[other]
-        ratios = [a / b if is_limit else b / a for a, b in zip(ours.seconds, theirs.seconds)]
+        ratios = [b / a for a, b in zip(ours.seconds, theirs.seconds)]
         middle = statistics.median(ratios)
-        missed = aim and (middle > aim if is_limit else middle < aim)
-        mark = "**" if missed else ""
+        mark = "**" if aim and middle < aim else ""
         cpu = [f"{1000 * statistics.median(one.cpu) / megabytes:.2f}" for one in (ours, theirs) if any(one.cpu)]
-        self.line(f"{work}, {'times' if is_limit else 'beside'} {other}", ours.text(), theirs.text(),
+        self.line(f"{work}, beside {other}", ours.text(), theirs.text(),
                   f"{mark}{middle:.2f}{mark} ({min(ratios):.2f} to {max(ratios):.2f})",
-                  f"{aim} or {'less' if is_limit else 'more'}" if aim else "", " : ".join(cpu))
+                  f"{aim}" if aim else "", " : ".join(cpu))
 
     def missing(self, work, why):
         self.line(work, f"not measured: {why}", "", "", "", "")
@@ -147,18 +143,18 @@ def rows_push(options, table):
         at = stack.enter_context(tempfile.TemporaryDirectory(prefix="caisson-bench."))
         peer = enter(stack, table, "pushes as docker sends them", lambda: peers.registry(options.beside or "zot"))
         ours = stack.enter_context(peers.nodes())
-        for size, count, beside, times in ((1, 20, 1, None), (10, 5, 0.6, None), (100, 1, 0.6, 1.3)):
+        for size, count, beside, of_disk in ((1, 20, 1, None), (10, 5, 0.6, None), (100, 1, 0.6, 0.77)):
             contenders = {"Caisson": (lambda blobs: push_all(ours, blobs), ours)}
             if peer:
                 contenders[peer.name] = (lambda blobs: push_all(peer, blobs), peer)
-            contenders["two copies by hand"] = (
+            contenders["the disk alone"] = (
                 lambda blobs: statistics.median(two_copies(at, data) for data, _ in blobs), None)
             found = by_turns(options, contenders,
                              lambda size=size, count=count: [docker_push.fresh(size * MB) for _ in range(count)])
-            work = f"push of {size} MB as docker sends it"
+            work = f"push of {size} MB"
             if peer:
                 table.row(work, found, peer.name, beside, size * count)
-            table.row(work, found, "two copies by hand", times, size * count, is_limit=True)
+            table.row(work, found, "the disk alone", of_disk, size * count)
 
 
 def send_bare(net, data):
@@ -205,9 +201,9 @@ def rows_links(options, table):
         contenders = {"Caisson": (lambda blob: push(ours, blob), ours)}
         if peer:
             contenders[peer.name] = (lambda blob: push(peer, blob), peer)
-        contenders["what the client's link needs"] = (lambda blob: send_bare(net, blob[0]), None)
+        contenders["the link alone"] = (lambda blob: send_bare(net, blob[0]), None)
         found = by_turns(options, contenders, lambda: docker_push.fresh(100 * MB))
-        table.row(work, found, "what the client's link needs", 1.2, 100, is_limit=True)
+        table.row(work, found, "the link alone", 0.83, 100)
         if peer:
             table.row(work, found, peer.name, None, 100)
 
@@ -306,20 +302,8 @@ def rows_tags(options, table):
                         count * len(manifest) / MB)
 
 
-# --- a leader that dies ---------------------------------------------------------------------------
-
-def rows_kills(_options, table):
-    """Leaders die under load; what counts is the longest time without a write."""
-    with contextlib.closing(caisson.Cluster(3)) as cluster:
-        gaps = sorted(1000 * gap for gap in test_leader_kills.kill_leaders(cluster, KILLS)[0])
-    mark = "**" if gaps[-1] > ELECTION_MS else ""
-    table.line(f"longest time without a write, {KILLS} leaders killed under load, times one election",
-               f"{gaps[-1]:.0f} (median {statistics.median(gaps):.0f})", f"{ELECTION_MS}",
-               f"{mark}{gaps[-1] / ELECTION_MS:.2f}{mark}", "1 or less", "")
-
-
 ROWS = {"links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "get": rows_get,
-        "tags": rows_tags, "kills": rows_kills}
+        "tags": rows_tags}
 FOR_FILES = ("pull", "ranges", "get")  # What a server of files can do.
 
 
@@ -329,19 +313,18 @@ def chosen(options):
         return options.rows
     if options.beside == "nginx":
         return list(FOR_FILES)
-    return [name for name in ROWS if name != "kills" or not options.beside]
+    return [name for name in ROWS if name != "tags" or options.beside]  # Tags have sections of their own.
 
 
 def bench_beside(options, say):
     say(HEADING)
     say()
-    say(f"Three nodes, the peer and the clients share one machine, and take turns: medians of {options.turns} "
-        f"turns, and their spread; {options.busy()}. Clients talk to a follower. Beside a peer, the ratio "
-        "compares speeds: above 1, Caisson is faster. Beside a limit, it is the time of Caisson divided by that of "
-        "the limit. "
-        "zot keeps one copy and syncs nothing; Caisson answers when two disks have the bytes. Pushes are a POST, "
-        f"one PATCH in chunks and a PUT; ranges have {PIECE >> 20} MiB and a connection each, as with containerd "
-        "2. On links, each machine has a network namespace whose traffic is limited to 1 Gbit/s each way.")
+    say(f"Caisson and the peer take turns: medians of {options.turns} turns, and their spread; {options.busy()}. "
+        "The ratio compares speeds: above 1, Caisson is faster. Clients talk to a follower. zot keeps one copy and "
+        'syncs nothing; Caisson answers when two disks have the bytes. "The disk alone" is a program that writes, '
+        'hashes and syncs two copies; "the link alone" sends the bytes over one TCP connection. Pushes go as those of '
+        f"docker do: a POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as "
+        "with containerd 2. On links, each machine has a network namespace that is limited to 1 Gbit/s each way.")
     say()
     table = Table(say)
     with contextlib.ExitStack() as stack:

@@ -59,7 +59,7 @@ def _collected(cluster, node):
 
 
 def bench_collection(options, say):
-    say("### Collection")
+    say("## Garbage collection")
     say()
     _alone(say)
     cluster = caisson.Cluster(is_open=True, extra="collect_interval_ms: 100\n")

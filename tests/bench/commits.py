@@ -111,7 +111,7 @@ def writers(cluster, members):
 
 def bench_etcd(options, say):
     """Medians of the turns; the writers take turns so that the disk's moods hit all of them."""
-    say("### Commits beside etcd")
+    say("## Writes of tags")
     say()
     with etcd() as members, rivals.cluster(3) as cluster:
         cluster.push_image(1, "bench/app", "first", "commit")

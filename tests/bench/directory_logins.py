@@ -74,7 +74,7 @@ def measure(cluster, server):
 
 
 def bench_directory(options, say):
-    say("### Logins by a directory")
+    say("## LDAP logins")
     say()
     try:
         server = slapd.Slapd(people=PEOPLE)

@@ -127,7 +127,7 @@ def _rates(options, contenders):
 
 
 def bench_manifests(options, say):
-    say("### Manifests")
+    say("## Reads of manifests")
     say()
     with tempfile.TemporaryDirectory(prefix="caisson-bench.") as at, \
             rivals.registry(pathlib.Path(at)) as theirs, rivals.nginx(pathlib.Path(at)) as files, \
@@ -202,7 +202,7 @@ def _blob_lines(options, ports, is_tls, content):
 
 
 def bench_blobs(options, say):
-    say("### Blobs")
+    say("## Blobs")
     say()
     lines = []
     with tempfile.TemporaryDirectory(prefix="caisson-bench.") as at:
@@ -298,7 +298,7 @@ def _floor_blobs(directory, threads, count, size):
 
 
 def bench_pushes(options, say):
-    say("### Pushes")
+    say("## Pushes beside docker-registry")
     say()
     lines, manifests = [], []
     with tempfile.TemporaryDirectory(prefix="caisson-bench.") as at, \
@@ -365,7 +365,7 @@ def _grow(port, connections, tags, manifest):
 
 
 def bench_growth(options, say):
-    say("### Growth: tags of a repository")
+    say("## Many tags in a repository")
     say()
     lines = []
     with tempfile.TemporaryDirectory(prefix="caisson-bench.") as at, \

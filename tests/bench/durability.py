@@ -116,7 +116,7 @@ def bench_large_push(options, say):
             pushes.append(push_large(cluster, node, size)[0])
             caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 120,
                                "a third copy, which would be made during the next turn")
-    say("### Push of a large blob")
+    say("## Push of a large blob")
     say()
     say(f"A push of {size // MIB:,} MiB to three nodes, compared with two simpler tasks: writing, "
         f"hashing and syncing two copies by hand, one after the other; and sending the bytes through "
@@ -168,7 +168,7 @@ def bench_checked_pull(options, say):
                 speed = http_load(where, 4, options.seconds, path)["mb_per_second"]
                 if turn > 0:  # The first one warms up.
                     speeds[name].append(speed)
-    say("### What checking costs a pull")
+    say("## What checking costs a pull")
     say()
     say(f"{size // MIB} MiB from the page cache, four connections. One worker of Caisson, with and "
         f"without the check of each MiB, and one nginx process with sendfile; alternating runs, medians "
@@ -231,7 +231,7 @@ def bench_scrub(options, say):
             return time.perf_counter() - begun
         took, p99 = while_it_runs(refill, cluster, other, path)
         rows.append(("refill of a wiped disk", blobs * size / took / 1e6, p99))
-    say("### Scrub and repair")
+    say("## Scrub and repair")
     say()
     say(f"One node reads {blobs} blobs of {size // MIB} MiB past the page cache and hashes them; then a "
         f"node with a wiped disk fetches them again. Meanwhile a client reads a manifest by tag, on "
@@ -274,7 +274,7 @@ def bench_large_memory(options, say):
                      f"GET /v2/bench/large/blobs/{digest} HTTP/1.1\r\nHost: localhost\r\n"
                      f"Authorization: Basic {login}\r\n\r\n")
         rows.append(("64 simultaneous pulls of it from node 1", watch.most))
-    say("### Memory of large pushes and pulls")
+    say("## Memory of large pushes and pulls")
     say()
     say(f"Peak anonymous resident memory in MiB, sampled every 50 ms; {options.busy()}:")
     say()
@@ -289,7 +289,7 @@ def bench_large_image(options, say):
     if shutil.which("skopeo") is None:
         raise rivals.Missing("skopeo is not installed")
     most = large_image.MEMORY_MOST
-    say("### Life of a large image")
+    say("## Large images")
     say()
     say(f"{options.layers} layers of {options.layer_gb:g} GB. Peak anonymous resident memory in MiB, sampled every "
         f"50 ms, may reach {most}; {options.busy()}:")

@@ -42,7 +42,7 @@ def _downloads(port, user, digest):
 
 
 def bench_fair(options, say):
-    say("### One client that pulls everything")
+    say("## Fairness between clients")
     say()
     cluster = caisson.Cluster()
     try:

@@ -56,7 +56,7 @@ def bench_repair(options, say):
             healing = writes.result()
     finally:
         cluster.close()
-    say("### Repair of a lost disk")
+    say("## Repair of a lost disk")
     say()
     say(f"{BLOBS} blobs of {BLOB_SIZE // 1_000_000} MB, three nodes on one disk; one client "
         f"writes tags through another node, before and during the repair; {options.busy()}:")

@@ -97,7 +97,7 @@ def beside_anonymous(costs, kind):
 
 
 def bench_logins(options, say):
-    say("### Logins")
+    say("## Logins")
     say()
     with contextlib.ExitStack() as stack:
         registries = {users: stack.enter_context(contextlib.closing(Registry(users))) for users in COUNTS}

@@ -163,15 +163,14 @@ def memory(what, repositories, layer_size):
 def memories():
     has_room = shutil.disk_usage(tempfile.gettempdir()).free > COPIES * LARGE
     large = LARGE if has_room else LARGE // 10
-    note = "" if has_room else f", as the disk is too small for {LARGE / 1e9:.0f} GB"
     return [memory(f"an image of {large / 1e10:.1f} GB", 1, large // 10),
-            memory(f"an image of {large / 1e9:.0f} GB{note}", 1, large),
+            memory(f"an image of {large / 1e9:.0f} GB", 1, large),
             memory(f"{MANY:,} repositories with one image", MANY, 1_000_000)]
 
 
 # --- virtual names ------------------------------------------------------------------------------------------------
 
-def virtual_names(say):
+def bench_virtual(_options, say):
     """The owner is the second of three members, so that the first one is looked at for each name."""
     with Upstream() as hub, new_cluster(extra="remote_networks: [127.0.0.1]\n") as cluster:
         for path, body in (("remotes/hub", {"upstream": hub.url}),
@@ -191,6 +190,8 @@ def virtual_names(say):
                 for name in ("base", "all")})
             lines.append([what, f"{found['base']:.4f}", f"{found['all']:.4f}", f"{found['all'] / found['base']:.3f}",
                           "1.03"])
+    say("## Virtual repositories")
+    say()
     say("Pulls by 16 clients from an image in the second of a virtual repository's three members: ms for each, medians "
         f"of {TURNS.turns} short runs by turns.")
     say()
@@ -198,7 +199,6 @@ def virtual_names(say):
 
 
 def bench_moving(options, say):
-    say("### Moving in")
+    say("## Migration")
     say()
     table(say, ["", "seconds", "peak memory, MiB"], [*beside_others(options, say), *memories()])
-    virtual_names(say)

@@ -191,7 +191,7 @@ def bench_remotes(options, say):
         cluster = stack.enter_context(contextlib.closing(
             caisson.Cluster(3, is_open=True, extra="remote_networks: [127.0.0.1]\n")))
         registry = Registry(cluster, hub, cache)
-        say("### Images of another registry")
+        say("## Pull-through caches")
         say()
         say(f"Layers of {LAYER / 1e6:.1f} MB that the registry sends at {RATE // 10**6} MB/s, through three nodes; "
             f"{options.busy()}. nginx is a cache with `proxy_cache_lock`, which does not verify the content.")

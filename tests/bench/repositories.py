@@ -106,7 +106,7 @@ def new_names(options, port, say):
 
 
 def bench_repositories(options, say):
-    say("### Lists, caches, new names")
+    say("## Lists, build caches and renames")
     say()
     say(f"Three nodes; {options.busy()}.")
     say()

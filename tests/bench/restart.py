@@ -72,7 +72,7 @@ def snapshot_waits(cluster):
 
 
 def bench_restart(options, say):
-    say("### Restart")
+    say("## Restart")
     say()
     say(f"Time of one node from `caisson serve` to a successful /readyz; {options.busy()}.")
     say()

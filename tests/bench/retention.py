@@ -36,7 +36,7 @@ def _fill(port):
 
 
 def bench_retention(options, say):
-    say("### Retention")
+    say("## Retention")
     say()
     _alone(say)
     cluster = caisson.Cluster(is_open=True)
