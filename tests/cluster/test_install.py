@@ -10,6 +10,7 @@ import time
 import pytest
 
 import caisson
+import manual
 
 BUILD = caisson.BINARY.parent
 SHELLS = ("bash", pytest.param("zsh", marks=pytest.mark.long), pytest.param("fish", marks=pytest.mark.long))
@@ -35,23 +36,24 @@ def installed(binary, tmp_path_factory):
 
 def test_everything_is_in_its_place_and_works_there(installed, tmp_path):
     found = files(installed)
-    documents = {name for name in found if re.match(r"share/doc/caisson/docs/.*\.(md|png|yaml)$", name)}
+    documents = {name for name in found if re.match(r"share/doc/caisson/(\w+\.md|docs/.*\.(md|png|yaml))$", name)}
     assert found - documents == {
         "bin/caisson", "bin/docker-credential-caisson", "share/man/man1/caisson.1",
         "share/man/man1/docker-credential-caisson.1",
         "bin/caisson-credential-provider", "share/man/man1/caisson-credential-provider.1",
         "lib/systemd/system/caisson.service",
         "share/bash-completion/completions/caisson", "share/zsh/vendor-completions/_caisson",
-        "share/fish/vendor_completions.d/caisson.fish", "share/doc/caisson/README.md",
+        "share/fish/vendor_completions.d/caisson.fish",
         "share/doc/caisson/docs/caisson.schema.json",
         "share/doc/caisson/examples/caisson.yaml", "share/doc/caisson/examples/logrotate",
         "share/doc/caisson/examples/monitoring/caisson.rules.yml",
         "share/doc/caisson/examples/monitoring/dashboard.json"}
-    assert "share/doc/caisson/docs/README.md" in documents
-    for name in {name for name in documents if name.endswith(".md")} | {"share/doc/caisson/README.md"}:
+    pages = {name for name in documents if name.endswith(".md")}
+    assert pages == {f"share/doc/caisson/{page.relative_to(caisson.ROOT)}" for page in manual.pages()}
+    for name in pages:
         page = installed / name
         for link in re.findall(r"\]\((?!https?:|#)([^)#\s]+)", page.read_text()):
-            assert (page.parent / link).exists() or "tests/" in link, f"{name}: {link} is not installed"
+            assert (page.parent / link).exists(), f"{name}: {link} is not installed"
 
     program = installed / "bin/caisson"
     assert program.stat().st_size < caisson.BINARY.stat().st_size, "--strip strips"
