@@ -29,7 +29,8 @@ install(FILES ${MADE}/_caisson DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-c
 install(FILES ${MADE}/caisson.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES README.md CONTRIBUTING.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR} OPTIONAL)
 # In its own folder, as in the source, so that links between pages work.
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN openapi.yaml)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR}
+    FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN *.svg PATTERN openapi.yaml)
 install(FILES ${MADE}/caisson.schema.json DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs)
 install(FILES ${PACKAGING}/caisson.yaml ${PACKAGING}/logrotate DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY ${PACKAGING}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

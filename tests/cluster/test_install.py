@@ -36,7 +36,7 @@ def installed(binary, tmp_path_factory):
 
 def test_everything_is_in_its_place_and_works_there(installed, tmp_path):
     found = files(installed)
-    documents = {name for name in found if re.match(r"share/doc/caisson/(\w+\.md|docs/.*\.(md|png|yaml))$", name)}
+    documents = {name for name in found if re.match(r"share/doc/caisson/(\w+\.md|docs/.*\.(md|png|svg|yaml))$", name)}
     assert found - documents == {
         "bin/caisson", "bin/docker-credential-caisson", "share/man/man1/caisson.1",
         "share/man/man1/docker-credential-caisson.1",
