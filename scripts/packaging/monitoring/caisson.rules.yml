@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. The job that scrapes the nodes must be called "caisson". docs/operate/monitoring.md explains the
-# metrics.
+# Alert rules for Prometheus. The job that scrapes the nodes must be called "caisson".
+# docs/reference/metrics.md explains the metrics.
 groups:
   - name: caisson
     rules:
