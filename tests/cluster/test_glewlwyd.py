@@ -1,4 +1,4 @@
-"""Single sign-on with a second real provider, Glewlwyd, set up as docs/access/glewlwyd.md says."""
+"""Single sign-on with a second real provider, Glewlwyd, set up as docs/access/single-sign-on.md says."""
 import contextlib
 import json
 import sys
