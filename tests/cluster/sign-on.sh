@@ -8,7 +8,7 @@ export PORT=443 settings="access_networks: [10.0.0.0/8]"
 . tests/cluster/machines.sh
 printf '10.0.0.%d registry.example\n' 1 2 3 >hosts
 mount --bind hosts /etc/hosts
-export SSL_CERT_FILE=$CAISSON_CA_FILE
+export SSL_CERT_FILE=$CAISSON_CA_FILE CURL_CA_BUNDLE=$CAISSON_CA_FILE
 mkdir work
 cd work || exit
 
