@@ -31,6 +31,23 @@ const char cli_exit_usage[] =
     "\n"
     "Where a command differs from this table, its --help says so.\n";
 
+const struct cli_variable_help cli_variables_help[] = {
+    {"CAISSON_URL", "The server (--server): a node or a load balancer."},
+    {"CAISSON_USER", "The user (--user)."},
+    {"CAISSON_PASSWORD", "The password or key; or name a file with --password-file."},
+    {"CAISSON_CA_FILE", "The CA of the server's certificate (--ca-file)."},
+    {"CAISSON_ID_TOKEN, CAISSON_ID_TOKEN_FILE",
+     "The token with which a CI job logs in, or its file."},
+    {"HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY",
+     "Proxies, as for curl. Connections to this machine never use one."},
+    {"BROWSER", "The program that opens the page for single sign-on."},
+    {"DOCKER_CONFIG, REGISTRY_AUTH_FILE", "Where docker and podman keep their logins."},
+    {"XDG_STATE_HOME", "Holds the server of the last login; default: ~/.local/state."},
+    {"XDG_RUNTIME_DIR", "Holds the keys of logins; without it, they are in XDG_STATE_HOME."},
+    {"TMPDIR", "For the temporary files of backups and transfers; default: /var/tmp."},
+    {0},
+};
+
 /* Print the heading of a word's section, unless it is the last one printed. */
 static bool begin_section(const struct cli_word *word, const char **last, const char *before,
                           int width)
@@ -144,10 +161,11 @@ static void print_option_names(const struct cli_action *action, const char *star
     fputs(column > 0 ? ".\n" : "", stdout);
 }
 
-/* The rows of cli_common_usage that the command takes, unless it describes them itself. */
-static void print_common_options(const struct cli_command *command)
+/* The rows of cli_common_usage that the command takes, unless it describes them itself.
+ * is_brief: only their names, in one line. */
+static void print_common_options(const struct cli_command *command, bool is_brief)
 {
-    const char *heading = "\nCommon options:\n";
+    bool is_first = true;
 
     for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
         const char *start = strstr(row, "--");
@@ -158,10 +176,16 @@ static void print_common_options(const struct cli_command *command)
         option = cli_option_find(command->action, name);
         if (option != NULL && (!option->is_old || command->spelling == CLI_OLD) &&
             !cli_usage_describes(command->usage, name)) {
-            printf("%s%.*s\n", heading, (int)strcspn(row, "\n"), row);
-            heading = "";
+            fputs(is_first ? "\nCommon options:" : "", stdout);
+            is_first = false;
+            if (is_brief) {
+                printf(" %s", name);
+            } else {
+                printf("\n%.*s", (int)strcspn(row, "\n"), row);
+            }
         }
     }
+    fputs(is_first ? "" : "\n", stdout);
 }
 
 void cli_help_command(const struct cli_command *command)
@@ -174,7 +198,7 @@ void cli_help_command(const struct cli_command *command)
             command->name, command->summary);
         print_option_names(command->action, "Its options:", false);
         printf("%s%s", command->usage[0] != '\0' ? "\n" : "", command->usage);
-        print_common_options(command);
+        print_common_options(command, false);
         return;
     }
     printf("caisson %s\n  %s\n", command->name, command->summary);
@@ -182,6 +206,13 @@ void cli_help_command(const struct cli_command *command)
         printf("  (short for `caisson %s`)\n", single->meaning);
     }
     printf("\n%s", command->usage);
-    print_common_options(command);
+    print_common_options(command, false);
+    print_option_names(command->action, "\nOlder options that still work:", true);
+}
+
+void cli_help_briefly(const struct cli_command *command)
+{
+    fputs(command->usage, stdout);
+    print_common_options(command, true);
     print_option_names(command->action, "\nOlder options that still work:", true);
 }

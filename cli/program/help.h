@@ -14,11 +14,19 @@ extern const char cli_common_usage[];
 /* The one table of exit codes. */
 extern const char cli_exit_usage[];
 
+/* Variables of the environment; the table ends with a row of zeros. */
+struct cli_variable_help {
+    const char *names, *meaning;
+};
+extern const struct cli_variable_help cli_variables_help[];
+
 /* The first screen. */
 void cli_help_overview(const struct cli_command *commands);
 /* One line for each command that is offered. */
 void cli_help_all(const struct cli_command *commands);
 void cli_help_noun(const struct cli_command *commands, const struct cli_word *noun, FILE *to);
 void cli_help_command(const struct cli_command *command);
+/* The usage of an offered command, with only the names of the common options. */
+void cli_help_briefly(const struct cli_command *command);
 
 #endif

@@ -75,12 +75,10 @@ void cli_man_print(const struct cli_command *commands)
         }
     }
     printf(".SH ENVIRONMENT\n");
-    printf(".TP\n.B CAISSON_URL\nThe server (\\-\\-server): a node or a load balancer.\n");
-    printf(".TP\n.B CAISSON_USER\nThe user (\\-\\-user).\n");
-    printf(".TP\n.B CAISSON_PASSWORD\nThe password; or name a file with \\-\\-password\\-file.\n");
-    printf(".TP\n.B CAISSON_CA_FILE\nThe CA of the server's certificate (\\-\\-ca\\-file).\n");
-    printf(".TP\n.B HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY\nProxies, as for "
-           "curl(1). Connections to this machine never use one.\n");
+    for (const struct cli_variable_help *row = cli_variables_help; row->names != NULL; row++) {
+        printf(".TP\n.B %s\n", row->names);
+        print_text(row->meaning);
+    }
     printf(".SH EXIT STATUS\n");
     print_verbatim(cli_exit_usage);
 }

@@ -79,12 +79,15 @@ static int run_help(int argc, char **argv)
         cli_help_all(commands);
     } else if (strcmp(argv[0], "--man") == 0) {
         cli_man_print(commands);
+    } else if (strcmp(argv[0], "--markdown") == 0) {
+        cli_markdown_print(commands);
     } else if (strcmp(argv[0], "exit-codes") == 0) {
         printf("Exit codes:\n%s", cli_exit_usage);
     } else if (strcmp(argv[0], "--completion") == 0) {
         return cli_completion_print(commands, argc == 2 ? argv[1] : "");
     } else if (argv[0][0] == '-') {
-        return cli_fail(CLI_USAGE, "'help' takes a command, a noun, exit-codes, --all or --man");
+        return cli_fail(CLI_USAGE,
+                        "'help' takes a command, a noun, exit-codes, --all, --man or --markdown");
     } else {
         return print_help_of(argv[0], word_at(argc, argv, 1));
     }

@@ -61,13 +61,13 @@ def parse_metrics(text):
 
 def test_metrics_keep_the_format_and_are_documented(cluster):
     cluster.push_image(1, "metrics/app", "one", "metrics")
-    documented = set(re.findall(r"`((?:caisson|process)_[a-z0-9_]+)`",
-                                (caisson.ROOT / "docs/operate/monitoring.md").read_text()))
+    documented = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|",
+                                 (caisson.ROOT / "docs/reference/metrics.md").read_text(), re.M))
     for node in (1, 2, 3):
         answer = cluster.call(node, "/metrics", auth=None)
         assert answer.headers["Content-Type"].startswith("text/plain; version=0.0.4")
         families = parse_metrics(answer.body.decode())
-        assert set(families) == documented, set(families) ^ documented
+        assert {name: kind for name, (kind, _) in families.items()} == documented
         syncs = families["caisson_raft_fsync_seconds"][1]
         assert next(v for n, _, v in syncs if n.endswith("_count")) > 0
         pulled = {labels: value for _, labels, value in families["caisson_http_requests_total"][1]}

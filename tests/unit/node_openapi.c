@@ -154,10 +154,11 @@ static const char *rights_page(void)
     assert_in_range(size, 1, sizeof text - 2);
     text[size] = '\0';
     fclose(file);
-    return text;
+    assert_non_null(strstr(text, "\n## Rights\n"));
+    return strstr(text, "\n## Rights\n");
 }
 
-/* The right in the row of the page's table that has the call; "": none has it. */
+/* The right in the heading above the call; "": the page lacks it. */
 static void find_right(const char *page, const char *method, const char *pattern, char right[16])
 {
     char call[256];
@@ -170,11 +171,11 @@ static void find_right(const char *page, const char *method, const char *pattern
         call[i] = (char)toupper((unsigned char)call[i]);
     }
     row = strstr(page, call);
-    while (row != NULL && row > page && row[-1] != '\n') {
+    while (row != NULL && row > page && strncmp(row, "\n### ", 5) != 0) {
         row--;
     }
     if (row != NULL) {
-        assert_int_equal(sscanf(row, "| `%15[a-z]`", right), 1);
+        assert_int_equal(sscanf(row, "\n### `%15[a-z]`", right), 1);
     }
 }
 

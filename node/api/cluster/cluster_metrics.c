@@ -1,4 +1,4 @@
-/* /metrics: the view as Prometheus text, format 0.0.4. docs/operate/monitoring.md describes each
+/* /metrics: the view as Prometheus text, format 0.0.4. docs/reference/metrics.md describes each
  * metric (a test compares them). */
 
 #include "node/api/cluster/cluster.h"
@@ -39,7 +39,7 @@ static void log_metrics(const struct cluster_view *view, struct buffer *out)
            view->catalog_index);
     metric(out, "caisson_raft_snapshot_index", "gauge", "Index of the newest snapshot.",
            log->progress.snapshot_index);
-    metric(out, "caisson_raft_elections_total", "counter", "Elections that this node started.",
+    metric(out, "caisson_raft_elections_total", "counter", "Elections that this node won.",
            log->elections);
     metric(out, "caisson_raft_log_bytes", "gauge", "Bytes of log segments.",
            log->progress.log_bytes);

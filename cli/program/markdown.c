@@ -1,0 +1,135 @@
+#include "cli/cli.h"
+#include "cli/program/grammar.h"
+#include "cli/program/help.h"
+#include "cli/program/program.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson help --markdown`: docs/reference/commands.md, from the same tables as --help. */
+
+static const char introduction[] =
+    "# Commands\n"
+    "\n"
+    "Every command of `caisson` with its options, and the environment variables and exit codes.\n"
+    "This page is the output of `caisson help --markdown`; `caisson help COMMAND` and\n"
+    "`man caisson` show the same texts.\n"
+    "\n"
+    "## Grammar\n"
+    "\n"
+    "```text\n"
+    "caisson NOUN VERB [NAME] [OPTIONS]\n"
+    "caisson COMMAND [OPTIONS]\n"
+    "```\n"
+    "\n"
+    "- `list`, `show`, `create`, `update` and `delete` mean the same for every noun. `create`\n"
+    "  refuses a name that exists, and `update` changes only what you name.\n"
+    "- Nouns may be plural; `repo`, `ls` and `rm` stand for `repository`, `list` and `delete`.\n"
+    "- Results go to standard output and errors to standard error. In scripts, use `-o json`\n"
+    "  or `-q`.\n"
+    "- Sizes, durations and times have [one form](configuration.md#sizes-durations-and-times)\n"
+    "  everywhere.\n"
+    "\n"
+    "| for | nouns |\n"
+    "|---|---|";
+
+static bool is_new_section(const struct cli_word *noun)
+{
+    return noun == cli_nouns || strcmp(noun->section, noun[-1].section) != 0;
+}
+
+static void print_contents(void)
+{
+    for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
+        if (is_new_section(noun)) {
+            printf("%s\n| %s |", noun == cli_nouns ? "" : " |", noun->section);
+        }
+        printf("%s [%s](#caisson-%s)", is_new_section(noun) ? "" : ",", noun->name, noun->name);
+    }
+    printf(" |\n\nThe most frequent commands have [one word](#commands-of-one-word).\n");
+}
+
+static void print_conventions(void)
+{
+    printf("\n## Common options\n\nEach command below names those that it takes.\n\n"
+           "```text\n%s```\n",
+           cli_common_usage);
+    printf("\n## Environment\n\n| variable | meaning |\n|---|---|\n");
+    for (const struct cli_variable_help *row = cli_variables_help; row->names != NULL; row++) {
+        printf("| `%s` | %s |\n", row->names, row->meaning);
+    }
+    printf("\n## Exit codes\n\n```text\n%s```\n", cli_exit_usage);
+}
+
+static void print_link(const char *name)
+{
+    printf("[`%s`](#caisson-", name);
+    for (; *name != '\0'; name++) {
+        putchar(*name == ' ' ? '-' : *name);
+    }
+    putchar(')');
+}
+
+static void print_command(const struct cli_command *command, const char *level)
+{
+    const struct cli_word *single = cli_word_find(cli_single_words, command->name);
+
+    printf("\n%s caisson %s\n\n", level, command->name);
+    if (single != NULL && single->meaning != NULL) {
+        printf("Short for ");
+        print_link(single->meaning);
+        printf(": %s.\n", command->summary);
+        return;
+    }
+    printf("```text\n%s\n\n", command->summary);
+    cli_help_briefly(command);
+    printf("```\n");
+}
+
+static void print_commands(const struct cli_command *commands)
+{
+    const struct cli_command *command;
+
+    printf("\n## Commands of one word\n");
+    for (command = commands; command->name != NULL; command++) {
+        if (cli_command_is_offered(command) && cli_word_find(cli_nouns, command->name) == NULL) {
+            print_command(command, "###");
+        }
+    }
+    for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
+        if (is_new_section(noun)) {
+            printf("\n## %s\n", noun->section);
+        }
+        printf("\n### caisson %s\n\n`%s`: %s.\n", noun->name, noun->name, noun->meaning);
+        for (command = commands; command->name != NULL; command++) {
+            if (cli_command_is_offered(command) &&
+                cli_word_find(cli_nouns, command->name) == noun) {
+                print_command(command, "####");
+            }
+        }
+    }
+}
+
+static void print_old_spellings(const struct cli_command *commands)
+{
+    printf("\n## Old spellings\n\n"
+           "These still work, with their own options and exit codes, which their `--help` lists.\n"
+           "They never ask a question. See [Compatibility](compatibility.md).\n\n"
+           "| old | today |\n|---|---|\n");
+    for (const struct cli_command *command = commands; command->name != NULL; command++) {
+        if (command->spelling == CLI_OLD) {
+            printf("| `%s` | ", command->name);
+            print_link(command->summary);
+            printf(" |\n");
+        }
+    }
+}
+
+void cli_markdown_print(const struct cli_command *commands)
+{
+    fputs(introduction, stdout);
+    print_contents();
+    print_conventions();
+    print_commands(commands);
+    print_old_spellings(commands);
+}
