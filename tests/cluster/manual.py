@@ -57,6 +57,7 @@ for _ in {1..300}; do
     ! curl -sf "http://$hub/readyz" >/dev/null || break
     sleep 0.1
 done
+shopt -s nullglob
 for image in /tmp/images/oci/*; do
     name=${image##*/}
     skopeo copy -q --dest-tls-verify=false "oci:$image" "docker://$hub/library/${name/=/:}"
