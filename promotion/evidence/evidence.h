@@ -97,7 +97,7 @@ struct evidence_fact {
     uint64_t trust_revision, verifier_revision;
     bool has_unverified_extras; /* It came with a certificate, log entry or timestamp that was
                                  * not needed or not verified. */
-    struct bytes details; /* A JSON object, keys sorted: docs/reference/gates.md, "Evidence". */
+    struct bytes details;       /* A JSON object, keys sorted: what the gates of evidence judge. */
 };
 
 struct evidence_refused {

@@ -63,6 +63,15 @@ END
     )
 }
 
+# From now on, new issuers get the keys of sign_tokens, so that no node asks the real service for them.
+own_keys() {
+    # shellcheck disable=SC2317 # The pages call it.
+    caisson() {
+        [[ "$1 ${2:-}" != "issuer create" || $* == *--jwks-file* ]] || set -- "$@" --jwks-file jwks.json
+        command caisson "$@"
+    }
+}
+
 ci() {
     CAISSON_USER='' CAISSON_PASSWORD='' CAISSON_URL='' XDG_RUNTIME_DIR='' \
         /usr/bin/python3 "$checkout/tests/cluster/jobs.py" "$@"

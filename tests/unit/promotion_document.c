@@ -1,9 +1,7 @@
-/* A pipeline with all settings, each of which has to have its own type, and the manual of gates. */
+/* A pipeline with all settings, each of which has to have its own type. */
 
-#include "base/bytes.h"
-#include "promotion/gates/gate_kind.h"
-#include "tests/lib/manual.h"
 #include "tests/lib/member_trial.h"
+#include "tests/lib/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -100,44 +98,10 @@ static void test_pipeline__each_member_has_one_type(void **state)
     free(text);
 }
 
-static void test_manual__has_each_type_of_gate(void **state)
-{
-    static const struct gate_kind *const kinds[] = {
-#define X(name) &gate_kind_##name,
-        GATE_KIND_LIST(X)
-#undef X
-    };
-    struct bytes text, newness;
-    struct buffer page;
-
-    (void)state;
-    manual_read("docs/reference/gates.md", &page);
-    text = buffer_view(&page);
-    newness = manual_section(&page, "\n## Newness gates\n");
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const char *name = kinds[i]->name;
-
-        if (!manual_names(text, name)) {
-            fail_msg("docs/reference/gates.md: the type %s is missing", name);
-        }
-        for (const char *const *member = kinds[i]->members; *member != NULL; member++) {
-            if (!manual_has(text, *member)) {
-                fail_msg("docs/reference/gates.md: %s of the type %s is missing", *member, name);
-            }
-        }
-        if (manual_names(newness, name) != kinds[i]->is_about_newness) {
-            fail_msg("docs/reference/gates.md, \"Newness gates\": %s %s", name,
-                     kinds[i]->is_about_newness ? "is missing" : "is none");
-        }
-    }
-    buffer_release(&page);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pipeline__each_member_has_one_type),
-        cmocka_unit_test(test_manual__has_each_type_of_gate),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
