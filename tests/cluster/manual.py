@@ -179,7 +179,8 @@ def script(parts):
 
 def check_output(parts, printed):
     """Checks that the lines on the page were printed before it."""
-    pieces = {int(line): text for line, text in re.findall(r"^@@ (-?\d+)\n(.*?)(?=^@@ |\Z)", printed, re.M | re.S)}
+    # A mark follows output that lacks its last newline, such as curl's, in the same line.
+    pieces = {int(line): text for line, text in re.findall(r"@@ (-?\d+)\n(.*?)(?=@@ -?\d+\n|\Z)", printed, re.S)}
     before = ""
     for part in parts:
         if part.kind != "output":
