@@ -200,18 +200,31 @@ static enum error repository_delete(struct api_call *call)
     return OK;
 }
 
+/* The command's own reason tells how to get an image in. */
+static enum error deletion_refused(struct api_call *call, const struct command_result *result)
+{
+    if (result->error != ERROR_PROMOTION_ONLY) {
+        return result->error;
+    }
+    return fail(call->why, result->error,
+                "repository " BYTES_FMT " takes only promotions, so nothing is deleted by hand: "
+                "`caisson stage rollback` takes a release back, and a rule of `caisson retention "
+                "create --stage` removes old ones",
+                BYTES_ARG(call->name));
+}
+
 /* Deletions wait for all members, as on /v2: pulls by digest are answered without a quorum. */
 const struct route routes_repository_content[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/repositories/{name}/tags", ACCESS_PUSH, .body = API_BODY_JSON,
               .reads_first = true, .change = tag_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/tags", ACCESS_DELETE, .reads_first = true,
-              .change = tag_delete, .waits_for_all = true),
+              .change = tag_delete, .refused = deletion_refused, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/images", ACCESS_DELETE,
               .state_size = sizeof(struct deletion), .reads_first = true, .change = image_delete,
-              .has_more = manifest_delete_has_more, .waits_for_all = true,
-              .as_conflict = ERROR_BUSY),
+              .refused = deletion_refused, .has_more = manifest_delete_has_more,
+              .waits_for_all = true, .as_conflict = ERROR_BUSY),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/content", ACCESS_DELETE,
               .state_size = sizeof(struct deletion), .reads_first = true,
-              .change = repository_delete, .waits_for_all = true),
+              .change = repository_delete, .refused = deletion_refused, .waits_for_all = true),
     {0},
 };
