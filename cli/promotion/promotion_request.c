@@ -22,6 +22,8 @@
 #define RETRY_MS    15000
 #define POLL_US     500000
 #define KEY_HEX_MAX 33
+#define TWIN_MS     5000
+#define TWINS_MAX   100 /* Open promotions to compare a new one with. */
 
 /* Is the image still being fetched from another registry? Reports each new state once. */
 static bool is_fetching(const struct cli_reply *reply, char shown[256])
@@ -132,6 +134,46 @@ static void report_repeat(const json_t *promotion, const char *key)
             key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
 }
 
+static bool is_twin(const json_t *promotion, const json_t *other)
+{
+    static const char *const keys[] = {"pipeline", "to", "kind", "items"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (!json_equal(json_object_get(promotion, keys[i]), json_object_get(other, keys[i]))) {
+            return false;
+        }
+    }
+    return strcmp(cli_text(promotion, "id"), cli_text(other, "id")) != 0;
+}
+
+/* Each of two equal promotions collects its own approvals. This is only a hint, so errors are
+ * ignored. */
+static void report_twin(const struct cli_client *client, const json_t *promotion)
+{
+    const json_t *item = json_array_get(json_object_get(promotion, "items"), 0), *list;
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/promotions?state=open&repository=%s", cli_text(item, "target")),
+        .is_quiet = true,
+        .timeout_ms = TWIN_MS,
+        .most = TWINS_MAX};
+    struct cli_reply reply;
+
+    list = cli_request(client, &call, &reply) == CLI_OK ? json_object_get(reply.body, "promotions")
+                                                        : NULL;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *other = json_array_get(list, i);
+
+        if (is_twin(promotion, other)) {
+            cli_note("an equal promotion is open already: %s, by %s. `caisson promotion cancel` "
+                     "ends one of them",
+                     cli_text(other, "id"), cli_text(other, "requester"));
+            break;
+        }
+    }
+    cli_reply_release(&reply);
+}
+
 static int show_end(const struct cli_client *client, const struct cli_reply *reply,
                     uint64_t wait_ms, bool is_dry_run, json_t *results)
 {
@@ -142,6 +184,9 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
         return cli_reply_check(reply);
     }
     promotion = json_incref(promotion);
+    if (!is_dry_run && !cli_promotion_is_closed(promotion)) {
+        report_twin(client, promotion);
+    }
     if (wait_ms > 0 && !is_dry_run) {
         wait_for(client, wait_ms, &promotion);
     }

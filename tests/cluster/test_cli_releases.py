@@ -101,6 +101,16 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert "payload" in shop.json("promotion", "receipt", asked[:14])
 
 
+def test_a_second_request_names_the_equal_one(new_shop):
+    shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    shop.push("web", "1.0")
+    first, other, second = (shop("promote", f"{shop.dev}/web:1.0", "--tag", tag, "-q", code=3) for tag in "aba")
+    assert "open already" not in first.stderr + other.stderr
+    assert f"open already: {first.stdout.strip()}" in second.stderr
+    for one in (first, other, second):
+        shop("promotion", "cancel", one.stdout.strip())
+
+
 def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):
     shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}], more=["edge"])
     shop.push("web", "1.0")
