@@ -9,6 +9,7 @@
 #include "cli/installed.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
+#include "cli/preview.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
@@ -298,6 +299,16 @@ static int show_replacement(struct join_request *request, const struct installed
     return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
 }
 
+static int show_no_change(const struct node_identity *identity)
+{
+    json_t *changes = json_array();
+
+    cli_note("%s is a member of this cluster already", identity->name);
+    cli_preview_print(changes);
+    json_decref(changes);
+    return CLI_OK;
+}
+
 static enum error check_token(const char *token, struct reason *why)
 {
     struct join_token parsed;
@@ -312,7 +323,7 @@ static int join_installed(struct join_request *request, const char *token, struc
     const struct node_identity *identity = &request->files.identity;
     struct reason inner = {""};
     struct installed node;
-    bool is_started = false;
+    bool is_started = false, is_member;
     enum error error = installed_open(&node, given.config_file, why);
 
     if (error == ERROR_NOT_FOUND && given.config_file == NULL) {
@@ -321,7 +332,8 @@ static int join_installed(struct join_request *request, const char *token, struc
                         why->text);
     }
     error = error != OK ? error : check_token(token, why);
-    if (error == OK && !is_member_already(&node, token, &request->files.identity)) {
+    is_member = error == OK && is_member_already(&node, token, &request->files.identity);
+    if (error == OK && !is_member) {
         /* Check before the service stops. */
         error = check_is_unused(&node, why);
     }
@@ -329,7 +341,7 @@ static int join_installed(struct join_request *request, const char *token, struc
         return cli_fail_with(error, why);
     }
     if (request->is_dry_run) {
-        return show_replacement(request, &node, why);
+        return is_member ? show_no_change(identity) : show_replacement(request, &node, why);
     }
     error = installed_stop(&node, why);
     if (error == OK) {

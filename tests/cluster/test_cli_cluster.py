@@ -66,6 +66,15 @@ def test_a_deleted_token_lets_nobody_join(single, tmp_path):
     assert "caisson join-token create" in alone(single, *join, code=2)
 
 
+def test_a_dry_run_of_join_adds_no_member_again(single, tmp_path):
+    token = json.loads(alone(single, "join-token", "create", "-o", "json"))["token"]
+    peer = json.loads((single.data_dir(1) / "node.json").read_text())["data_address"]
+    (tmp_path / "caisson.yaml").write_text(f"data_dir: {single.data_dir(1)}\n")
+    said = alone(single, "cluster", "join", "--config", tmp_path / "caisson.yaml", "--peer", peer, "--token", token,
+                 "--dry-run")
+    assert "node-1 is a member of this cluster already" in said and "+ node" not in said, said
+
+
 def test_a_rotated_ca_counts_until_it_is_forgotten(single):
     def states():
         return [one["state"] for one in json.loads(alone(single, "ca", "show", "-o", "json"))["authorities"]]
