@@ -87,8 +87,9 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
         cli_option_find(command->action, format != NULL ? "-o" : argv[*i]);
 
     if (option == NULL) {
-        cli_fail(CLI_USAGE, "'%s' takes no option %s; its --help lists them", command->name,
-                 argv[*i]);
+        /* Without its value, which may be a secret: --password=... */
+        cli_fail(CLI_USAGE, "'%s' takes no option %.*s; its --help lists them", command->name,
+                 (int)strcspn(argv[*i], "="), argv[*i]);
         return false;
     }
     if (format != NULL) {

@@ -1,4 +1,3 @@
-
 #include "cli/cli.h"
 #include "cli/program/grammar.h"
 #include "cli/program/help.h"

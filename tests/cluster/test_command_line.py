@@ -86,6 +86,7 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
 @pytest.mark.parametrize("arguments, words", [
     (["--server", "x", "user", "list"], "come after the command"),
     (["users", "ls", "-f"], "'user list' takes no option -f"),
+    (["login", "--password=secret"], "takes no option --password; its"),
     (["serve", "-o", "json"], "takes no option -o"),
     (["cluster"], "  cluster init   "),
     (["serve", "--nonsense"], "takes no option --nonsense"),
