@@ -1,6 +1,8 @@
 #ifndef CLI_QUANTITY_H
 #define CLI_QUANTITY_H
 
+#include "base/error.h"
+
 #include <jansson.h>
 #include <stdint.h>
 
@@ -27,6 +29,9 @@ const char *quantity_age(uint64_t wall_ms, char text[QUANTITY_TEXT_MAX]);
 const char *quantity_age_at(uint64_t wall_ms, uint64_t now_ms, char text[QUANTITY_TEXT_MAX]);
 /* "1h30m", "4s". */
 const char *quantity_duration(uint64_t ms, char text[QUANTITY_TEXT_MAX]);
+
+/* Read the size in an option, as byte_size_parse() does. For "10G", why names what may be meant. */
+enum error cli_size_parse(const char *text, uint64_t *bytes, struct reason *why) MUST_USE;
 
 /* A time in an answer, as RFC 3339 or as milliseconds since 1970; 0 for anything else. */
 uint64_t cli_time_of(const json_t *value);

@@ -9,6 +9,7 @@
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -108,6 +109,16 @@ static int prepare_directory(struct setting_call *call)
     return code == CLI_OK && names_urls() ? edit_urls(call->change.call.body, call->current) : code;
 }
 
+/* The server says "answers" until a lookup of known people fails, also if it has never asked. */
+static void state_cell(struct cli_table *table, const json_t *value)
+{
+    const char *state = json_is_string(value) ? json_string_value(value) : "-";
+
+    cli_table_cell(table, "%s",
+                   strcmp(state, "answers") == 0 && !cli_prints_as_released() ? "no failure seen"
+                                                                              : state);
+}
+
 static void ca_cell(struct cli_table *table, const json_t *ca)
 {
     cli_table_cell(table, "%s", ca != NULL ? "its own" : "those of the system");
@@ -117,7 +128,7 @@ static void print_directory(const json_t *directory)
 {
     static const struct cli_column rows[] = {
         {"Directory", "name"},
-        {"State", "state"},
+        {"State", "state", state_cell},
         {"Silent since", "silent_since", cli_cell_time, .absent = ""},
         {"Servers", "url"},
         {"Uses TLS", "tls", cli_cell_yes, .absent = "yes"},
@@ -244,7 +255,7 @@ static void print_directories(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"DIRECTORY", "name", .absent = "-"},
-        {"STATE", "state", .absent = "-"},
+        {"STATE", "state", state_cell},
         {"SERVERS", "url", .absent = "-"},
         {"SEARCHES AS", "user", .absent = "-"},
         {0},

@@ -148,7 +148,8 @@ static const struct cli_setting trust_setting = {"trust",
                                                  "name",
                                                  .read = read_rule,
                                                  .prepare = prepare_rule,
-                                                 .print = print_rule};
+                                                 .print = print_rule,
+                                                 .one = "trust rule"};
 
 /* --- create, update --------------------------------------------------------------------------- */
 

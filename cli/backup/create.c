@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/text/byte_size.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/blob_list.h"
@@ -477,8 +476,7 @@ static int read_options(struct creation *creation)
          creation->n_kept == 0)) {
         return cli_fail(CLI_USAGE, "--keep is a number of backups, at least 1");
     }
-    if (given.rate_text != NULL &&
-        byte_size_parse(bytes_of_string(given.rate_text), INT64_MAX, &creation->rate, &why) != OK) {
+    if (given.rate_text != NULL && cli_size_parse(given.rate_text, &creation->rate, &why) != OK) {
         return cli_fail(CLI_USAGE, "--rate, in bytes per second: %s", why.text);
     }
     if (given.rate_text != NULL && creation->rate < RATE_MIN) {

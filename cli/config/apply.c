@@ -243,6 +243,30 @@ static void warn_of_votes(const json_t *trial, json_t *warnings)
     }
 }
 
+/* An export has no secrets, and does not say whether the client had one. */
+static void warn_of_secrets(const json_t *plan, json_t *warnings)
+{
+    json_t *change;
+    size_t i;
+
+    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    {
+        const json_t *after = json_object_get(change, "after");
+        const char *name = cli_text(change, "name");
+
+        if (strcmp(cli_text(change, "kind"), "issuers") == 0 &&
+            strcmp(cli_text(change, "action"), "add") == 0 &&
+            cli_text(after, "client_id")[0] != '\0' &&
+            json_object_get(after, "client_secret") == NULL) {
+            json_array_append_new(
+                warnings, json_sprintf("the issuer %s gets no client secret. Unless its client is "
+                                       "public, logins fail until you run: caisson issuer update "
+                                       "%s --client-secret-file FILE",
+                                       name, name));
+        }
+    }
+}
+
 /* Let the server try the changes, and collect what they would do. */
 static int try_plan(struct applying *applying, bool *destroys)
 {
@@ -257,6 +281,7 @@ static int try_plan(struct applying *applying, bool *destroys)
     (void)json_array_extend(applying->warnings, json_object_get(trial, "warnings"));
     correct_remotes(applying->changes, trial);
     warn_of_votes(args->is_dry_run ? trial : NULL, applying->warnings);
+    warn_of_secrets(applying->plan, applying->warnings);
     json_decref(trial);
     *destroys =
         config_effects_on_content(args->client, settings, applying->plan, applying->warnings) ||

@@ -168,6 +168,22 @@ static int fetch_settings(const struct cli_client *client, const char *noun, con
     return code;
 }
 
+/* `user list` also names robots and trust rules, which are other kinds in files. */
+static json_t *documents_of_account(const json_t *settings, const char *name)
+{
+    static const char *const nouns[] = {"user", "robot", "trust"};
+
+    for (size_t i = 0; i < sizeof nouns / sizeof nouns[0]; i++) {
+        json_t *documents = documents_of(settings, nouns[i], name);
+
+        if (json_array_size(documents) > 0) {
+            return documents;
+        }
+        json_decref(documents);
+    }
+    return json_array();
+}
+
 int cli_document_show(const struct cli_client *client, const char *noun, const char *name)
 {
     json_t *settings = NULL, *documents;
@@ -180,7 +196,8 @@ int cli_document_show(const struct cli_client *client, const char *noun, const c
     documents = strcmp(noun, "gc") == 0 ? documents_of(settings, noun, NULL) : NULL;
     if (json_array_size(documents) == 0) {
         json_decref(documents);
-        documents = documents_of(settings, noun, name);
+        documents = strcmp(noun, "user") == 0 ? documents_of_account(settings, name)
+                                              : documents_of(settings, noun, name);
     }
     if (json_array_size(documents) > 0) {
         code = documents_print(documents);

@@ -1,7 +1,6 @@
 #include "cli/config/edit.h"
 
 #include "base/bytes.h"
-#include "base/text/byte_size.h"
 #include "base/text/duration.h"
 #include "cli/client.h"
 #include "cli/options.h"
@@ -45,9 +44,7 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
                    ? json_integer((json_int_t)number)
                    : NULL;
     case EDIT_SIZE:
-        return byte_size_parse(bytes_of_string(text), INT64_MAX, &number, why) == OK
-                   ? json_integer((json_int_t)number)
-                   : NULL;
+        return cli_size_parse(text, &number, why) == OK ? json_integer((json_int_t)number) : NULL;
     case EDIT_YES_NO:
         (void)fail(why, ERROR_INVALID, "say yes or no, not '%.60s'", text);
         return is_yes || strcmp(text, "no") == 0 || strcmp(text, "false") == 0

@@ -17,6 +17,11 @@ static const char *name_of(const struct cli_args *args)
     return args->n > 0 ? args->items[0] : "";
 }
 
+static const char *one_of(const struct cli_setting *setting)
+{
+    return setting->one != NULL ? setting->one : setting->noun;
+}
+
 /* --- finding ---------------------------------------------------------------------------------- */
 
 static json_t *pick(const struct cli_setting *setting, const json_t *answer, const char *name)
@@ -60,9 +65,10 @@ static int find(const struct cli_args *args, const char *name, bool is_needed, j
     return code;
 }
 
-static int not_found(const char *noun, const char *name)
+static int not_found(const struct cli_setting *setting, const char *name)
 {
-    return cli_fail(CLI_FAILED, "there is no %s %s: see `caisson %s list`", noun, name, noun);
+    return cli_fail(CLI_FAILED, "there is no %s %s: see `caisson %s list`", one_of(setting), name,
+                    setting->noun);
 }
 
 int cli_setting_show(const struct cli_args *args)
@@ -76,7 +82,7 @@ int cli_setting_show(const struct cli_args *args)
         return code;
     }
     if (object == NULL) {
-        return not_found(args->setting->noun, name);
+        return not_found(args->setting, name);
     }
     if (cli_wants_yaml() && !args->setting->is_in_no_file) {
         code = cli_document_show(args->client, args->setting->noun, name);
@@ -96,25 +102,25 @@ int cli_setting_show(const struct cli_args *args)
 /* Released spellings leave it to the server what a missing or existing name means. */
 static int check_existence(const struct setting_call *call)
 {
-    const char *noun = call->args->setting->noun;
+    const struct cli_setting *setting = call->args->setting;
 
     if (call->args->spelling != CLI_NEW || call->verb == SETTING_PUT) {
         return CLI_OK;
     }
     if (call->verb != SETTING_CREATE) {
-        return call->current != NULL ? CLI_OK : not_found(noun, call->name);
+        return call->current != NULL ? CLI_OK : not_found(setting, call->name);
     }
     return call->current == NULL
                ? CLI_OK
                : cli_fail(CLI_CONFLICT,
-                          "the %s %s exists already: change it with `caisson %s update`", noun,
-                          call->name, noun);
+                          "the %s %s exists already: change it with `caisson %s update`",
+                          one_of(setting), call->name, setting->noun);
 }
 
 static int send_change(struct setting_call *call, const json_t *body, uint64_t seen, bool *is_stale)
 {
     const struct cli_setting *setting = call->args->setting;
-    const char *what = CLI_TEXT_OF("the %s%s%s", setting->noun,
+    const char *what = CLI_TEXT_OF("the %s%s%s", one_of(setting),
                                    call->name[0] != '\0' ? " " : " settings", call->name);
     bool deletes = call->verb == SETTING_DELETE;
     int code;

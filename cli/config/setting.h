@@ -47,6 +47,7 @@ struct cli_setting {
     int (*prepare)(struct setting_call *call);
     void (*print)(const json_t *object); /* For `show`. */
     bool is_in_no_file; /* `apply` has no such kind, so -o yaml prints the object. */
+    const char *one;    /* In sentences: "virtual repository". NULL: the noun. */
 };
 
 /* Actions, whose first argument is the name. Without one it is "", which stands for the whole

@@ -294,7 +294,7 @@ static int prepare(struct setting_call *call)
 }
 
 static const struct cli_setting retention = {"retention", PATH, .prepare = prepare,
-                                             .print = print_rule};
+                                             .print = print_rule, .one = "retention rule"};
 
 static int run_put(const struct cli_args *args)
 {
@@ -441,7 +441,7 @@ static int run_why(const struct cli_args *args)
         CLI_OPTION("--keep-pulled", given.pulled), CLI_OPTION("--keep-all", given.keeps_all),      \
         CLI_OPTION("--undo", given.undo)
 #define OPTIONS_HELP                                                                               \
-    "  --keep-newest N                 keep the last N pushed tags; default: 1\n"                  \
+    "  --keep-newest N                 keep the last N pushed tags\n"                              \
     "  --keep-images N                 the same, but an image's tags count as one\n"               \
     "  --keep-versions N               keep the N highest releases of each variant\n"              \
     "  --keep-within DURATION          keep tags that were pushed within this time\n"              \
@@ -476,6 +476,9 @@ static const char create_usage[] =
     "  --kind KIND                     only image, chart, or this artifact type\n"
     "  --stage STAGE                   only promotion-only repositories of this "
     "stage\n" OPTIONS_HELP "\n"
+    "Give at least one --keep option. Without --keep-newest or --keep-images, the\n"
+    "last pushed tag stays, too.\n"
+    "\n"
     "The first four options may be repeated. A tag stays if any option keeps it; the\n"
     "others go within seconds, and are listed first. Images stay in any case if they\n"
     "have a lease, are in a later stage, are under a channel, are needed for a\n"

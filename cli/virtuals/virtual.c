@@ -241,7 +241,7 @@ static int run_why(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 static const struct cli_setting virtual = {"virtual", PATH, .prepare = prepare,
-                                           .print = print_virtual};
+                                           .print = print_virtual, .one = "virtual repository"};
 
 #define ONE_VIRTUAL {1, 1, "name one virtual repository", remote_is_name}
 

@@ -187,6 +187,10 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
     assert "--unset user-filter" in run(node, "directory", "update", name, "--user-filter", "", code=64)
     run(node, "directory", "update", name, "--base", "dc=example", "--unset", "user-filter")
     run(node, "directory", "update", name, "--add-url", second, "--search-password-file", secret)
+    assert "no failure seen" in run(node, "directory", "show", name)
+    with at_terminal(node, "directory", "list") as terminal:
+        assert "answers" not in terminal.wait(), "it was never reached"
+    assert "answers" in run(node, "directory", "list"), "scripts get what was released"
     directory = shown(node, "directory", name)
     assert directory["has_password"] and "user_filter" not in directory
     assert (directory["url"], directory["base"]) == (f"{first}, {second}", "dc=example")
@@ -217,7 +221,16 @@ def test_issuers_and_rules_keep_what_is_not_named(node, name, secret, tmp_path):
         claims = {"repository_owner_id": "1", "environment": "prod"}
         assert shown(node, "trust", name) == {**before, "claims": claims}
         assert before["deny"]
+        assert run(node, "user", "show", name, "-o", "yaml") == run(node, "trust", "show", name, "-o", "yaml")
         run(node, "trust", "delete", name)
         run(node, "issuer", "delete", name)
     finally:
         issuer.close()
+
+
+def test_apply_warns_of_a_new_issuer_without_its_secret(node, name, secret, tmp_path):
+    def warns(more):
+        (tmp_path / "issuer.yaml").write_text(f"{{kind: issuer, name: {name}, url: 'https://127.0.0.1:9', {more}}}")
+        return "--client-secret-file" in stderr_of(node, "apply", "-f", tmp_path / "issuer.yaml", "--dry-run")
+    assert warns("client_id: caisson")
+    assert not warns(f"client_id: caisson, client_secret_file: {secret}") and not warns("audience: caisson")

@@ -96,8 +96,19 @@ def test_wrong_options_change_nothing(me):
     assert me.show("quota show wrong/**")["max_bytes"] is None
     assert "--repositories is needed" in me.run("retention create wrong --keep-newest 1", code=64)
     assert "what stays" in me.run("retention create wrong --repositories wrong/**", code=64)
+    assert "at least one --keep option" in me.run("retention create --help")
     me.run("virtual create typo --member a")
     assert "not in the list" in me.run("virtual update typo --remove-member b", code=1)
+
+
+@pytest.mark.parametrize("size, advice", [("10G", "10GiB or 10GB"), ("5ki", "5KiB or 5kB"), ("10Gx", "one of B, kB")])
+def test_a_refused_size_gets_advice(me, size, advice):
+    assert advice in me.run(f"quota create sized/** --bytes {size}", code=64)
+
+
+def test_sentences_say_what_a_noun_stands_for(me):
+    assert "Created the virtual repository said." in me.run("virtual create said --member a")
+    assert "no retention rule said: see `caisson retention list`" in me.run("retention show said", code=1)
 
 
 def test_another_preset_keeps_the_registry(me, hub):
