@@ -13,14 +13,13 @@
 
 static const char *name_of(enum command_kind kind)
 {
-    switch (kind) {
-#define X(id, number, name)                                                                        \
-    case id:                                                                                       \
-        return name;
+    static const char *const names[] = {
+#define X(id, number, name) [id] = (name),
         COMMAND_LIST(X)
 #undef X
-    }
-    return "?";
+    };
+
+    return (size_t)kind < sizeof names / sizeof names[0] && names[kind] != NULL ? names[kind] : "?";
 }
 
 /* Commands about content that no image uses yet: not worth reporting, and each push has several. */

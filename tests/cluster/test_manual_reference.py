@@ -51,3 +51,10 @@ def test_every_audit_action_is_described():
 def test_every_described_key_of_the_configuration_exists():
     keys = re.findall(r'^KEY\("([^"]+)"', (caisson.ROOT / "node/core/config_keys.def").read_text(), re.M)
     assert described("configuration.md") == sorted(keys)
+
+
+def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
+    section = (caisson.ROOT / "README.md").read_text().split("\n## Figures\n")[1].split("\n## ")[0]
+    figures = re.findall(r"\| ([\d.]+) ms", section)
+    cells = re.findall(r"\| ([\d.]+) ", (caisson.ROOT / "docs/reference/benchmarks.md").read_text())
+    assert figures and set(figures) <= set(cells)
