@@ -98,6 +98,11 @@ char *cli_client_password(const struct cli_client *client)
     return memory_string(value == NULL ? "" : value);
 }
 
+static bool is_same_machine(const struct cli_client *client, const struct cli_call *call)
+{
+    return client->is_same_machine || call->is_same_machine;
+}
+
 static void begin(struct blocking *http, const struct cli_client *client,
                   const struct cli_call *call, const char *url, const char *password)
 {
@@ -107,8 +112,8 @@ static void begin(struct blocking *http, const struct cli_client *client,
         .password = password,
         .agent = BLOCKING_AGENT,
         .ca_file = client->ca_file,
-        .trusts_anybody = call->is_same_machine,
-        .is_direct = call->is_same_machine,
+        .trusts_anybody = is_same_machine(client, call),
+        .is_direct = is_same_machine(client, call),
         .connect_ms = CONNECT_MS,
         .timeout_ms = call->timeout_ms > 0 ? call->timeout_ms : TIMEOUT_MS,
     };
@@ -353,12 +358,12 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
     struct cli_client known = *client;
     struct own_key key;
     bool has_key = client->user == NULL && client->bearer == NULL && !client->ignores_login &&
-                   !call->is_same_machine && own_key_find_at(client->server, &key);
+                   !is_same_machine(client, call) && own_key_find_at(client->server, &key);
     struct blocking *http = blocking_new();
     int code;
 
     PRE(client->server != NULL && call->path[0] == '/');
-    PRE(!call->is_same_machine || client->user == NULL);
+    PRE(!is_same_machine(client, call) || client->user == NULL);
     if (has_key) {
         known.user = key.user;
         known.password = key.password;

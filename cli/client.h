@@ -25,6 +25,7 @@ struct cli_client {
     bool blames_input;         /* The exit code for a 400 is CLI_USAGE, not CLI_FAILED. */
     bool is_implied;           /* Neither --server nor CAISSON_URL named the server. */
     bool may_ask;              /* For a missing password, at a terminal. */
+    bool is_same_machine;      /* As in cli_call, for every call. */
 };
 
 /* The rows of a table of options that fill a client. Only standalone actions name them. */

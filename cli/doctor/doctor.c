@@ -12,9 +12,11 @@
 #include "cli/installed.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/own_keys.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
+#include "node/core/config_tls.h"
 #include "node/core/local_url.h"
 
 #include <stdio.h>
@@ -131,7 +133,8 @@ static void find_refusal(const struct cli_client *client, const struct cli_reply
     findings_add(out, FINDING_BAD, "node", "%s answers with %ld: %s", client->server, reply->status,
                  message != NULL ? message : "this is not a node of a cluster");
     if (reply->status == 401) {
-        findings_fix(out, "Log in with --user and --password-file.");
+        findings_fix(out, "Log in with --user and --password-file%s.",
+                     client->is_same_machine ? ", and give the registry's name with --server" : "");
     }
 }
 
@@ -213,6 +216,20 @@ static bool check_machine(const char *path, struct config *config, struct findin
     return true;
 }
 
+static bool has_login(const struct cli_client *client)
+{
+    struct own_key key;
+
+    if (client->user != NULL) {
+        return true;
+    }
+    if (!own_key_find_at(client->server, &key)) {
+        return false;
+    }
+    own_key_release(&key);
+    return true;
+}
+
 /* For -q: what has a problem. */
 static void print_subjects(const struct findings *found)
 {
@@ -235,7 +252,7 @@ static int run_doctor(const struct cli_args *args)
     struct cli_client client = given.client;
     char url[LOCAL_URL_MAX];
     struct config config;
-    bool is_here;
+    bool is_here, is_local_tls = false;
     int code;
 
     (void)args;
@@ -244,6 +261,7 @@ static int run_doctor(const struct cli_args *args)
         has_node(&config)) {
         local_url(&config, url);
         client.server = url;
+        is_local_tls = config_has_tls(&config);
     }
     if (client.server != NULL || cli_variable("CAISSON_URL") != NULL ||
         (!is_here && findings_worst(found) == NULL)) {
@@ -252,6 +270,9 @@ static int run_doctor(const struct cli_args *args)
             free(found);
             return code;
         }
+        /* The certificate names the host that clients use, not this address. A secret is sent only
+         * to a server that was verified. */
+        client.is_same_machine = is_local_tls && client.ca_file == NULL && !has_login(&client);
         ask_cluster(&client, found);
     }
     if (cli_wants_data()) {

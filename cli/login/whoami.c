@@ -60,7 +60,7 @@ static void print_person(const json_t *person)
     }
     if (json_array_size(grants) == 0) {
         printf("\n%s\n", json_is_true(json_object_get(person, "administrator"))
-                             ? "This registry is open: everybody may do everything."
+                             ? "This registry is open: everybody may do everything but approve."
                              : "You have no rights yet; an administrator can grant them.");
         return;
     }

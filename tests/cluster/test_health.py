@@ -58,6 +58,9 @@ def test_the_configuration_says_where_the_node_is(binary, run, tmp_path, host, t
             done = run("health", "--config", config)
             scheme = "https" if tls else "http"
             assert line_of(done) == f"{scheme}://127.0.0.1:{base + 1} is ready"
+            assert "node" not in run("doctor", "-q", "--config", config).stdout.split()
+            done = run("doctor", "--config", config, env={"CAISSON_USER": "admin", "CAISSON_PASSWORD": "secret"})
+            assert ("password is wrong" in done.stdout) != tls, "a password goes only to a verified server"
         finally:
             process.terminate()
             assert process.wait(60) == 0
