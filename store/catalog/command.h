@@ -138,12 +138,17 @@ struct unpacker;
     X(COMMAND_TRUST_DELETE, 89, "trust.delete")                                                    \
     X(COMMAND_GROUP_MAP, 19, "group.map")                                                          \
     X(COMMAND_TRANSFER_NOTE, 180, "transfer.note")                                                 \
+    X(COMMAND_WEBHOOK_PUT, 200, "webhook.put")                                                     \
+    X(COMMAND_WEBHOOK_DELETE, 201, "webhook.delete")                                               \
+    X(COMMAND_WEBHOOK_PROGRESS, 202, "webhook.progress")                                           \
+    X(COMMAND_WEBHOOK_RESEND, 203, "webhook.resend")                                               \
     X(COMMAND_PIPELINE_PUT, 100, "pipeline.put")                                                   \
     X(COMMAND_PIPELINE_DELETE, 101, "pipeline.delete")                                             \
     X(COMMAND_PROMOTION_CREATE, 110, "promotion.create")                                           \
     X(COMMAND_PROMOTION_APPROVE, 111, "promotion.approve")                                         \
     X(COMMAND_PROMOTION_COMMIT, 112, "promotion.commit")                                           \
     X(COMMAND_PROMOTION_CANCEL, 113, "promotion.cancel")                                           \
+    X(COMMAND_PROMOTION_AWAIT, 114, "promotion.await")                                             \
     X(COMMAND_STATUS_PUT, 120, "status.put")                                                       \
     X(COMMAND_HOLD_PUT, 121, "hold.put")                                                           \
     X(COMMAND_HOLD_LIFT, 122, "hold.lift")                                                         \
@@ -158,6 +163,7 @@ struct unpacker;
     X(COMMAND_ATTACHMENT_MERGE, 162, "attachment.merge")                                           \
     X(COMMAND_CANDIDATE_PUT, 163, "candidate.put")                                                 \
     X(COMMAND_STAGE_IMPORT, 164, "stage.import")                                                   \
+    X(COMMAND_STAGE_RECEIPT, 165, "stage.receipt")                                                 \
     X(COMMAND_HISTORY_CUT, 173, "history.cut")                                                     \
     X(COMMAND_TAGS_SWEEP, 170, "tags.sweep")
 

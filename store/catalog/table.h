@@ -118,7 +118,12 @@ struct unpacker;
     X(TABLE_RECEIPTS_THROUGH, "receipts-through")                                                  \
     X(TABLE_ACME, "acme")                                                                          \
     X(TABLE_SCANNERS, "scanners")                                                                  \
-    X(TABLE_CONFIRMATIONS, "confirmations")
+    X(TABLE_CONFIRMATIONS, "confirmations")                                                        \
+    X(TABLE_EVENTS, "events")                                                                      \
+    X(TABLE_WEBHOOKS, "webhooks")                                                                  \
+    X(TABLE_WEBHOOK_STATES, "webhook-states")                                                      \
+    X(TABLE_AWAITED, "awaited-approvals")                                                          \
+    X(TABLE_STAGE_RECEIPTS, "stage-receipts")
 
 enum table {
 #define X(id, name) id,

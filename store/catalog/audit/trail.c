@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "store/catalog/command.h"
 #include "store/catalog/cut_marks.h"
+#include "store/catalog/events/event_log.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
@@ -101,6 +102,7 @@ static void append(const struct command_context *context, const char *kind, stru
     CHECK(buffer_status(&record) == OK);
     table_put(context->txn, TABLE_AUDIT, table_key_view(&key), buffer_view(&record));
     buffer_release(&record);
+    event_log_add_audit(context, number);
 }
 
 void audit_append(const struct command_context *context, const char *kind, struct bytes pipeline,

@@ -16,6 +16,7 @@
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -315,6 +316,7 @@ void tag_set_dated(const struct command_context *context, struct bytes repositor
     untagged_end(context->txn, repository, digest);
     newest_add(context->txn, repository, tag, date.ms > 0 ? date.ms : context->time_ms);
     interval_open(context, repository, tag, digest);
+    event_log_add_tag(context, repository, tag, digest, is_moved ? &old.digest : NULL);
     if (date.ms > 0) {
         repository_note_date(context->txn, repository, context->time_ms);
     }
@@ -347,6 +349,7 @@ enum error tag_clear(const struct command_context *context, struct bytes reposit
     }
     tag_drop_index(context, repository, tag, &old);
     usage_add(context->txn, repository, 0, -1);
+    event_log_add_tag(context, repository, tag, NULL, &old.digest);
     key = key_of_names(repository, tag);
     return table_delete(context->txn, TABLE_TAGS, table_key_view(&key));
 }

@@ -1,0 +1,49 @@
+#ifndef STORE_CATALOG_EVENTS_EVENT_LOG_H
+#define STORE_CATALOG_EVENTS_EVENT_LOG_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "store/catalog/table.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The event log: what happened, in order, for those who react to it. Events are numbered from 1
+ * without gaps, alike on all members. An event is written by the command that causes it, so a
+ * command that fails leaves none. The log begins at LEVEL_GUARANTEES. */
+
+struct command_context;
+
+#define EVENTS_KEPT 100000u /* Each further event removes the oldest. */
+
+struct event_record {
+    uint64_t number, time_ms;
+    /* The number of an audit record, which has all else. 0: a tag has changed. */
+    uint64_t audit;
+    /* Of a tag; borrowed from the transaction. promotion is empty unless one has moved it. */
+    struct bytes repository, tag, actor, promotion;
+    bool has_digest, has_previous; /* No digest: the tag is gone. No previous one: it is new. */
+    struct digest digest, previous;
+};
+
+/* The number of the newest event; 0: there was none yet. */
+uint64_t event_log_last(struct catalog_txn *txn);
+/* The number of events that were removed: the oldest one that is kept follows it. */
+uint64_t event_log_dropped(struct catalog_txn *txn);
+
+/* The events with numbers above after, oldest first. */
+#define EVENT_FOR_EACH(event, txn, after)                                                          \
+    RECORD_FOR_EACH (event, event_log_cursor(txn, after), event_log_next)
+struct table_cursor event_log_cursor(struct catalog_txn *txn, uint64_t after);
+bool event_log_next(struct table_cursor *cursor, struct event_record *out);
+
+/* --- for the catalog's own files -------------------------------------------------------------- */
+
+/* A tag went from previous (NULL: it is new) to digest (NULL: it is gone). */
+void event_log_add_tag(const struct command_context *context, struct bytes repository,
+                       struct bytes tag, const struct digest *digest,
+                       const struct digest *previous);
+/* The audit trail got the record with this number. */
+void event_log_add_audit(const struct command_context *context, uint64_t audit);
+
+#endif
