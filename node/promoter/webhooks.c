@@ -19,7 +19,7 @@
 #include "node/core/peers/outbound_rules.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "node/promoter/webhook_sign.h"
+#include "node/events/webhook_sign.h"
 #include "promotion/gates/webhook.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"

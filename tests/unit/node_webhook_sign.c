@@ -1,4 +1,4 @@
-#include "node/promoter/webhook_sign.h"
+#include "node/events/webhook_sign.h"
 #include "tests/lib/directory.h"
 #include "tests/lib/test.h"
 

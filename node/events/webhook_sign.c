@@ -1,4 +1,4 @@
-#include "node/promoter/webhook_sign.h"
+#include "node/events/webhook_sign.h"
 
 #include "base/assert.h"
 #include "base/base64.h"

@@ -1,5 +1,5 @@
-#ifndef NODE_PROMOTER_WEBHOOK_SIGN_H
-#define NODE_PROMOTER_WEBHOOK_SIGN_H
+#ifndef NODE_EVENTS_WEBHOOK_SIGN_H
+#define NODE_EVENTS_WEBHOOK_SIGN_H
 
 #include "base/bytes.h"
 #include "base/error.h"
