@@ -1,0 +1,35 @@
+#ifndef NODE_EVENTS_FORMATS_H
+#define NODE_EVENTS_FORMATS_H
+
+#include "base/bytes.h"
+#include "store/catalog/events/webhooks.h"
+
+#include <jansson.h>
+
+/* What others get of an event: a CloudEvent, a sentence, or the body of a webhook's request. */
+
+struct event;
+
+/* Where the cluster is reached. Borrowed. For a webhook without `registry`, the sender gives the
+ * client address of its own node, as in the callback of a gate. */
+struct event_origin {
+    struct bytes registry; /* The name that clients pull from: "registry.example:5000". */
+    struct bytes url;      /* Of the web page, without a last slash: "https://registry.example". */
+};
+
+#define EVENT_SENTENCE_MAX 2048u
+#define WEBHOOK_BODY_MAX   ((size_t)1024 * 1024)
+
+/* The event as a CloudEvent 1.0 in the structured form. The caller's (json_decref). */
+json_t *event_cloudevent(const struct event *event, const struct event_origin *origin);
+
+/* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control
+ * characters, of at most EVENT_SENTENCE_MAX bytes. Any other JSON is safe, too. */
+void event_sentence(struct buffer *out, const json_t *cloudevent);
+
+/* Append the body that tells a receiver of this format about the event, at most WEBHOOK_BODY_MAX
+ * bytes, and return its content type. NULL: the format has nothing for this event. */
+const char *webhook_body(enum webhook_format format, const struct event *event,
+                         const struct event_origin *origin, struct buffer *out);
+
+#endif
