@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/cluster/files.h"
+#include "node/core/control/announcer.h"
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
 
@@ -21,8 +22,8 @@
 struct bootstrap {
     const struct cluster_files *files;
     struct consensus *consensus;
-    struct buffer text;
-    struct bytes commands[BOOTSTRAP_COMMANDS_MAX];
+    struct buffer text, announcement;
+    struct bytes commands[BOOTSTRAP_COMMANDS_MAX + 1];
     size_t n, next;
     void (*done)(void *data);
     void *data;
@@ -32,7 +33,7 @@ struct bootstrap {
 static void propose_next(struct bootstrap *bootstrap);
 
 enum error bootstrap_open(const struct cluster_files *files, struct consensus *consensus,
-                          struct bootstrap **out, struct reason *why)
+                          const struct catalog *catalog, struct bootstrap **out, struct reason *why)
 {
     struct bootstrap *bootstrap = memory_zero(sizeof *bootstrap);
     enum error error;
@@ -52,6 +53,10 @@ enum error bootstrap_open(const struct cluster_files *files, struct consensus *c
         bootstrap_release(bootstrap);
         return error;
     }
+    buffer_init(&bootstrap->announcement, COMMAND_SIZE_MAX);
+    announcer_pack(&bootstrap->announcement, catalog, files->identity.member,
+                   bytes_of_string(files->identity.name));
+    bootstrap->commands[bootstrap->n++] = buffer_view(&bootstrap->announcement);
     *out = bootstrap;
     return OK;
 }
@@ -104,11 +109,13 @@ static void propose_next(struct bootstrap *bootstrap)
 
 void bootstrap_start(struct bootstrap *bootstrap, void (*done)(void *data), void *data)
 {
-    if (bootstrap != NULL) {
-        bootstrap->done = done;
-        bootstrap->data = data;
-        propose_next(bootstrap);
+    if (bootstrap == NULL) {
+        done(data);
+        return;
     }
+    bootstrap->done = done;
+    bootstrap->data = data;
+    propose_next(bootstrap);
 }
 
 void bootstrap_release(struct bootstrap *bootstrap)
@@ -120,5 +127,6 @@ void bootstrap_release(struct bootstrap *bootstrap)
         memory_wipe(bootstrap->text.data, bootstrap->text.size);
     }
     buffer_release(&bootstrap->text);
+    buffer_release(&bootstrap->announcement);
     free(bootstrap);
 }

@@ -14,6 +14,7 @@
 #include "node/core/self.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
+#include "node/serve/bootstrap.h"
 #include "node/serve/greeting.h"
 #include "node/serve/node.h"
 #include "node/serve/private.h"
@@ -291,11 +292,18 @@ static enum error node_open(struct node *node, struct reason *why)
 {
     enum error error = node_state_open(node, why);
 
-    if (error != OK) {
-        return error;
-    }
+    return error == OK ? node_workers_open(node, why) : error;
+}
+
+/* Not before a new cluster has its admin and its level: the first login would be refused. */
+static void serve(void *data)
+{
+    struct node *node = data;
+
     signals_setup(node);
-    return node_workers_open(node, why);
+    node_workers_start(node);
+    greeting_print(node->config);
+    service_manager_ready(&node->watchdog);
 }
 
 int node_run(const struct config *config, const struct config_reader *reader)
@@ -319,12 +327,9 @@ int node_run(const struct config *config, const struct config_reader *reader)
         /* Files may be open and threads running: the end of the process cleans up. */
         return 1;
     }
-    if (node->bootstrap == NULL) {
-        greeting_print(config);
-    }
     reload_open(node);
     renewal_start(&node->renewal, node);
-    service_manager_ready(&node->watchdog);
+    bootstrap_start(node->bootstrap, serve, node);
     CHECK(uv_run(&node->loop, UV_RUN_DEFAULT) == 0);
     greeting_end();
     CHECK(uv_loop_close(&node->loop) == 0);

@@ -17,7 +17,6 @@
 #include "node/core/process.h"
 #include "node/serve/bootstrap.h"
 #include "node/serve/client_tls.h"
-#include "node/serve/greeting.h"
 #include "node/serve/identity.h"
 #include "node/serve/ordered.h"
 #include "node/serve/private.h"
@@ -199,13 +198,6 @@ static const char *told_address(struct node *node)
     return identity->raft_address;
 }
 
-static void bootstrap_done_cb(void *data)
-{
-    const struct node *node = data;
-
-    greeting_print(node->config);
-}
-
 static enum error open_log(struct node *node, struct reason *why)
 {
     const struct node_identity *identity = &node->files->identity;
@@ -235,7 +227,7 @@ static enum error open_log(struct node *node, struct reason *why)
         return begin_again(node, why);
     }
     if (error == OK) {
-        error = bootstrap_open(node->files, node->consensus, &node->bootstrap, why);
+        error = bootstrap_open(node->files, node->consensus, node->catalog, &node->bootstrap, why);
     }
     if (error == OK) {
         error = consensus_start(node->consensus, why);
@@ -249,7 +241,6 @@ static enum error open_log(struct node *node, struct reason *why)
 
         node->control = control_open(&node->loop, node->consensus, node->catalog, &self,
                                      node->blobs, node->config);
-        bootstrap_start(node->bootstrap, bootstrap_done_cb, node);
     }
     return error;
 }

@@ -247,13 +247,17 @@ enum error node_workers_open(struct node *node, struct reason *why)
         return error;
     }
     open_tasks(node);
-    for (i = 0; i < node->n_workers; i++) {
+    return OK;
+}
+
+void node_workers_start(struct node *node)
+{
+    for (unsigned i = 0; i < node->n_workers; i++) {
         worker_start(&node->workers[i]);
     }
     LOG_INFO("serving clients on %s%s, peers on %s and %s, with %u worker%s", node->config->listen,
              node->client_tls != NULL ? " (TLS)" : "", node_raft_listen(node),
              node_data_listen(node), node->n_workers, node->n_workers == 1 ? "" : "s");
-    return OK;
 }
 
 /* --- closing ---------------------------------------------------------------------------------- */

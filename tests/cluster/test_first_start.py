@@ -107,3 +107,9 @@ def test_the_password_is_told_when_the_start_fails_behind_it(binary, tmp_path, l
             at_terminal([binary, "serve", "--listen", listen], tmp_path) as read:
         text = read("cannot start: ")
     assert re.search(r"^Admin password \(shown once\): \w{32}$", text, re.M), text
+
+
+def test_the_first_request_that_is_answered_finds_the_admin_and_all_features(binary, tmp_path, listen):
+    with at_terminal([binary, "serve", "--listen", listen], tmp_path):
+        cluster = caisson.wait_until(lambda: caisson.request(f"http://{listen}/api/v1/cluster"), 10, "an answer").json()
+    assert cluster["level"] == cluster["members"][0]["level"] > 1

@@ -58,23 +58,38 @@ static void proposed_cb(struct proposal *proposal, enum error error, uint64_t in
     }
 }
 
+static struct bytes actor_of(struct bytes name, char text[ACTOR_MAX])
+{
+    snprintf(text, ACTOR_MAX, "node/" BYTES_FMT, BYTES_ARG(name));
+    return bytes_of_string(text);
+}
+
+void announcer_pack(struct buffer *out, const struct catalog *catalog, uint64_t member,
+                    struct bytes name)
+{
+    struct command_id id;
+    char actor[ACTOR_MAX], version[VERSION_MAX + 1];
+
+    command_id_make(&id);
+    command_member_announce(out, &id, actor_of(name, actor), member, catalog_own_level(catalog),
+                            announced_version(version));
+}
+
 /* Propose this member's version, or else its updated record. */
 static void propose(struct announcer *announcer, const struct member_record *member,
                     bool is_version)
 {
     struct command_id id;
     struct buffer command;
-    char actor[80], version[VERSION_MAX + 1];
+    char actor[ACTOR_MAX];
 
     PRE(!announcer->is_proposing);
-    snprintf(actor, sizeof actor, "node/" BYTES_FMT, BYTES_ARG(member->name));
-    command_id_make(&id);
     buffer_init(&command, COMMAND_SIZE_MAX);
     if (is_version) {
-        command_member_announce(&command, &id, bytes_of_string(actor), announcer->self.id,
-                                catalog_own_level(announcer->catalog), announced_version(version));
+        announcer_pack(&command, announcer->catalog, member->id, member->name);
     } else {
-        command_member_put(&command, &id, bytes_of_string(actor), member, BYTES_NONE);
+        command_id_make(&id);
+        command_member_put(&command, &id, actor_of(member->name, actor), member, BYTES_NONE);
     }
     announcer->is_proposing = true;
     announcer->proposal.data = announcer;

@@ -1,6 +1,7 @@
 #ifndef NODE_CORE_CONTROL_ANNOUNCER_H
 #define NODE_CORE_CONTROL_ANNOUNCER_H
 
+#include "base/bytes.h"
 #include "raft/consensus.h"
 
 /* Keeps this member's entry in the catalog up to date: its version (store/catalog/level.h) and its
@@ -29,6 +30,9 @@ struct announcer {
 /* The texts in self are borrowed. */
 void announcer_init(struct announcer *announcer, struct consensus *consensus,
                     struct catalog *catalog, const struct own_member *self);
+/* Append the command by which the member of this id and name announces this program. */
+void announcer_pack(struct buffer *out, const struct catalog *catalog, uint64_t member,
+                    struct bytes name);
 /* Compare the catalog with this member, and propose the difference. */
 void announcer_tick(struct announcer *announcer);
 
