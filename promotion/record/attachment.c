@@ -25,12 +25,6 @@ void attachment_tag(const struct digest *subject, size_t number, char name[ATTAC
              hex, suffixes[number]);
 }
 
-bool attachment_tag_is(struct bytes tag)
-{
-    return bytes_starts_with(tag, BYTES_LITERAL("sha256-")) ||
-           bytes_starts_with(tag, BYTES_LITERAL("sha512-"));
-}
-
 #define HEX_SIZE 64u
 
 bool attachment_subject(struct bytes tag, struct digest *subject)

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "store/catalog/content/attachment_tag.h"
 
 /* Attachments under tags of the tag schemes (sha256-<hex>.sig and the like). The manifests under
  * these tags grow: each signature adds a layer, each referrer an entry of an index. When the target
@@ -17,8 +18,6 @@ struct manifest_record;
 /* The tags for a digest, by number: "sha256-<hex>" (an index of referrers), then with ".att",
  * ".sbom" and ".sig". */
 void attachment_tag(const struct digest *subject, size_t number, char name[ATTACHMENT_TAG_SIZE]);
-/* True for a tag of the tag schemes. */
-bool attachment_tag_is(struct bytes tag);
 /* The digest that a tag of the tag schemes stands for. False for other tags, and for those of a
  * SHA-512, which hold only a part of it. */
 bool attachment_subject(struct bytes tag, struct digest *subject);

@@ -48,6 +48,12 @@ void changes_note(struct changes *changes, enum table table, struct bytes key)
         table == TABLE_REPOSITORY_ORDER || table == TABLE_CACHE_ORDER) {
         return;
     }
+    if (table == TABLE_EVENTS) {
+        if (changes->has_event) {
+            return;
+        }
+        changes->has_event = true;
+    }
     if (changes->n_pending == CHANGES_KEPT) {
         changes->is_cut = true;
         return;
@@ -82,8 +88,7 @@ static void publish(struct changes *changes, uint64_t time_ms)
             changes->first = changes->end - CHANGES_KEPT;
         }
     }
-    changes->n_pending = 0;
-    changes->is_cut = false;
+    changes_drop_pending(changes);
 }
 
 void changes_publish(struct catalog *catalog)
@@ -104,7 +109,7 @@ void changes_publish(struct catalog *catalog)
 void changes_drop_pending(struct changes *changes)
 {
     changes->n_pending = 0;
-    changes->is_cut = false;
+    changes->is_cut = changes->has_event = false;
 }
 
 void changes_forget(struct catalog *catalog)

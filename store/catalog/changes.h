@@ -8,7 +8,8 @@
  * again (promotion/watch.h). They are kept in memory, and only for a while: a reader that comes too
  * late must scan everything. A change is listed only once its entry can be read. Records that every
  * command writes (results, state) are left out, and so are last pulls, of which there are
- * thousands, and the order of tags, which follows from the tags. */
+ * thousands, and the order of tags, which follows from the tags. Of the events of an entry, only
+ * the first is listed. */
 
 struct catalog;
 
@@ -48,7 +49,8 @@ struct changes {
     /* Changes of the entry that is being applied; the control thread only. */
     struct change *pending;
     size_t n_pending;
-    bool is_cut; /* There were more than are kept. */
+    bool is_cut;    /* There were more than are kept. */
+    bool has_event; /* One of them is of TABLE_EVENTS. */
     /* Under the catalog's lock. Numbers count up from 1; the newest CHANGES_KEPT are kept. */
     struct change *ring;
     uint64_t first, end; /* first <= number < end are known. */

@@ -102,7 +102,7 @@ static void append(const struct command_context *context, const char *kind, stru
     CHECK(buffer_status(&record) == OK);
     table_put(context->txn, TABLE_AUDIT, table_key_view(&key), buffer_view(&record));
     buffer_release(&record);
-    event_log_add_audit(context, number);
+    event_log_add_audit(context, number, kind);
 }
 
 void audit_append(const struct command_context *context, const char *kind, struct bytes pipeline,

@@ -10,6 +10,8 @@
 #include "base/pack.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/attachment_tag.h"
+#include "store/catalog/content/caches.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
@@ -20,6 +22,8 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
 /* TABLE_TAGS: repository, tag -> [digest, index, time_ms, actor(, date, is loose)]. */
@@ -264,6 +268,13 @@ bool tag_intervals_forget(struct catalog_txn *txn, struct bytes prefix, uint64_t
 
 /* --- changes --------------------------------------------------------------------------------- */
 
+/* Nobody waits for the tags of attachments, caches and remotes, and they would hide the others. */
+static bool is_event(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
+{
+    return !attachment_tag_is(tag) && !catalog_is_cache(txn, repository) &&
+           (!remote_of_repository(txn, repository, NULL) || stage_overrules(txn, repository));
+}
+
 static void tag_drop_index(const struct command_context *context, struct bytes repository,
                            struct bytes tag, const struct tag_record *record)
 {
@@ -316,7 +327,9 @@ void tag_set_dated(const struct command_context *context, struct bytes repositor
     untagged_end(context->txn, repository, digest);
     newest_add(context->txn, repository, tag, date.ms > 0 ? date.ms : context->time_ms);
     interval_open(context, repository, tag, digest);
-    event_log_add_tag(context, repository, tag, digest, is_moved ? &old.digest : NULL);
+    if (is_event(context->txn, repository, tag)) {
+        event_log_add_tag(context, repository, tag, digest, is_moved ? &old.digest : NULL);
+    }
     if (date.ms > 0) {
         repository_note_date(context->txn, repository, context->time_ms);
     }
@@ -349,7 +362,9 @@ enum error tag_clear(const struct command_context *context, struct bytes reposit
     }
     tag_drop_index(context, repository, tag, &old);
     usage_add(context->txn, repository, 0, -1);
-    event_log_add_tag(context, repository, tag, NULL, &old.digest);
+    if (is_event(context->txn, repository, tag)) {
+        event_log_add_tag(context, repository, tag, NULL, &old.digest);
+    }
     key = key_of_names(repository, tag);
     return table_delete(context->txn, TABLE_TAGS, table_key_view(&key));
 }

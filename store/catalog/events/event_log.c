@@ -9,9 +9,11 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
-/* TABLE_EVENTS: number -> [time_ms, audit], or for a tag
+#include <string.h>
+
+/* TABLE_EVENTS: number -> [time_ms, audit, action], or for a tag
  * [time_ms, repository, tag, actor, promotion, [digest or none], [previous or none]]. */
-#define AUDIT_FIELDS 2
+#define AUDIT_FIELDS 3
 #define TAG_FIELDS   7
 #define RECORD_MAX   2048u
 
@@ -81,6 +83,7 @@ bool event_log_next(struct table_cursor *cursor, struct event_record *out)
     out->time_ms = unpack_uint(&in);
     if (n == AUDIT_FIELDS) {
         out->audit = unpack_uint(&in);
+        out->action = unpack_string(&in, RECORD_MAX);
     } else {
         out->repository = unpack_string(&in, RECORD_MAX);
         out->tag = unpack_string(&in, RECORD_MAX);
@@ -94,6 +97,12 @@ bool event_log_next(struct table_cursor *cursor, struct event_record *out)
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
+
+bool event_log_takes(const char *action)
+{
+    /* A tag that goes has an event of its own. */
+    return strcmp(action, "tag.removed") != 0 && strcmp(action, "images.evicted") != 0;
+}
 
 /* Releases record. */
 static void append(struct catalog_txn *txn, struct buffer *record)
@@ -138,16 +147,17 @@ void event_log_add_tag(const struct command_context *context, struct bytes repos
     append(context->txn, &record);
 }
 
-void event_log_add_audit(const struct command_context *context, uint64_t audit)
+void event_log_add_audit(const struct command_context *context, uint64_t audit, const char *action)
 {
     struct buffer record;
 
-    if (catalog_level(context->txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(context->txn) < LEVEL_GUARANTEES || !event_log_takes(action)) {
         return;
     }
     buffer_init(&record, RECORD_MAX);
     pack_array(&record, AUDIT_FIELDS);
     pack_uint(&record, context->time_ms);
     pack_uint(&record, audit);
+    pack_text(&record, action);
     append(context->txn, &record);
 }

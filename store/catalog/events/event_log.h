@@ -10,7 +10,10 @@
 
 /* The event log: what happened, in order, for those who react to it. Events are numbered from 1
  * without gaps, alike on all members. An event is written by the command that causes it, so a
- * command that fails leaves none. The log begins at LEVEL_GUARANTEES. */
+ * command that fails leaves none. The log begins at LEVEL_GUARANTEES.
+ *
+ * Every change of a tag is an event, and every record of the audit trail, except for what nobody
+ * waits for: tags of attachments, and what comes and goes in caches and remotes. */
 
 struct command_context;
 
@@ -20,6 +23,7 @@ struct event_record {
     uint64_t number, time_ms;
     /* The number of an audit record, which has all else. 0: a tag has changed. */
     uint64_t audit;
+    struct bytes action; /* Its kind, which is still known after the trail was cut. Borrowed. */
     /* Of a tag; borrowed from the transaction. promotion is empty unless one has moved it. */
     struct bytes repository, tag, actor, promotion;
     bool has_digest, has_previous; /* No digest: the tag is gone. No previous one: it is new. */
@@ -30,6 +34,8 @@ struct event_record {
 uint64_t event_log_last(struct catalog_txn *txn);
 /* The number of events that were removed: the oldest one that is kept follows it. */
 uint64_t event_log_dropped(struct catalog_txn *txn);
+/* Do audit records of this kind become events? */
+bool event_log_takes(const char *action);
 
 /* The events with numbers above after, oldest first. */
 #define EVENT_FOR_EACH(event, txn, after)                                                          \
@@ -44,6 +50,6 @@ void event_log_add_tag(const struct command_context *context, struct bytes repos
                        struct bytes tag, const struct digest *digest,
                        const struct digest *previous);
 /* The audit trail got the record with this number. */
-void event_log_add_audit(const struct command_context *context, uint64_t audit);
+void event_log_add_audit(const struct command_context *context, uint64_t audit, const char *action);
 
 #endif

@@ -1,0 +1,393 @@
+#include "node/events/event.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/nearest.h"
+#include "base/text/letters.h"
+#include "base/text/wildcard.h"
+#include "promotion/create.h"
+#include "promotion/record/promotion.h"
+#include "promotion/view.h"
+#include "store/catalog/audit/kinds.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/cut_marks.h"
+#include "store/catalog/events/event_log.h"
+#include "store/catalog/history_lifetimes.h"
+#include "store/catalog/members.h"
+#include "store/catalog/name.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+void event_release(struct event *event)
+{
+    json_decref(event->data);
+    event->data = NULL;
+}
+
+/* --- cursors ---------------------------------------------------------------------------------- */
+
+static struct bytes cluster_id(struct catalog_txn *txn)
+{
+    struct cluster_record cluster;
+
+    return catalog_cluster(txn, &cluster) == OK ? cluster.id : BYTES_LITERAL("");
+}
+
+void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVENT_CURSOR_SIZE])
+{
+    struct bytes id = bytes_slice(cluster_id(txn), 0, CLUSTER_ID_DIGITS);
+
+    snprintf(out, EVENT_CURSOR_SIZE, BYTES_FMT "-%" PRIu64, BYTES_ARG(id), number);
+}
+
+enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
+                              struct reason *why)
+{
+    struct bytes digits = bytes_slice(text, CLUSTER_ID_DIGITS + 1, text.size);
+
+    if (bytes_find(text, '-') != CLUSTER_ID_DIGITS || bytes_to_uint(digits, number) != OK ||
+        *number > INT64_MAX) {
+        return fail(why, ERROR_INVALID,
+                    "a cursor is the id of an event: the cluster's id, a hyphen and a number");
+    }
+    if (!bytes_equal(bytes_slice(text, 0, CLUSTER_ID_DIGITS), cluster_id(txn))) {
+        return fail(why, ERROR_CONFLICT,
+                    "this cursor is from another cluster, or from before a restore or a recovery: "
+                    "begin again without it");
+    }
+    return OK;
+}
+
+/* --- filters ---------------------------------------------------------------------------------- */
+
+static bool type_matches(struct bytes pattern, const char *type)
+{
+    char text[PATTERN_MAX + 1];
+
+    if (pattern.size > PATTERN_MAX || bytes_find(pattern, '\0') >= 0) {
+        return false;
+    }
+    snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(pattern));
+    return wildcard_matches(text, type);
+}
+
+static bool wants_type(const struct event_filter *filter, const char *type)
+{
+    struct bytes pattern;
+    bool is_open = true;
+
+    NAME_FOR_EACH (pattern, filter->types) {
+        if (type_matches(pattern, type)) {
+            return true;
+        }
+        is_open = false;
+    }
+    return is_open;
+}
+
+/* name: empty if the event has none. */
+static bool wants_repository(const struct event_filter *filter, struct bytes name)
+{
+    struct bytes glob;
+    bool is_open = true;
+
+    NAME_FOR_EACH (glob, filter->repositories) {
+        if (name.size > 0 && repository_glob_match(glob, name)) {
+            return true;
+        }
+        is_open = false;
+    }
+    return is_open;
+}
+
+static bool wants_any_repository(const struct event_filter *filter, const struct event *event)
+{
+    const json_t *images = json_object_get(event->data, "images");
+
+    for (size_t i = 0; i < json_array_size(images); i++) {
+        const json_t *image = json_array_get(images, i);
+
+        if (wants_repository(filter, json_member_bytes(image, "repository")) ||
+            wants_repository(filter, json_member_bytes(image, "from"))) {
+            return true;
+        }
+    }
+    return wants_repository(filter, json_member_bytes(event->data, "repository")) ||
+           (strcmp(event->type, "repository.renamed") == 0 &&
+            wants_repository(filter,
+                             json_member_bytes(json_object_get(event->data, "after"), "name")));
+}
+
+bool event_matches(const struct event *event, const struct event_filter *filter)
+{
+    return strcmp(event->type, EVENT_DROPPED) == 0 ||
+           (wants_type(filter, event->type) && wants_any_repository(filter, event));
+}
+
+enum error event_pattern_check(struct bytes pattern, struct reason *why)
+{
+    static const char *const own[] = {EVENT_TAGGED, EVENT_UNTAGGED, EVENT_DROPPED, NULL};
+    char text[EVENT_TYPE_SIZE];
+    const char *meant;
+
+    for (size_t i = 0; own[i] != NULL; i++) {
+        if (type_matches(pattern, own[i])) {
+            return OK;
+        }
+    }
+    for (size_t i = 0; audit_kinds[i] != NULL; i++) {
+        if (event_log_takes(audit_kinds[i]) && type_matches(pattern, audit_kinds[i])) {
+            return OK;
+        }
+    }
+    snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(pattern));
+    meant = nearest_name(text, own, audit_kinds);
+    if (bytes_starts_with(pattern, BYTES_LITERAL("caisson."))) {
+        return fail(why, ERROR_INVALID, "write the type %s without \"caisson.\"", text);
+    }
+    if (meant != NULL && event_log_takes(meant)) {
+        return fail(why, ERROR_INVALID, "no event has the type '%s': do you mean %s?", text, meant);
+    }
+    return fail(why, ERROR_INVALID,
+                "no event has the type '%s': there are image.tagged, image.untagged, and actions "
+                "of the audit trail, such as promotion.*",
+                text);
+}
+
+/* --- data ------------------------------------------------------------------------------------- */
+
+static json_t *text_or_null(struct bytes text)
+{
+    return text.size > 0 ? view_text(text) : json_null();
+}
+
+static json_t *document_or_null(struct bytes text)
+{
+    json_t *document = json_loadb((const char *)text.data, text.size, 0, NULL);
+
+    return document != NULL ? document : json_null();
+}
+
+static void describe_tag(const struct event_record *row, struct event *out)
+{
+    snprintf(out->subject, sizeof out->subject, BYTES_FMT ":" BYTES_FMT, BYTES_ARG(row->repository),
+             BYTES_ARG(row->tag));
+    out->data = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "repository",
+                          view_text(row->repository), "tag", view_text(row->tag), "digest",
+                          view_digest(row->has_digest ? &row->digest : &row->previous), "previous",
+                          row->has_previous ? view_digest(&row->previous) : json_null(), "actor",
+                          text_or_null(row->actor), "promotion", text_or_null(row->promotion));
+}
+
+/* The repository that a record is about; empty: none, or several. */
+static struct bytes repository_of(const struct audit_record *record, const json_t *details)
+{
+    /* Their objects are like "dev/web", "dev/web:1.0" or "dev/web@sha256:...". */
+    static const char *const kinds[] = {"repository.", "manifest.", "blob.", "tag-end.", "lease."};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && record->object.size > 0; i++) {
+        if (bytes_starts_with(record->kind, bytes_of_string(kinds[i]))) {
+            size_t size = 0;
+
+            while (size < record->object.size && record->object.data[size] != ':' &&
+                   record->object.data[size] != '@') {
+                size++;
+            }
+            return bytes_slice(record->object, 0, size);
+        }
+    }
+    return json_member_bytes(details, "repository");
+}
+
+/* items: as apply_plan_details() has them. */
+static json_t *images_of(const json_t *items)
+{
+    json_t *images = json_array();
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        json_t *item = json_array_get(items, i), *tags = json_array(), *expected;
+        const char *tag;
+
+        json_object_foreach(json_object_get(item, "tags"), tag, expected)
+        {
+            json_array_append_new(tags, json_string(tag));
+        }
+        json_array_append_new(images, json_pack("{s:O?, s:O?, s:O?, s:o}", "repository",
+                                                json_object_get(item, "to"), "from",
+                                                json_object_get(item, "from"), "digest",
+                                                json_object_get(item, "digest"), "tags", tags));
+    }
+    return images;
+}
+
+/* The images are those of the audit record if it has a plan, for a later plan may differ. Of a
+ * promotion that was cut from the history, only that is left. */
+static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t *data)
+{
+    json_t *details = json_object_get(data, "details"), *plan = json_incref(details);
+    struct promotion promotion = {0};
+    bool is_known = promotion_load(txn, id, &promotion) == OK;
+
+    if (is_known && json_object_get(details, "items") == NULL) {
+        json_decref(plan);
+        plan = apply_plan_details(&promotion);
+    }
+    if (is_known) {
+        json_object_set_new(data, "stage", view_text(promotion.to));
+    }
+    json_object_set_new(data, "promotion", view_text(id));
+    json_object_set_new(data, "kind", text_or_null(promotion.kind));
+    json_object_set_new(data, "from", text_or_null(promotion.from));
+    json_object_set_new(data, "requester", text_or_null(promotion.requester));
+    json_object_set_new(data, "reason", text_or_null(promotion.reason));
+    json_object_set_new(data, "images", images_of(json_object_get(plan, "items")));
+    json_object_del(details, "items");
+    json_decref(plan);
+    if (is_known) {
+        promotion_release(&promotion);
+    }
+}
+
+static void describe_record(struct catalog_txn *txn, const struct audit_record *record,
+                            struct event *out)
+{
+    json_t *details = document_or_null(record->details);
+    struct bytes object = record->object.size > 0    ? record->object
+                          : record->subject.size > 0 ? record->subject
+                                                     : record->pipeline;
+
+    snprintf(out->subject, sizeof out->subject, BYTES_FMT, BYTES_ARG(object));
+    letters_mark_cut(out->subject, sizeof out->subject);
+    out->data = json_pack(
+        "{s:o, s:I, s:o, s:o, s:o, s:o, s:n, s:o, s:o, s:o}", "actor", text_or_null(record->actor),
+        "audit", (json_int_t)record->number, "object", text_or_null(object), "repository",
+        text_or_null(repository_of(record, details)), "pipeline", text_or_null(record->pipeline),
+        "stage", text_or_null(json_member_bytes(details, "stage")), "promotion", "details", details,
+        "before", document_or_null(record->before), "after", document_or_null(record->after));
+    /* Drills and proofs have subjects too, but no pipeline. */
+    if (record->subject.size > 0 && record->pipeline.size > 0) {
+        describe_promotion(txn, record->subject, out->data);
+    }
+}
+
+/* Returns its cost beyond that of the row. The record exists. */
+static size_t describe_audit(struct catalog_txn *txn, uint64_t number, struct event *out)
+{
+    struct audit_record record;
+
+    AUDIT_FOR_EACH (record, txn, number - 1) {
+        describe_record(txn, &record, out);
+        return record.packed.size / 1024 + json_array_size(json_object_get(out->data, "images"));
+    }
+    return 0;
+}
+
+/* --- walking ---------------------------------------------------------------------------------- */
+
+static void name_event(struct catalog_txn *txn, uint64_t number, uint64_t time_ms,
+                       struct event *out)
+{
+    out->number = number;
+    out->time_ms = time_ms;
+    event_cursor_format(txn, number, out->id);
+}
+
+static void make_dropped(struct catalog_txn *txn, uint64_t last, uint64_t time_ms, uint64_t count,
+                         struct event *out)
+{
+    *out = (struct event){.type = EVENT_DROPPED,
+                          .data = json_pack("{s:I}", "count", (json_int_t)count)};
+    name_event(txn, last, time_ms, out);
+}
+
+static void type_of(const struct event_record *row, char type[EVENT_TYPE_SIZE])
+{
+    struct bytes name = row->audit > 0    ? row->action
+                        : row->has_digest ? BYTES_LITERAL(EVENT_TAGGED)
+                                          : BYTES_LITERAL(EVENT_UNTAGGED);
+
+    snprintf(type, EVENT_TYPE_SIZE, BYTES_FMT, BYTES_ARG(name));
+}
+
+static bool is_cut(struct catalog_txn *txn, const struct event_record *row)
+{
+    return row->audit > 0 && row->audit <= catalog_cut_mark(txn, HISTORY_AUDIT, BYTES_NONE).n;
+}
+
+static void spend(struct event_walk *walk, size_t cost)
+{
+    walk->left -= cost < walk->left ? cost : walk->left;
+}
+
+/* The walk has just passed first, whose audit record was cut. One event stands for it and for all
+ * such rows that follow at once. */
+static void pass_cut(struct catalog_txn *txn, struct event_walk *walk,
+                     const struct event_record *first, struct event *out)
+{
+    uint64_t time_ms = first->time_ms;
+    struct event_record row;
+
+    EVENT_FOR_EACH(row, txn, first->number)
+    {
+        if (walk->left == 0 || !is_cut(txn, &row)) {
+            break;
+        }
+        spend(walk, 1);
+        walk->after = row.number;
+        time_ms = row.time_ms;
+    }
+    make_dropped(txn, walk->after, time_ms, walk->after - first->number + 1, out);
+}
+
+/* The event of the row that the walk has just passed. False: it is not wanted. */
+static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct event_record *row,
+                 struct event *out)
+{
+    type_of(row, out->type);
+    if (!wants_type(&walk->filter, out->type) ||
+        (row->audit == 0 && !wants_repository(&walk->filter, row->repository))) {
+        return false;
+    }
+    if (is_cut(txn, row)) {
+        pass_cut(txn, walk, row, out);
+        return true;
+    }
+    name_event(txn, row->number, row->time_ms, out);
+    if (row->audit == 0) {
+        describe_tag(row, out);
+        return true;
+    }
+    spend(walk, describe_audit(txn, row->audit, out));
+    if (wants_any_repository(&walk->filter, out)) {
+        return true;
+    }
+    event_release(out);
+    return false;
+}
+
+bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct event *out)
+{
+    struct event_record row;
+
+    out->data = NULL;
+    EVENT_FOR_EACH(row, txn, walk->after)
+    {
+        if (walk->left == 0) {
+            break;
+        }
+        spend(walk, 1);
+        if (row.number > walk->after + 1) {
+            make_dropped(txn, row.number - 1, row.time_ms, row.number - 1 - walk->after, out);
+            walk->after = out->number;
+            return true;
+        }
+        walk->after = row.number;
+        if (take(txn, walk, &row, out)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,14 @@
+#ifndef STORE_CATALOG_CONTENT_ATTACHMENT_TAG_H
+#define STORE_CATALOG_CONTENT_ATTACHMENT_TAG_H
+
+#include "base/bytes.h"
+
+/* True for the tags under which clients attach signatures and the like to an image:
+ * "sha256-<hex>.sig". promotion/record/attachment.h has the rest about them. */
+static inline bool attachment_tag_is(struct bytes tag)
+{
+    return bytes_starts_with(tag, BYTES_LITERAL("sha256-")) ||
+           bytes_starts_with(tag, BYTES_LITERAL("sha512-"));
+}
+
+#endif
