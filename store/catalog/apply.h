@@ -106,6 +106,10 @@ APPLY(tag_expire);
 APPLY(undelete);
 APPLY(scanner_set);
 APPLY(mirror_dated);
+APPLY(webhook_put);
+APPLY(webhook_delete);
+APPLY(webhook_progress);
+APPLY(webhook_resend);
 
 #undef APPLY
 

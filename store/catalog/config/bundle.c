@@ -70,6 +70,8 @@ static const struct {
     {COMMAND_PIPELINE_DECIDE, false},
     {COMMAND_PIPELINE_DELETE, false},
     {COMMAND_KNOWN_KEY_PUT, true},
+    {COMMAND_WEBHOOK_PUT, true},
+    {COMMAND_WEBHOOK_DELETE, true},
     {COMMAND_SETTINGS_BUNDLE, false},
 };
 

@@ -377,6 +377,8 @@ static const struct noun {
     [TABLE_BLOCKED] = {"remote", refine_blocked},
     [TABLE_MIRRORS] = {"mirror", refine_settings},
     [TABLE_VIRTUALS] = {"virtual", refine_virtual},
+    [TABLE_WEBHOOKS] = {"webhook"},
+    [TABLE_WEBHOOK_STATES] = {"webhook"},
     [TABLE_ALIASES] = {"alias"},
     [TABLE_REPOSITORIES] = {"repository", .is_in_repository = true},
     [TABLE_REPOSITORY_MANIFESTS] = {"image", refine_image, .is_in_repository = true},

@@ -3,25 +3,22 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/events/webhook_states.h"
 #include "store/catalog/table.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* Webhooks: receivers of the event log (event_log.h). Each has settings, which people write, and a
- * state, which the leader writes as it delivers. Gates of the type `webhook` are something else. */
+ * state (webhook_states.h). Gates of the type `webhook` are something else. */
 
 struct command_id;
 
-#define WEBHOOKS_MAX          50u
-#define WEBHOOK_NAME_MAX      63u /* Also of the names of files and of the header. */
-#define WEBHOOK_URL_MAX       2000u
-#define WEBHOOK_REGISTRY_MAX  255u
-#define WEBHOOK_PATTERNS_MAX  32u  /* Of events, and of repositories. */
-#define WEBHOOK_ERROR_MAX     300u /* Longer texts are cut. */
-#define WEBHOOK_SKIPPED_MAX   20u
-#define WEBHOOK_PROGRESS_SIZE ((size_t)512 * 1024) /* Room for any webhook.progress. */
+#define WEBHOOKS_MAX         50u
+#define WEBHOOK_NAME_MAX     63u /* Also of the names of files and of the header. */
+#define WEBHOOK_URL_MAX      2000u
+#define WEBHOOK_REGISTRY_MAX 255u
+#define WEBHOOK_PATTERNS_MAX 32u /* Of events, and of repositories. */
 
 enum webhook_format {
     WEBHOOK_CLOUDEVENTS,
@@ -52,23 +49,6 @@ struct webhook_record {
     uint64_t revision; /* Differs after each change of the settings. */
 };
 
-/* An event that the receiver refused for good. */
-struct webhook_skip {
-    uint64_t number, time_ms; /* The event's number; when it was refused. */
-    struct bytes why;
-};
-
-struct webhook_state {
-    /* Differs after a resend, and for a new webhook of the same name. */
-    uint64_t generation;
-    uint64_t position;  /* Events up to this number are done: delivered, skipped or not wanted. */
-    uint64_t dropped;   /* Events that left the log before their turn, in total. */
-    struct bytes error; /* Why the next event is not delivered; empty: nothing fails. */
-    uint64_t failing_since_ms; /* 0: nothing fails. */
-    size_t n_skipped;
-    struct webhook_skip skipped[WEBHOOK_SKIPPED_MAX]; /* The newest ones, oldest first. */
-};
-
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
 enum error catalog_webhook(struct catalog_txn *txn, struct bytes name,
                            struct webhook_record *out) MUST_USE;
@@ -76,12 +56,14 @@ enum error catalog_webhook(struct catalog_txn *txn, struct bytes name,
 #define WEBHOOK_FOR_EACH(record, txn)                                                              \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_WEBHOOKS, BYTES_NONE), webhook_next)
 bool webhook_next(struct table_cursor *cursor, struct webhook_record *out);
-/* The state of a webhook that exists. Borrowed from the transaction. */
-void catalog_webhook_state(struct catalog_txn *txn, struct bytes name, struct webhook_state *out);
 
 /* Append what anybody may know of a URL: "https://hooks.example:8443", without user, path and
  * query. False, and nothing is appended: it is no http or https URL. */
 bool webhook_url_origin(struct bytes url, struct buffer *out);
+
+/* The rules of webhook.put for name and settings. ERROR_INVALID with a sentence, which never has
+ * the URL. */
+enum error webhook_check(const struct webhook_record *record, struct reason *why) MUST_USE;
 
 /* Add or change a webhook. A new one begins at the end of the event log; a changed one keeps its
  * state. ERROR_INVALID with a sentence. ERROR_DENIED: there are WEBHOOKS_MAX already. */
@@ -90,23 +72,6 @@ void command_webhook_put(struct buffer *out, const struct command_id *id, struct
 /* ERROR_NOT_FOUND. */
 void command_webhook_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes name);
-/* Go on with the event that follows number `after`, be that backwards or forwards. ERROR_NOT_FOUND.
- * ERROR_INVALID: that event has left the log, or `after` is yet to come. */
-void command_webhook_resend(struct buffer *out, const struct command_id *id, struct bytes actor,
-                            struct bytes name, uint64_t after);
-
-struct webhook_progress {
-    struct bytes name;
-    /* The new state. Its skipped events are added to the stored ones, except those up to the stored
-     * position: it need only have the new ones, and may be sent twice. */
-    struct webhook_state state;
-};
-
-/* Store how far n <= WEBHOOKS_MAX webhooks have got. It never fails: the progress of a webhook that
- * is gone, has another generation, or has got further is ignored. It makes no event and no audit
- * record, and is no change of settings. */
-void command_webhook_progress(struct buffer *out, const struct command_id *id,
-                              const struct webhook_progress *progress, size_t n);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

@@ -102,5 +102,9 @@ const struct command_row catalog_commands[] = {
     {COMMAND_UNDELETE, "manifest.undelete", apply_undelete, LEVEL_OPERATIONS},
     {COMMAND_SCANNER_SET, "scanner.set", apply_scanner_set, LEVEL_GUARANTEES},
     {COMMAND_MIRROR_DATED, "mirror.dated", apply_mirror_dated, LEVEL_GUARANTEES},
+    {COMMAND_WEBHOOK_PUT, "webhook.put", apply_webhook_put, LEVEL_GUARANTEES},
+    {COMMAND_WEBHOOK_DELETE, "webhook.delete", apply_webhook_delete, LEVEL_GUARANTEES},
+    {COMMAND_WEBHOOK_PROGRESS, "webhook.progress", apply_webhook_progress, LEVEL_GUARANTEES},
+    {COMMAND_WEBHOOK_RESEND, "webhook.resend", apply_webhook_resend, LEVEL_GUARANTEES},
 };
 const size_t catalog_commands_n = sizeof catalog_commands / sizeof catalog_commands[0];

@@ -10,6 +10,7 @@
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/note.h"
 #include "store/catalog/table.h"
@@ -48,6 +49,7 @@ static void apply_adopt(const struct command_context *context, struct unpacker *
     table_delete_under(txn, TABLE_MEMBER_LEVELS, BYTES_NONE);
     table_delete_under(txn, TABLE_JOIN_TOKENS, BYTES_NONE);
     backups_forget(txn);
+    webhooks_pause_recovered(context);
     MEMBER_FOR_EACH (member, txn) {
         member_retire(context, member.id);
     }

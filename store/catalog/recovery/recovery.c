@@ -9,6 +9,7 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/command.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/note.h"
 #include "store/catalog/table.h"
@@ -45,6 +46,7 @@ static void recover(const struct command_context *context, struct recovery *reco
     /* The new cluster does not trust the CAs of the old one. */
     certificates_clear(context->txn);
     backups_forget(context->txn);
+    webhooks_pause_recovered(context);
     MEMBER_FOR_EACH (member, context->txn) {
         if (member.id != recovery->first.id) {
             json_array_append_new(leaving,

@@ -23,6 +23,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/changes/remote_records.h"
 #include "store/catalog/audit/changes/retention_records.h"
+#include "store/catalog/audit/changes/webhook_records.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
@@ -571,6 +572,8 @@ const struct audited audited_tables[TABLE_N] = {
     [TABLE_REMOTES] = {show_remote, "remote.added", "remote.changed", "remote.removed"},
     [TABLE_VIRTUALS] = {show_virtual, "virtual.added", "virtual.changed", "virtual.removed"},
     [TABLE_MIRRORS] = {show_mirror, "mirror.added", "mirror.changed", "mirror.removed"},
+    [TABLE_WEBHOOKS] = {show_webhook, "webhook.added", "webhook.changed", "webhook.removed"},
+    [TABLE_WEBHOOK_STATES] = {show_resend, NULL, "webhook.resent", NULL},
     [TABLE_RETENTION_RULES] = {show_retention_rule, "retention.added", "retention.changed",
                                "retention.removed"},
     [TABLE_TAG_ENDS] = {show_tag_expiry, "tag-end.set", "tag-end.set", NULL},
