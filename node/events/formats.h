@@ -2,11 +2,12 @@
 #define NODE_EVENTS_FORMATS_H
 
 #include "base/bytes.h"
+#include "node/events/sentence.h"
 #include "store/catalog/events/webhooks.h"
 
 #include <jansson.h>
 
-/* What others get of an event: a CloudEvent, a sentence, or the body of a webhook's request. */
+/* What others get of an event: a CloudEvent, or the body of a webhook's request. */
 
 struct event;
 
@@ -17,15 +18,11 @@ struct event_origin {
     struct bytes url;      /* Of the web page, without a last slash: "https://registry.example". */
 };
 
-#define EVENT_SENTENCE_MAX 2048u
-#define WEBHOOK_BODY_MAX   ((size_t)1024 * 1024)
+#define WEBHOOK_BODY_MAX ((size_t)1024 * 1024)
 
-/* The event as a CloudEvent 1.0 in the structured form. The caller's (json_decref). */
+/* The event as a CloudEvent 1.0 in the structured form. Its data is the event's, with "registry"
+ * and "link". The caller's (json_decref). */
 json_t *event_cloudevent(const struct event *event, const struct event_origin *origin);
-
-/* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control
- * characters, of at most EVENT_SENTENCE_MAX bytes. Any other JSON is safe, too. */
-void event_sentence(struct buffer *out, const json_t *cloudevent);
 
 /* Append the body that tells a receiver of this format about the event, at most WEBHOOK_BODY_MAX
  * bytes, and return its content type. NULL: the format has nothing for this event. */

@@ -1,0 +1,213 @@
+#include "node/events/formats.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/escape.h"
+#include "base/json.h"
+#include "node/events/chat_text.h"
+#include "node/events/event.h"
+#include "node/events/sentence.h"
+#include "store/catalog/events/webhooks.h"
+
+#define LINK_MAX   2048u
+#define LINK_TITLE "Open in Caisson"
+
+static json_t *string_of(struct bytes text)
+{
+    json_t *string = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+
+    return string != NULL ? string : json_string("");
+}
+
+static json_t *time_of(const struct event *event)
+{
+    char text[CLOCK_TEXT_MAX];
+
+    clock_format(event->time_ms, text);
+    return json_string(text);
+}
+
+/* The cluster's id, from the cursor. */
+static struct bytes cluster_of(const struct event *event)
+{
+    return bytes_of(event->id, strcspn(event->id, "-"));
+}
+
+/* --- CloudEvents ------------------------------------------------------------------------------ */
+
+/* The view of the web page that says more (node/serve/page/main.js). */
+static json_t *link_of(const struct event *event, const struct event_origin *origin)
+{
+    struct bytes promotion = json_member_bytes(event->data, "promotion");
+    struct bytes pipeline = json_member_bytes(event->data, "pipeline");
+    struct bytes repository = json_member_bytes(event->data, "repository");
+    struct buffer link;
+    json_t *text;
+
+    buffer_init(&link, LINK_MAX);
+    buffer_append(&link, origin->url);
+    if (promotion.size > 0) {
+        buffer_append_string(&link, "/#/promotion/");
+        escape_append(&link, promotion);
+    } else if (pipeline.size > 0) {
+        buffer_append_string(&link, strncmp(event->type, "policy.", 7) == 0 ? "/#/pipeline/"
+                                                                            : "/#/board/");
+        escape_append(&link, pipeline);
+    } else if (repository.size > 0) {
+        buffer_append_string(&link, "/#/repository/");
+        escape_append(&link, repository);
+    } else {
+        buffer_append_string(&link,
+                             strncmp(event->type, "member.", 7) == 0 ? "/#/cluster" : "/#/audit");
+    }
+    text = origin->url.size > 0 ? string_of(buffer_view(&link)) : json_null();
+    buffer_release(&link);
+    return text;
+}
+
+json_t *event_cloudevent(const struct event *event, const struct event_origin *origin)
+{
+    json_t *data = event->data != NULL ? json_copy(event->data) : json_object(), *cloudevent;
+
+    json_object_set_new(data, "registry", string_of(origin->registry));
+    json_object_set_new(data, "link", link_of(event, origin));
+    /* Receivers know a repeat by source and id, so the source names no node and no host. */
+    cloudevent = json_pack(
+        "{s:s, s:s, s:o, s:s+, s:o, s:s, s:o}", "specversion", "1.0", "id", event->id, "source",
+        json_sprintf("urn:caisson:cluster:" BYTES_FMT, BYTES_ARG(cluster_of(event))), "type",
+        EVENT_TYPE_PREFIX, event->type, "time", time_of(event), "datacontenttype",
+        "application/json", "data", data);
+    CHECK(cloudevent != NULL);
+    if (event->subject[0] != '\0') { /* An empty one is not allowed. */
+        json_object_set_new(cloudevent, "subject", json_string(event->subject));
+    }
+    return cloudevent;
+}
+
+/* --- docker-registry's envelope --------------------------------------------------------------- */
+
+/* A removed tag has no digest: with one, receivers take the image itself for deleted. */
+static json_t *target_of(const struct event *event, const struct event_origin *origin, bool is_push)
+{
+    struct bytes repository = json_member_bytes(event->data, "repository");
+    struct bytes digest = json_member_bytes(event->data, "digest");
+    json_t *target = json_pack("{s:o, s:o}", "repository", string_of(repository), "tag",
+                               string_of(json_member_bytes(event->data, "tag")));
+
+    if (is_push) {
+        json_object_set_new(target, "digest", string_of(digest));
+        json_object_set_new(target, "url",
+                            json_sprintf(BYTES_FMT "/v2/" BYTES_FMT "/manifests/" BYTES_FMT,
+                                         BYTES_ARG(origin->url), BYTES_ARG(repository),
+                                         BYTES_ARG(digest)));
+    }
+    return target;
+}
+
+static json_t *envelope_of(const struct event *event, const struct event_origin *origin)
+{
+    bool is_push = strcmp(event->type, EVENT_TAGGED) == 0;
+
+    if (!is_push && strcmp(event->type, EVENT_UNTAGGED) != 0) {
+        return NULL;
+    }
+    return json_pack("{s:[{s:s, s:o, s:s, s:o, s:{s:s, s:o, s:s, s:s}, s:{s:o}, s:{s:o, s:o}}]}",
+                     "events", "id", event->id, "timestamp", time_of(event), "action",
+                     is_push ? "push" : "delete", "target", target_of(event, origin, is_push),
+                     "request", "id", event->id, "host", string_of(origin->registry), "method",
+                     is_push ? "PUT" : "DELETE", "useragent", "caisson", "actor", "name",
+                     string_of(json_member_bytes(event->data, "actor")), "source", "addr",
+                     string_of(origin->registry), "instanceID", string_of(cluster_of(event)));
+}
+
+/* --- chats ------------------------------------------------------------------------------------ */
+
+static json_t *chat_text_of(const char *sentence, enum chat_syntax syntax)
+{
+    struct buffer text;
+    json_t *string;
+
+    buffer_init(&text, CHAT_TEXT_MAX);
+    chat_text_append(&text, sentence, syntax);
+    string = string_of(buffer_view(&text));
+    buffer_release(&text);
+    return string;
+}
+
+/* Slack and Mattermost escape differently, and each reads its own part: Slack shows the blocks and
+ * takes the text only for notifications, Mattermost shows the text and knows no blocks. */
+static json_t *slack_message(const char *sentence, const char *link)
+{
+    json_t *text = chat_text_of(sentence, CHAT_MARKDOWN);
+    json_t *blocks = json_pack("[{s:s, s:{s:s, s:o, s:b}}]", "type", "section", "text", "type",
+                               "plain_text", "text", chat_text_of(sentence, CHAT_ENTITIES), "emoji",
+                               false);
+
+    if (link != NULL) {
+        json_t *alone = text;
+
+        text = json_sprintf("%s\n<%s|" LINK_TITLE ">", json_string_value(alone), link);
+        json_decref(alone);
+        json_array_append_new(blocks, json_pack("{s:s, s:[{s:s, s:o}]}", "type", "context",
+                                                "elements", "type", "mrkdwn", "text",
+                                                json_sprintf("<%s|" LINK_TITLE ">", link)));
+    }
+    return json_pack("{s:o, s:o, s:b}", "text", text, "blocks", blocks, "unfurl_links", false);
+}
+
+/* A TextRun, since a TextBlock is Markdown. */
+static json_t *teams_message(const char *sentence, const char *link)
+{
+    json_t *card = json_pack("{s:s, s:s, s:s, s:[{s:s, s:[{s:s, s:o}]}]}", "$schema",
+                             "http://adaptivecards.io/schemas/adaptive-card.json", "type",
+                             "AdaptiveCard", "version", "1.4", "body", "type", "RichTextBlock",
+                             "inlines", "type", "TextRun", "text",
+                             chat_text_of(sentence, CHAT_PLAIN));
+
+    if (link != NULL) {
+        json_object_set_new(card, "actions",
+                            json_pack("[{s:s, s:s, s:s}]", "type", "Action.OpenUrl", "title",
+                                      LINK_TITLE, "url", link));
+    }
+    return json_pack("{s:s, s:[{s:s, s:n, s:o}]}", "type", "message", "attachments", "contentType",
+                     "application/vnd.microsoft.card.adaptive", "contentUrl", "content", card);
+}
+
+static json_t *message_of(const struct event *event, const struct event_origin *origin,
+                          json_t *(*wrap)(const char *sentence, const char *link))
+{
+    json_t *cloudevent = event_cloudevent(event, origin), *message;
+    struct buffer sentence;
+
+    buffer_init(&sentence, EVENT_SENTENCE_MAX);
+    event_sentence(&sentence, cloudevent);
+    message = wrap(buffer_string(&sentence),
+                   json_member_string(json_object_get(cloudevent, "data"), "link"));
+    buffer_release(&sentence);
+    json_decref(cloudevent);
+    return message;
+}
+
+const char *webhook_body(enum webhook_format format, const struct event *event,
+                         const struct event_origin *origin, struct buffer *out)
+{
+    const char *content_type = "application/json";
+    json_t *body;
+
+    if (format == WEBHOOK_CLOUDEVENTS) {
+        content_type = "application/cloudevents+json";
+        body = event_cloudevent(event, origin);
+    } else if (format == WEBHOOK_DOCKER_REGISTRY) {
+        content_type = "application/vnd.docker.distribution.events.v2+json";
+        body = envelope_of(event, origin);
+    } else {
+        body = message_of(event, origin, format == WEBHOOK_SLACK ? slack_message : teams_message);
+    }
+    if (body == NULL) {
+        return NULL;
+    }
+    json_write(out, body);
+    json_decref(body);
+    return content_type;
+}

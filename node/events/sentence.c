@@ -1,0 +1,313 @@
+#include "node/events/sentence.h"
+
+#include "base/bytes.h"
+#include "base/controls.h"
+#include "base/json.h"
+#include "base/text/letters.h"
+
+#include <stdio.h>
+
+#define NAME_SIZE    200
+#define QUOTE_SIZE   300
+#define DIGEST_SHOWN 19 /* "sha256:" and twelve digits. */
+#define LIST_SHOWN   3
+
+/* {word} stands for a row of words[], or else for that member of the event's data or details. */
+struct form {
+    const char *type, *text;
+    const char *quote; /* The member whose text follows a colon, if it has one. */
+};
+
+/* Other types get a sentence from their names, in add_general(). */
+static const struct form forms[] = {
+    {"image.tagged", "{actor} set {repository}:{tag} to {digest}", NULL},
+    {"image.untagged", "{actor} removed the tag {repository}:{tag}, which was {digest}", NULL},
+    {"events.dropped", "events were dropped before they were read", "count"},
+    {"promotion.requested", "{actor} asked for {images} to {enter} {stage}", "reason"},
+    {"promotion.awaiting-approval", "{images} {wait} for {approvers} to {enter} {stage}", NULL},
+    {"promotion.approved", "{actor} approved {images} for {stage}", "comment"},
+    {"promotion.rejected", "{actor} rejected {images} for {stage}", "comment"},
+    {"promotion.decision-refused", "{actor} may not decide about {images} for {stage}", "text"},
+    {"promotion.refused", "{images} could not {enter} {stage}", "text"},
+    {"promotion.replanned", "the promotion of {images} to {stage} has a new plan", NULL},
+    {"promotion.committed", "{images} {entered} {stage}", NULL},
+    {"promotion.cancelled", "{actor} cancelled the promotion of {images} to {stage}", "reason"},
+    {"promotion.superseded", "the promotion of {images} to {stage} was superseded", "text"},
+    {"promotion.left-out", "{repository}:{tag} is not promoted to {stage}", "text"},
+    {"override.given", "{actor} agreed to override {gates} for {images} in {stage}", "reason"},
+    {"override.refused", "{actor} may not override {gates} for {images} in {stage}", "text"},
+    {"override.used", "{images} {entered} {stage} with gate {id} overridden", "detail"},
+    {"webhook.asked", "gate {gate} will answer later about {images} for {stage}", "text"},
+    {"webhook.failed", "gate {gate} got no answer about {images} for {stage}", "text"},
+    {"webhook.approved", "gate {gate} approved {images} for {stage}", "text"},
+    {"webhook.rejected", "gate {gate} rejected {images} for {stage}", "text"},
+    {"status.reported", "{actor} reported {state} for check {context} of {digest}", NULL},
+    {"stage.imported", "{actor} imported images into {repository}, in stage {stage}", NULL},
+    {"freeze.opened", "{actor} froze {scope}", "reason"},
+    {"freeze.closed", "{actor} lifted the freeze of {scope}", "lifted_because"},
+    {"quarantine.set", "{actor} quarantined {digest}", "reason"},
+    {"quarantine.cleared", "{actor} lifted the quarantine of {digest}", "lifted_because"},
+    {"automatic.held", "automatic promotions to {scope} are paused", "reason"},
+    {"automatic.released", "automatic promotions to {scope} go on", "lifted_because"},
+    {"policy.changed", "{actor} changed pipeline {pipeline}", NULL},
+    {"policy.deleted", "{actor} deleted pipeline {pipeline}", NULL},
+    {"policy.change-proposed", "a change by {actor} waits for approval in pipeline {pipeline}",
+     NULL},
+    {"policy.change-approved", "{actor} approved a change in pipeline {pipeline}", NULL},
+    {"policy.change-rejected", "{actor} rejected a change in pipeline {pipeline}", NULL},
+    {"policy.change-made", "a change in pipeline {pipeline} has its approvals, and was made", NULL},
+    {"member.added", "node {object} joined the cluster", NULL},
+    {"member.changed", "node {object} has new addresses", NULL},
+    {"member.removed", "node {object} left the cluster", NULL},
+    {"copy.damaged", "node {node} found its copy of {digest} damaged", NULL},
+    {"copy.missing", "node {node} found its copy of {digest} missing", NULL},
+};
+
+/* The details come first: the reason for an override is not that of its promotion. */
+static const json_t *member(const json_t *data, const char *name)
+{
+    const json_t *value = json_object_get(json_object_get(data, "details"), name);
+
+    return value != NULL ? value : json_object_get(data, name);
+}
+
+static struct bytes text_of(const json_t *data, const char *name)
+{
+    return json_bytes(member(data, name));
+}
+
+/* Cut to fewer than size bytes, so that a long text leaves room for the rest of the sentence. */
+static void add_cut(struct buffer *out, struct bytes text, size_t size)
+{
+    char cut[EVENT_SENTENCE_MAX + 1];
+
+    snprintf(cut, size, BYTES_FMT, BYTES_ARG(text.size > 0 ? text : BYTES_LITERAL("")));
+    letters_mark_cut(cut, size);
+    for (char *c = cut; *c != '\0'; c++) {
+        if (*c == '\n' || *c == '\r' || *c == '\t') {
+            *c = ' ';
+        }
+    }
+    controls_hide(cut);
+    buffer_append_string(out, cut);
+}
+
+static void add_name(struct buffer *out, struct bytes name)
+{
+    add_cut(out, name.size > 0 ? name : BYTES_LITERAL("?"), NAME_SIZE);
+}
+
+/* "a", "a and b", "a, b, c and 4 more". */
+static void add_list(struct buffer *out, const json_t *data, const json_t *list,
+                     void (*add)(struct buffer *out, const json_t *data, const json_t *item))
+{
+    size_t n = json_array_size(list);
+
+    for (size_t i = 0; i < n && i < LIST_SHOWN; i++) {
+        buffer_append_string(out, i == 0 ? "" : i == n - 1 ? " and " : ", ");
+        add(out, data, json_array_get(list, i));
+    }
+    if (n > LIST_SHOWN) {
+        buffer_print(out, " and %zu more", n - LIST_SHOWN);
+    }
+}
+
+/* --- words ------------------------------------------------------------------------------------ */
+
+static void add_actor(struct buffer *out, const json_t *data)
+{
+    struct bytes actor = json_member_bytes(data, "actor");
+
+    add_name(out, actor.size > 0 ? actor : BYTES_LITERAL("somebody"));
+}
+
+static void add_digest(struct buffer *out, const json_t *data)
+{
+    add_name(out, bytes_slice(text_of(data, "digest"), 0, DIGEST_SHOWN));
+}
+
+/* The sentence names the stage, so prod/shop/web is "shop/web". */
+static void add_image(struct buffer *out, const json_t *data, const json_t *image)
+{
+    struct bytes name = json_member_bytes(image, "repository"), stage = text_of(data, "stage");
+    struct bytes tag = json_bytes(json_array_get(json_object_get(image, "tags"), 0));
+
+    if (bytes_starts_with(name, stage) && bytes_find(name, '/') == (ptrdiff_t)stage.size) {
+        name = bytes_slice(name, stage.size + 1, name.size);
+    }
+    add_name(out, name);
+    buffer_append_byte(out, ' ');
+    if (tag.size > 0) {
+        add_name(out, tag);
+    } else {
+        add_digest(out, image);
+    }
+}
+
+static void add_images(struct buffer *out, const json_t *data)
+{
+    const json_t *images = json_object_get(data, "images");
+
+    if (json_array_size(images) == 0) { /* The promotion's record has been cut from the history. */
+        buffer_append_string(out, "the images of ");
+        add_name(out, text_of(data, "promotion"));
+        return;
+    }
+    if (bytes_equal_string(json_member_bytes(data, "kind"), "sync")) {
+        buffer_append_string(out, "the attachments of ");
+    }
+    add_list(out, data, images, add_image);
+}
+
+static void add_approver(struct buffer *out, const json_t *data, const json_t *name)
+{
+    (void)data;
+    add_name(out, json_bytes(name));
+}
+
+static void add_approvers(struct buffer *out, const json_t *data)
+{
+    const json_t *approvers = member(data, "approvers");
+
+    if (json_array_size(approvers) == 0) {
+        buffer_append_string(out, "approval");
+    }
+    add_list(out, data, approvers, add_approver);
+}
+
+static void add_wait(struct buffer *out, const json_t *data)
+{
+    bool is_one = json_array_size(json_object_get(data, "images")) == 1 &&
+                  !bytes_equal_string(json_member_bytes(data, "kind"), "sync");
+
+    buffer_append_string(out, is_one ? "waits" : "wait");
+}
+
+static bool is_rollback(const json_t *data)
+{
+    return bytes_equal_string(json_member_bytes(data, "kind"), "rollback");
+}
+
+static void add_enter(struct buffer *out, const json_t *data)
+{
+    buffer_append_string(out, is_rollback(data) ? "return to" : "enter");
+}
+
+static void add_entered(struct buffer *out, const json_t *data)
+{
+    buffer_append_string(out, is_rollback(data) ? "returned to" : "entered");
+}
+
+/* What a hold applies to: "prod/shop/web in stage prod of pipeline shop", or parts of that. */
+static void add_scope(struct buffer *out, const json_t *data)
+{
+    static const struct {
+        const char *name, *joint, *noun;
+    } parts[] = {
+        {"repositories", "", ""}, {"stage", " in ", "stage "}, {"pipeline", " of ", "pipeline "}};
+    size_t start = out->size;
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        if (text_of(data, parts[i].name).size > 0) {
+            buffer_print(out, "%s%s", out->size > start ? parts[i].joint : "", parts[i].noun);
+            add_name(out, text_of(data, parts[i].name));
+        }
+    }
+    if (out->size == start) {
+        buffer_append_string(out, "all stages");
+    }
+}
+
+static const struct {
+    const char *name;
+    void (*add)(struct buffer *out, const json_t *data);
+} words[] = {
+    {"actor", add_actor},         {"digest", add_digest}, {"images", add_images},
+    {"approvers", add_approvers}, {"wait", add_wait},     {"enter", add_enter},
+    {"entered", add_entered},     {"scope", add_scope},
+};
+
+static void add_word(struct buffer *out, const json_t *data, const char *name)
+{
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcmp(words[i].name, name) == 0) {
+            words[i].add(out, data);
+            return;
+        }
+    }
+    add_name(out, text_of(data, name));
+}
+
+/* --- sentences -------------------------------------------------------------------------------- */
+
+static void add_form(struct buffer *out, const json_t *data, const struct form *form)
+{
+    const json_t *quote = form->quote != NULL ? member(data, form->quote) : NULL;
+
+    for (const char *at = form->text; *at != '\0'; at++) {
+        if (*at == '{') {
+            size_t n = strcspn(at + 1, "}");
+            char name[32];
+
+            letters_copy(name, sizeof name, at + 1, n);
+            add_word(out, data, name);
+            at += n + 1;
+        } else {
+            buffer_append_byte(out, (uint8_t)*at);
+        }
+    }
+    if (json_is_integer(quote)) {
+        buffer_print(out, ": %" JSON_INTEGER_FORMAT, json_integer_value(quote));
+    } else if (json_string_length(quote) > 0) {
+        buffer_append_string(out, ": ");
+        add_cut(out, json_bytes(quote), QUOTE_SIZE);
+    }
+}
+
+/* Types are "noun.verb": "user alice changed, by admin", "backup began". */
+static void add_general(struct buffer *out, const json_t *data, struct bytes type)
+{
+    ptrdiff_t dot = bytes_find(type, '.');
+    struct bytes object = json_member_bytes(data, "object");
+    struct bytes actor = json_member_bytes(data, "actor");
+
+    add_name(out, bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot));
+    if (object.size == 0) {
+        object = json_member_bytes(data, "repository");
+    }
+    if (object.size > 0) {
+        buffer_append_byte(out, ' ');
+        add_name(out, object);
+    }
+    if (dot >= 0) {
+        buffer_append_byte(out, ' ');
+        add_name(out, bytes_slice(type, (size_t)dot + 1, type.size));
+    }
+    if (actor.size > 0) {
+        buffer_append_string(out, ", by ");
+        add_name(out, actor);
+    }
+}
+
+void event_sentence(struct buffer *out, const json_t *cloudevent)
+{
+    const json_t *data = json_object_get(cloudevent, "data");
+    struct bytes type = json_member_bytes(cloudevent, "type");
+    const struct form *form = NULL;
+    struct buffer whole;
+
+    if (bytes_starts_with(type, BYTES_LITERAL(EVENT_TYPE_PREFIX))) {
+        type = bytes_slice(type, strlen(EVENT_TYPE_PREFIX), type.size);
+    }
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0] && form == NULL; i++) {
+        form = bytes_equal_string(type, forms[i].type) ? &forms[i] : NULL;
+    }
+    buffer_init(&whole, (size_t)4 * EVENT_SENTENCE_MAX);
+    if (form != NULL) {
+        add_form(&whole, data, form);
+    } else {
+        add_general(&whole, data, type);
+    }
+    add_cut(out, buffer_view(&whole), EVENT_SENTENCE_MAX + 1);
+    buffer_release(&whole);
+}

@@ -1,0 +1,17 @@
+#ifndef NODE_EVENTS_SENTENCE_H
+#define NODE_EVENTS_SENTENCE_H
+
+#include "base/bytes.h"
+
+#include <jansson.h>
+
+/* An event in words, for chats and terminals: "shop/web 1.4.2 waits for managers to enter prod". */
+
+#define EVENT_TYPE_PREFIX  "caisson." /* Of the type of a CloudEvent. */
+#define EVENT_SENTENCE_MAX 1024u
+
+/* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control
+ * characters, of at most EVENT_SENTENCE_MAX bytes. Any other JSON is safe, too. */
+void event_sentence(struct buffer *out, const json_t *cloudevent);
+
+#endif
