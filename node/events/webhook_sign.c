@@ -49,6 +49,7 @@ enum error webhook_secret_read(const char *directory, const char *name, struct w
 
     buffer_init(&out->key, WEBHOOK_SECRET_MAX);
     buffer_init(&out->decoded, WEBHOOK_SECRET_MAX);
+    buffer_init(&out->text, WEBHOOK_SECRET_MAX);
     if (directory[0] == '\0') {
         return fail(why, ERROR_NOT_FOUND,
                     "this node has no webhook_secrets, the directory in which secret %s would be",
@@ -56,6 +57,7 @@ enum error webhook_secret_read(const char *directory, const char *name, struct w
     }
     error = secret_file_read(directory, name, WEBHOOK_SECRET_MAX, &file, why);
     if (error == OK) {
+        buffer_append(&out->text, buffer_view(&file));
         text = trim(buffer_view(&file));
         if (bytes_starts_with(text, prefix)) {
             if (decode(bytes_slice(text, prefix.size, text.size), &out->key) != OK ||
@@ -76,6 +78,7 @@ void webhook_secret_release(struct webhook_secret *secret)
 {
     secret_release(&secret->key);
     secret_release(&secret->decoded);
+    secret_release(&secret->text);
 }
 
 /* --- signing ---------------------------------------------------------------------------------- */
@@ -108,6 +111,31 @@ void webhook_sign(const struct webhook_secret *secret, const char *id, uint64_t 
     snprintf(out, WEBHOOK_SIGNATURE_MAX, "%s", buffer_string(&header));
     buffer_release(&header);
     buffer_release(&text);
+}
+
+void webhook_headers(const struct webhook_secret *secret, const char *id, uint64_t time_s,
+                     struct bytes body, char out[3][WEBHOOK_HEADER_MAX])
+{
+    char signature[WEBHOOK_SIGNATURE_MAX];
+
+    snprintf(out[0], WEBHOOK_HEADER_MAX, "webhook-id: %s", id);
+    snprintf(out[1], WEBHOOK_HEADER_MAX, "webhook-timestamp: %llu", (unsigned long long)time_s);
+    out[2][0] = '\0';
+    if (secret != NULL) {
+        webhook_sign(secret, id, time_s, body, signature);
+        snprintf(out[2], WEBHOOK_HEADER_MAX, "webhook-signature: %s", signature);
+    }
+}
+
+void webhook_body_signature(const struct webhook_secret *secret, struct bytes body,
+                            char out[WEBHOOK_HEADER_MAX])
+{
+    uint8_t mac[MAC_SIZE];
+    char hex[2 * MAC_SIZE + 1];
+
+    password_mac(buffer_view(&secret->text), body, mac);
+    hex_format(bytes_of(mac, sizeof mac), hex);
+    snprintf(out, WEBHOOK_HEADER_MAX, "X-Signature: sha256=%s", hex);
 }
 
 void webhook_token(const struct webhook_secret *secret, const char *id,

@@ -9,6 +9,7 @@
 #define WEBHOOK_SECRET_MAX    256
 #define WEBHOOK_SIGNATURE_MAX 128 /* "v1," and 44 characters of base64, once or twice. */
 #define WEBHOOK_TOKEN_SIZE    64
+#define WEBHOOK_HEADER_MAX    384 /* Also for one that has the secret itself. */
 
 /* The libraries of Standard Webhooks take a secret in base64, with or without the prefix "whsec_";
  * some also let a receiver use the text itself as the key. So a text without "whsec_" that is valid
@@ -16,6 +17,7 @@
 struct webhook_secret {
     struct buffer key;
     struct buffer decoded; /* The second key; empty: there is only one. */
+    struct buffer text;    /* As it stands in the file. */
 };
 
 /* Read the secret from the file name in directory. It is not cached, so that it can be rotated.
@@ -27,6 +29,14 @@ void webhook_secret_release(struct webhook_secret *secret);
 /* The value of webhook-signature. */
 void webhook_sign(const struct webhook_secret *secret, const char *id, uint64_t time_s,
                   struct bytes body, char out[WEBHOOK_SIGNATURE_MAX]);
+/* The headers webhook-id, webhook-timestamp and webhook-signature, as "Name: value". Without a
+ * secret (NULL), the last one is empty. */
+void webhook_headers(const struct webhook_secret *secret, const char *id, uint64_t time_s,
+                     struct bytes body, char out[3][WEBHOOK_HEADER_MAX]);
+/* The header "X-Signature: sha256=HEX" that Flux checks: the HMAC of the body alone, with the
+ * secret's text as the key. */
+void webhook_body_signature(const struct webhook_secret *secret, struct bytes body,
+                            char out[WEBHOOK_HEADER_MAX]);
 /* The token that proves that a callback answers this request. */
 void webhook_token(const struct webhook_secret *secret, const char *id,
                    char out[WEBHOOK_TOKEN_SIZE + 1]);

@@ -75,6 +75,7 @@ struct promoter {
     /* Sent by the control thread at the first change since the last turn started: there may be
      * thousands of entries a second, and each message costs the worker a turn of its loop. */
     struct task changed;
+    struct change_listener listener;
     atomic_bool has_changed;
     bool is_told; /* The message has arrived. */
     struct periodic job;
@@ -370,13 +371,14 @@ struct promoter *promoter_start(struct worker *worker)
     promoter->changed.run = changed_cb;
     periodic_init(&promoter->job, &worker->loop, tick, NULL);
     periodic_after(&promoter->job, TICK_MS);
-    catalog_on_change(worker->catalog, catalog_changed, promoter);
+    promoter->listener = (struct change_listener){.cb = catalog_changed, .data = promoter};
+    catalog_listen(worker->catalog, &promoter->listener);
     return promoter;
 }
 
 void promoter_stop(struct promoter *promoter, void (*stopped_cb)(void *data), void *data)
 {
-    catalog_on_change(promoter->worker->catalog, NULL, NULL);
+    catalog_unlisten(promoter->worker->catalog, &promoter->listener);
     if (atomic_load(&promoter->has_changed) && !promoter->is_told) {
         periodic_begin(&promoter->job); /* A message is on its way to changed_cb(). */
     }

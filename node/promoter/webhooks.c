@@ -92,12 +92,7 @@ struct webhooks *webhooks_open(struct worker *worker)
 
     webhooks->worker = worker;
     webhooks->config = worker->self->config;
-    outbound_rules_common(webhooks->config, worker->catalog, &rules);
-    rules.networks = webhooks->config->webhook_networks.items;
-    rules.n_networks = webhooks->config->webhook_networks.n;
-    rules.setting = "webhook_networks";
-    rules.ca_setting = "webhook_ca";
-    rules.ca_file = webhooks->config->webhook_ca[0] != '\0' ? webhooks->config->webhook_ca : NULL;
+    outbound_rules_webhooks(webhooks->config, worker->catalog, &rules);
     webhooks->outbound = outbound_open(&worker->loop, &rules);
     list_init(&webhooks->deliveries);
     return webhooks;
@@ -231,9 +226,8 @@ static void answered_cb(struct outbound_request *request, enum error error,
     struct delivery *delivery = request->data;
     enum webhook_state state = WEBHOOK_ASKED;
     struct bytes reason = BYTES_LITERAL("");
-    struct reason ignored;
+    struct reason refusal, ignored;
     json_t *body = NULL;
-    char text[WEBHOOK_TEXT_MAX];
 
     PRE(delivery->state == DELIVERY_POSTS && delivery->webhooks->n_posting > 0);
     delivery->webhooks->n_posting--;
@@ -243,10 +237,8 @@ static void answered_cb(struct outbound_request *request, enum error error,
         return;
     }
     if (request->status / 100 != 2) {
-        snprintf(text, sizeof text, "it%s%.150s answered with status %u%s",
-                 why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
-                 request->status / 100 == 3 ? ", and redirects are not followed" : "");
-        delivery_retry(delivery, text);
+        outbound_status_explain(request, why, &refusal);
+        delivery_retry(delivery, refusal.text);
         return;
     }
     if (json_parse(buffer_view(&request->answer), OUTBOUND_ANSWER_MAX, &body, &ignored) != OK) {
@@ -272,15 +264,12 @@ static bool is_leader(const struct webhooks *webhooks)
 
 static void post(struct delivery *delivery, const struct webhook_secret *secret)
 {
-    char signature[WEBHOOK_SIGNATURE_MAX], lines[3][OUTBOUND_HEADER_MAX];
+    char lines[3][WEBHOOK_HEADER_MAX];
     const char *const headers[] = {
         "Content-Type: application/json", lines[0], lines[1], lines[2], "Expect:", NULL};
     uint64_t now_s = agreed_time_ms(delivery->webhooks->worker) / 1000;
 
-    webhook_sign(secret, delivery->id, now_s, buffer_view(&delivery->body), signature);
-    snprintf(lines[0], sizeof lines[0], "webhook-id: %s", delivery->id);
-    snprintf(lines[1], sizeof lines[1], "webhook-timestamp: %llu", (unsigned long long)now_s);
-    snprintf(lines[2], sizeof lines[2], "webhook-signature: %s", signature);
+    webhook_headers(secret, delivery->id, now_s, buffer_view(&delivery->body), lines);
     delivery->state = DELIVERY_POSTS;
     delivery->webhooks->n_posting++;
     outbound_post(delivery->webhooks->outbound, &delivery->request, delivery->settings.url, headers,

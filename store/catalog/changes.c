@@ -1,7 +1,9 @@
 #include "store/catalog/changes.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/list.h"
 #include "base/memory.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/table.h"
@@ -31,6 +33,7 @@ uint64_t change_head(struct bytes key)
 void changes_init(struct changes *changes)
 {
     *changes = (struct changes){.first = 1, .end = 1};
+    list_init(&changes->listeners);
     changes->pending = memory_alloc(CHANGES_KEPT * sizeof *changes->pending);
     changes->ring = memory_alloc(CHANGES_KEPT * sizeof *changes->ring);
 }
@@ -91,18 +94,34 @@ static void publish(struct changes *changes, uint64_t time_ms)
     changes_drop_pending(changes);
 }
 
+/* Call those who listen to a table that has changed since the end was at start. */
+static void tell_listeners(const struct changes *changes, uint64_t start)
+{
+    LIST_FOR_EACH (item, &changes->listeners) {
+        const struct change_listener *listener = container_of(item, struct change_listener, link);
+        bool is_concerned = listener->n_tables == 0;
+
+        for (size_t i = 0; i < listener->n_tables; i++) {
+            is_concerned = is_concerned || changes->last[listener->tables[i]] > start;
+        }
+        if (is_concerned) {
+            listener->cb(listener->data);
+        }
+    }
+}
+
 void changes_publish(struct catalog *catalog)
 {
     struct changes *changes = &catalog->changes;
+    uint64_t start;
 
     if (changes->n_pending == 0) {
         return;
     }
     pthread_mutex_lock(&catalog->lock);
+    start = changes->end;
     publish(changes, catalog->state.time_ms);
-    if (changes->cb != NULL) {
-        changes->cb(changes->data);
-    }
+    tell_listeners(changes, start);
     pthread_mutex_unlock(&catalog->lock);
 }
 
@@ -119,9 +138,7 @@ void changes_forget(struct catalog *catalog)
     pthread_mutex_lock(&catalog->lock);
     forget(changes);
     changes_drop_pending(changes);
-    if (changes->cb != NULL) {
-        changes->cb(changes->data);
-    }
+    tell_listeners(changes, 0);
     pthread_mutex_unlock(&catalog->lock);
 }
 
@@ -152,10 +169,16 @@ uint64_t catalog_last_change(struct catalog *catalog, enum table table)
     return last;
 }
 
-void catalog_on_change(struct catalog *catalog, void (*cb)(void *data), void *data)
+void catalog_listen(struct catalog *catalog, struct change_listener *listener)
 {
     pthread_mutex_lock(&catalog->lock);
-    catalog->changes.cb = cb;
-    catalog->changes.data = data;
+    list_append(&catalog->changes.listeners, &listener->link);
+    pthread_mutex_unlock(&catalog->lock);
+}
+
+void catalog_unlisten(struct catalog *catalog, struct change_listener *listener)
+{
+    pthread_mutex_lock(&catalog->lock);
+    list_remove(&listener->link);
     pthread_mutex_unlock(&catalog->lock);
 }

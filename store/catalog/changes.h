@@ -2,6 +2,7 @@
 #define STORE_CATALOG_CHANGES_H
 
 #include "base/bytes.h"
+#include "base/list.h"
 #include "store/catalog/table.h"
 
 /* The records that changed recently, for readers that would otherwise scan the tables again and
@@ -37,9 +38,20 @@ bool catalog_changes(struct catalog *catalog, uint64_t *cursor, change_visit vis
  * process, and does not exist for the tables left out above. */
 uint64_t catalog_last_change(struct catalog *catalog, enum table table);
 
-/* Call cb on the control thread after each entry that changed something. It must only wake another
- * thread or task. NULL: stop; after this returns, no more calls are made. */
-void catalog_on_change(struct catalog *catalog, void (*cb)(void *data), void *data);
+/* cb is called on the control thread after each entry that changed one of the tables. It must only
+ * wake another thread or task. */
+struct change_listener {
+    const enum table *tables;
+    size_t n_tables; /* 0: all tables. */
+    void (*cb)(void *data);
+    void *data;
+    struct list link; /* Private. */
+};
+
+/* The listener is borrowed until catalog_unlisten(), after which no more calls are made. Any
+ * thread. */
+void catalog_listen(struct catalog *catalog, struct change_listener *listener);
+void catalog_unlisten(struct catalog *catalog, struct change_listener *listener);
 
 /* --- private to store/ ------------------------------------------------------------------------ */
 
@@ -55,8 +67,7 @@ struct changes {
     struct change *ring;
     uint64_t first, end; /* first <= number < end are known. */
     uint64_t last[TABLE_N];
-    void (*cb)(void *data);
-    void *data;
+    struct list listeners;
 };
 
 void changes_init(struct changes *changes);

@@ -29,6 +29,10 @@
 
 #define CONNECT_MS 5000L
 #define KEPT_MAX   ((size_t)8 * 1024) /* Headers kept from a response. */
+/* Connections that messages keep: their number, and how long one is used. A new address of the
+ * name, or a new CA, counts from the next connection on. */
+#define CONNECTIONS_MAX   64L
+#define CONNECTION_LIFE_S 300L
 
 struct outbound {
     struct outbound_rules rules;
@@ -154,6 +158,14 @@ bool outbound_header(const struct outbound_request *request, const char *name, c
         line += end + (line[end] == '\n');
     }
     return false;
+}
+
+void outbound_status_explain(const struct outbound_request *request, const struct reason *why,
+                             struct reason *out)
+{
+    snprintf(out->text, sizeof out->text, "it%s%.150s answered with status %u%s",
+             why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
+             request->status / 100 == 3 ? ", and redirects are not followed" : "");
 }
 
 static void finish(struct outbound_request *request, CURLcode code)
@@ -437,6 +449,7 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     CURL *easy = curl_easy_init();
 
     CHECK(easy != NULL);
+    PRE(!message->keeps_connection || message->ca.size == 0);
     request->outbound = outbound;
     request->easy = easy;
     request->headers = copy_headers(message->headers);
@@ -450,9 +463,10 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
         choose_cas(easy, NULL, message->ca);
     }
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)message->timeout_ms);
-    /* Do not reuse a connection: it was checked for another request. */
-    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
-    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    /* A kept connection was checked for an earlier request, by the same rules. */
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)!message->keeps_connection);
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!message->keeps_connection);
+    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, CONNECTION_LIFE_S);
     curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
     if (message->body != NULL) {
@@ -487,6 +501,7 @@ struct outbound *outbound_open(uv_loop_t *loop, const struct outbound_rules *rul
     outbound->rules = *rules;
     outbound->curl.moved = moved;
     curl_loop_open(&outbound->curl, loop);
+    curl_multi_setopt(outbound->curl.multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_MAX);
     list_init(&outbound->requests);
     return outbound;
 }

@@ -88,8 +88,8 @@ enum error outbound_way_judge(const struct outbound_way *way, CURL *easy,
 
 /* Kept by its owner until the callback, which never runs inside the call that sends it. */
 struct outbound_request {
-    void *data; /* The owner's. */
-    unsigned status;
+    void *data;           /* The owner's. */
+    unsigned status;      /* Also after an error, if the response got that far; otherwise 0. */
     struct buffer answer; /* Valid during the callback. */
     /* Private. */
     struct buffer kept; /* For outbound_header(). */
@@ -111,6 +111,8 @@ struct outbound_message {
     const char *const *wanted;  /* Response headers to keep, ends with NULL; NULL: none. */
     size_t answer_max;          /* Bytes. */
     uint64_t timeout_ms;
+    /* Share a connection with other such messages, for some minutes at most. Not with ca. */
+    bool keeps_connection;
 };
 
 void outbound_send(struct outbound *outbound, struct outbound_request *request,
@@ -123,6 +125,9 @@ void outbound_post(struct outbound *outbound, struct outbound_request *request, 
  * the response has none, or a longer one. */
 bool outbound_header(const struct outbound_request *request, const char *name, char *out,
                      size_t size);
+/* During the callback, whose why this takes: say that the response has an unwanted status. */
+void outbound_status_explain(const struct outbound_request *request, const struct reason *why,
+                             struct reason *out);
 /* Cancel it: the callback will not run. Does nothing to a request that is over. */
 void outbound_cancel(struct outbound_request *request);
 

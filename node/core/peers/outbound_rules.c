@@ -128,3 +128,14 @@ void outbound_rules_remotes(const struct config *config, struct catalog *catalog
     out->ca_file = given(config->remote_ca);
     out->ca_setting = "remote_ca";
 }
+
+void outbound_rules_webhooks(const struct config *config, struct catalog *catalog,
+                             struct outbound_rules *out)
+{
+    outbound_rules_common(config, catalog, out);
+    out->networks = config->webhook_networks.items;
+    out->n_networks = config->webhook_networks.n;
+    out->setting = "webhook_networks";
+    out->ca_file = given(config->webhook_ca);
+    out->ca_setting = "webhook_ca";
+}
