@@ -110,7 +110,7 @@ static json_t *envelope_of(const struct event *event, const struct event_origin 
     bool is_push = strcmp(event->type, EVENT_TAGGED) == 0;
 
     if (!is_push && strcmp(event->type, EVENT_UNTAGGED) != 0) {
-        return NULL;
+        return strcmp(event->type, EVENT_TEST) == 0 ? json_pack("{s:[]}", "events") : NULL;
     }
     return json_pack("{s:[{s:s, s:o, s:s, s:o, s:{s:s, s:o, s:s, s:s}, s:{s:o}, s:{s:o, s:o}}]}",
                      "events", "id", event->id, "timestamp", time_of(event), "action",

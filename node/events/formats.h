@@ -18,6 +18,10 @@ struct event_origin {
     struct bytes url;      /* Of the web page, without a last slash: "https://registry.example". */
 };
 
+/* The type of what `webhook test` sends, for which every format has a body. Its data has actor, and
+ * the webhook as object. It names no image, since receivers would deploy it. */
+#define EVENT_TEST "webhook.test"
+
 #define WEBHOOK_BODY_MAX ((size_t)1024 * 1024)
 
 /* The event as a CloudEvent 1.0 in the structured form. Its data is the event's, with "registry"

@@ -23,6 +23,7 @@ static const struct form forms[] = {
     {"image.tagged", "{actor} set {repository}:{tag} to {digest}", NULL},
     {"image.untagged", "{actor} removed the tag {repository}:{tag}, which was {digest}", NULL},
     {"events.dropped", "events were dropped before they were read", "count"},
+    {"webhook.test", "{actor} tests the webhook {object}", NULL},
     {"promotion.requested", "{actor} asked for {images} to {enter} {stage}", "reason"},
     {"promotion.awaiting-approval", "{images} {wait} for {approvers} to {enter} {stage}", NULL},
     {"promotion.approved", "{actor} approved {images} for {stage}", "comment"},

@@ -40,6 +40,18 @@ static enum error decode(struct bytes text, struct buffer *out)
     return error;
 }
 
+enum error webhook_file_read(const char *directory, const char *name, size_t limit,
+                             struct buffer *out, struct reason *why)
+{
+    buffer_init(out, limit);
+    if (directory[0] == '\0') {
+        return fail(why, ERROR_NOT_FOUND,
+                    "this node has no webhook_secrets, the directory in which secret %s would be",
+                    name);
+    }
+    return secret_file_read(directory, name, limit, out, why);
+}
+
 enum error webhook_secret_read(const char *directory, const char *name, struct webhook_secret *out,
                                struct reason *why)
 {
@@ -50,12 +62,7 @@ enum error webhook_secret_read(const char *directory, const char *name, struct w
     buffer_init(&out->key, WEBHOOK_SECRET_MAX);
     buffer_init(&out->decoded, WEBHOOK_SECRET_MAX);
     buffer_init(&out->text, WEBHOOK_SECRET_MAX);
-    if (directory[0] == '\0') {
-        return fail(why, ERROR_NOT_FOUND,
-                    "this node has no webhook_secrets, the directory in which secret %s would be",
-                    name);
-    }
-    error = secret_file_read(directory, name, WEBHOOK_SECRET_MAX, &file, why);
+    error = webhook_file_read(directory, name, WEBHOOK_SECRET_MAX, &file, why);
     if (error == OK) {
         buffer_append(&out->text, buffer_view(&file));
         text = trim(buffer_view(&file));

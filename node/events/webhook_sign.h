@@ -20,6 +20,9 @@ struct webhook_secret {
     struct buffer text;    /* As it stands in the file. */
 };
 
+/* secret_file_read() for the directory webhook_secrets, which may not be set (""). */
+enum error webhook_file_read(const char *directory, const char *name, size_t limit,
+                             struct buffer *out, struct reason *why) MUST_USE;
 /* Read the secret from the file name in directory. It is not cached, so that it can be rotated.
  * webhook_secret_release() out even after an error. ERROR_NOT_FOUND and other errors come with a
  * sentence. */

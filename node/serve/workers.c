@@ -32,6 +32,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
+#include "node/events/sender.h"
 #include "node/http/exchange.h"
 #include "node/promoter/promoter.h"
 #include "node/registry/settle.h"
@@ -128,6 +129,7 @@ static void open_tasks(struct node *node)
 
     /* The worker's loop does not run yet, so this thread may start it. */
     node->promoter = promoter_start(&node->workers[0]);
+    node->upkeep.sender = event_sender_open(&node->workers[0]);
     node->mirrors = mirrors_open(&node->workers[0]);
     node->acme = acme_open(&node->workers[0]);
     issuers_watch_start(node->issuers, &node->workers[0]);
@@ -355,11 +357,18 @@ static void recheck_closed_cb(void *data)
     releaser_close(worker->node->upkeep.releaser, releaser_closed_cb, worker);
 }
 
-static void remotes_closed_cb(void *data)
+static void sender_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     recheck_close(worker->node->upkeep.recheck, recheck_closed_cb, worker);
+}
+
+static void remotes_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    event_sender_close(worker->node->upkeep.sender, sender_closed_cb, worker);
 }
 
 static void tasks_close_run(struct task *task)

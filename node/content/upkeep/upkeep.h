@@ -1,11 +1,12 @@
 #ifndef NODE_CONTENT_UPKEEP_UPKEEP_H
 #define NODE_CONTENT_UPKEEP_UPKEEP_H
 
-/* The background work of this module, one of each per node. Every worker borrows the same struct as
+/* The background work of a node, one of each. Every worker borrows the same struct as
  * worker->upkeep (node/core/worker.h); node/serve/workers.c opens and closes its members. */
 
 struct collector;
 struct cutter;
+struct event_sender;
 struct prover;
 struct recheck;
 struct releaser;
@@ -22,6 +23,7 @@ struct upkeep {
     struct releaser *releaser;   /* Gives up surplus copies: node/content/upkeep/releaser.h. */
     struct recheck *recheck;     /* People of directories: node/content/upkeep/recheck.h. */
     struct prover *prover;       /* Signs proofs of copies: node/content/upkeep/prover.h. */
+    struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
 };
 
 #endif
