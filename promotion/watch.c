@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "promotion/awaited.h"
 #include "promotion/evaluate.h"
 #include "promotion/evidence_wanted.h"
 #include "promotion/gates/gate.h"
@@ -290,6 +291,17 @@ static void note_work(struct watched *watched, const struct evaluation *evaluati
     }
 }
 
+/* It is evaluated again soon, in case there was no room or the proposal is lost. */
+static void note_awaited(struct watched *watched, struct watch_turn *turn)
+{
+    if (turn->n_awaited < turn->awaited_max) {
+        snprintf(turn->awaited[turn->n_awaited++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
+    }
+    if (watched->due_ms > turn->now_ms + WATCH_WORK_MS) {
+        watched->due_ms = turn->now_ms + WATCH_WORK_MS;
+    }
+}
+
 static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struct watch_turn *turn)
 {
     struct evaluation evaluation;
@@ -309,6 +321,9 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
         watched->due_ms = turn->now_ms + WATCH_VERIFY_AGAIN_MS;
     }
     evidence_wanted_release(&wanted);
+    if (turn->awaited_max > 0 && awaited_is_due(txn, &promotion, &evaluation)) {
+        note_awaited(watched, turn);
+    }
     promotion_release(&promotion);
     note_work(watched, &evaluation, turn);
     if (evaluation_is_due(&evaluation)) {
@@ -354,7 +369,7 @@ void promotion_watch_turn(struct promotion_watch *watch, struct watch_turn *turn
         relist(watch, &txn, turn->now_ms);
     }
     wake(watch, turn->now_ms);
-    turn->n_due = turn->n_unverified = turn->n_work = 0;
+    turn->n_due = turn->n_unverified = turn->n_work = turn->n_awaited = 0;
     turn->next_ms = turn->now_ms + WATCH_PERIOD_MS;
     evaluate_due(watch, &txn, turn);
     catalog_read_end(&txn);

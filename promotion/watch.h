@@ -41,6 +41,9 @@ struct watch_turn {
     /* Ids of promotions with work outside the log (has_work in struct evaluation). */
     char (*work)[PROMOTION_ID_SIZE + 1];
     size_t n_work, work_max;
+    /* Ids of promotions whose approvers have to be told (promotion/awaited.h). */
+    char (*awaited)[PROMOTION_ID_SIZE + 1];
+    size_t n_awaited, awaited_max;
     uint64_t next_ms; /* Time of the next turn unless something changes first; now_ms: at once. */
 };
 

@@ -17,6 +17,7 @@
 #include "node/promoter/verify.h"
 #include "node/promoter/webhooks.h"
 #include "promotion/automatic_watch.h"
+#include "promotion/awaited.h"
 #include "promotion/commands.h"
 #include "promotion/evaluate.h"
 #include "promotion/evidence_wanted.h"
@@ -36,7 +37,8 @@
  * message. On the leader, a turn runs after each change of the catalog, and when a gate is due to
  * pass:
  *
- *   timer --> ask the watch --> commit ready promotions --> take automatic changes --> timer
+ *   timer --> ask the watch --> commit ready promotions --> tell approvers
+ *                                                       --> take automatic changes --> timer
  *
  * Proposals are made one after the other. A later turn finds a failed one again. apply decides: a
  * mistake about the leader or the time costs a refused command. Automatic changes are new images
@@ -82,6 +84,8 @@ struct promoter {
     struct control_propose propose;
     char due[TURN_MAX][PROMOTION_ID_SIZE + 1];
     size_t n, next;
+    char awaited[TURN_MAX][PROMOTION_ID_SIZE + 1];
+    size_t n_awaited, next_awaited;
     struct verify verify;
     char queue[QUEUE_MAX][PROMOTION_ID_SIZE + 1];
     size_t n_queued;
@@ -197,11 +201,39 @@ static bool commit_next(struct promoter *promoter)
     return true;
 }
 
+static void awaited_cb(struct control_propose *request, enum error error,
+                       const struct command_result *result)
+{
+    struct promoter *promoter = request->data;
+
+    (void)error;
+    (void)result;
+    if (periodic_end(&promoter->job)) {
+        propose_next(promoter);
+    }
+}
+
+static bool await_next(struct promoter *promoter)
+{
+    struct command_id id;
+
+    if (promoter->next_awaited == promoter->n_awaited) {
+        return false;
+    }
+    command_id_make(&id);
+    buffer_init(&promoter->propose.bytes, COMMAND_SIZE_MAX);
+    command_promotion_await(&promoter->propose.bytes, &id, BYTES_LITERAL("caisson"),
+                            bytes_of_string(promoter->awaited[promoter->next_awaited++]));
+    periodic_begin(&promoter->job);
+    control_propose(promoter->worker, &promoter->propose, awaited_cb);
+    return true;
+}
+
 static void turn_later(struct promoter *promoter);
 
 static void propose_next(struct promoter *promoter)
 {
-    promoter->is_busy = commit_next(promoter) || take_next(promoter);
+    promoter->is_busy = commit_next(promoter) || await_next(promoter) || take_next(promoter);
     if (!promoter->is_busy) {
         turn_later(promoter);
     }
@@ -279,7 +311,9 @@ static void turn(struct promoter *promoter)
                               .due_max = TURN_MAX,
                               .unverified = unverified,
                               .work = work,
-                              .work_max = TURN_MAX};
+                              .work_max = TURN_MAX,
+                              .awaited = promoter->awaited,
+                              .awaited_max = TURN_MAX};
     size_t i;
 
     PRE(!promoter->is_busy);
@@ -296,7 +330,8 @@ static void turn(struct promoter *promoter)
     }
     promoter->next_ms = turn.next_ms;
     promoter->n = turn.n_due;
-    promoter->next = promoter->n_taken = 0;
+    promoter->n_awaited = turn.n_awaited;
+    promoter->next = promoter->next_awaited = promoter->n_taken = 0;
     for (i = 0; i < turn.n_unverified; i++) {
         enqueue(promoter, unverified[i]);
     }

@@ -1,5 +1,6 @@
 #include "promotion/gates/approvals.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -436,6 +437,57 @@ const struct gate_kind gate_kind_approvals = {.name = "approvals",
                                               .decide = decide,
                                               .sum_up = sum_up,
                                               .lacks_people = lacks_people};
+
+/* NULL if anybody with the right may approve. */
+static json_t *name_of_rule(const struct people_rule *rule)
+{
+    struct buffer name;
+    json_t *text;
+
+    if (rule->group != NULL || rule->users == NULL) {
+        return json_string(rule->group);
+    }
+    buffer_init(&name, PEOPLE_SIZE);
+    if (rule->min > 1) {
+        buffer_print(&name, "%u of ", rule->min);
+    }
+    for (size_t i = 0; i < json_array_size(rule->users); i++) {
+        const char *user = json_string_value(json_array_get(rule->users, i));
+        const char *joint = rule->min > 1 ? ", " : " or ";
+
+        buffer_print(&name, "%s%s", i > 0 ? joint : "",
+                     strncmp(user, "group:", 6) == 0 ? user + 6 : user);
+    }
+    text = json_string(buffer_string(&name));
+    buffer_release(&name);
+    return text;
+}
+
+void approvals_name_awaited(const struct gate_input *input, json_t *names)
+{
+    const struct approvals_settings *settings;
+    struct gate_input own = *input;
+    struct tally tally;
+
+    for (size_t i = 0; i < input->gate->n_parts && own.gate->kind != &gate_kind_approvals; i++) {
+        own.gate = &input->gate->parts[i];
+    }
+    PRE(own.gate->kind == &gate_kind_approvals);
+    settings = own.gate->settings;
+    count_approvals(&own, &tally);
+    for (size_t i = 0; i < settings->n_rules; i++) {
+        json_t *name = (tally.lacking >> i & 1) != 0 ? name_of_rule(&settings->rules[i]) : NULL;
+        size_t k = 0;
+
+        while (k < json_array_size(names) && !json_equal(json_array_get(names, k), name)) {
+            k++;
+        }
+        if (name != NULL && k == json_array_size(names)) {
+            json_array_append(names, name);
+        }
+        json_decref(name);
+    }
+}
 
 bool approvals_may_count_twice(const struct gate *gate, const struct gate *other)
 {

@@ -29,6 +29,8 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
 
 void apply_promotion_automatic(const struct command_context *context, struct unpacker *body,
                                struct outcome *outcome);
+void apply_promotion_await(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome);
 void apply_webhook_answer(const struct command_context *context, struct unpacker *body,
                           struct outcome *outcome);
 void apply_attachment_merge(const struct command_context *context, struct unpacker *body,

@@ -370,6 +370,7 @@ void promotion_save(struct catalog_txn *txn, const struct promotion *promotion)
         table_put(txn, TABLE_PROMOTIONS, table_key_view(&open), BYTES_LITERAL("1"));
     } else {
         (void)table_delete(txn, TABLE_PROMOTIONS, table_key_view(&open));
+        (void)table_delete(txn, TABLE_AWAITED, promotion->id); /* promotion/awaited.c */
     }
     pin_items(txn, promotion);
 }
