@@ -29,6 +29,12 @@ static const json_t *last_of_trail(const json_t *page)
     return json_array_size(json_object_get(page, "entries")) > 0 ? last_of(page) : NULL;
 }
 
+/* Nor has the event log, and its pages may be empty. */
+static const json_t *last_of_events(const json_t *page)
+{
+    return json_is_true(json_object_get(page, "more")) ? last_of(page) : NULL;
+}
+
 /* OCI's history of a tag continues before the time of a full page's last item. */
 static const json_t *last_of_tag_history(const json_t *page)
 {
@@ -52,6 +58,7 @@ static const struct paging by_last = {"last", "last", PAGE, last_of};
 static const struct paging by_last_long = {"last", "last", 10 * PAGE, last_of};
 static const struct paging by_name = {"after", "next", PAGE, next_of};
 static const struct paging by_number = {"after", "last", PAGE, last_of_trail};
+static const struct paging by_cursor = {"after", "last", PAGE, last_of_events};
 static const struct paging by_revision = {"before", "last", 500, last_of};
 static const struct paging by_document = {"before", NULL, 500, last_of_documents};
 static const struct paging by_time = {"before", NULL, PAGE, last_of_tag_history};
@@ -88,6 +95,7 @@ static const struct answer_form forms[] = {
     ONE("directories/*", "url"),
     LIST("drills", "drills"),
     ONE("drills/*", "id"),
+    PAGES("event-log", "events", by_cursor),
     LIST("join-tokens", "tokens"),
     {"GET", "/api/v1/environments/*", "repositories", true, &by_last, "tags"},
     PAGES("environments/*/history", "revisions", by_revision),

@@ -3085,6 +3085,37 @@ paths:
                     items: {$ref: '#/components/schemas/BoardImage'}
                   last: {type: string, nullable: true, description: Ask with it for the next images; null at the end}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/event-log:
+    get:
+      summary: List or follow the events that the caller may see, oldest first
+      description: >-
+        A request examines a bounded part of the log, so a page may be empty while more is true. A cursor of another
+        cluster, or from before a restore or a recovery, is answered with 410.
+      operationId: listEvents
+      tags: [Records]
+      x-caisson-right: login
+      parameters:
+        - {name: after, in: query, description: 'The id of an event, the last of the answer before, or now; without it, from the oldest event that is kept', schema: {type: string}}
+        - {name: events, in: query, description: 'Patterns of types, joined by commas: image.tagged,promotion.*', schema: {type: string}}
+        - {name: repositories, in: query, description: 'Patterns of repositories, joined by commas', schema: {type: string}}
+        - {name: limit, in: query, description: Of a page, schema: {type: integer, default: 100, minimum: 1, maximum: 1000}}
+        - {name: n, in: query, description: The same as limit, schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: watch, in: query, description: '1: server-sent events, each with its cursor as id and the CloudEvent as data', schema: {type: string}}
+        - {name: Last-Event-ID, in: header, description: In place of after, schema: {type: string}}
+      responses:
+        '200':
+          description: The events
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [events, last, more]
+                properties:
+                  events: {type: array, items: {type: object, description: A CloudEvent 1.0; its id is its cursor}}
+                  last: {type: string, description: The cursor to continue after}
+                  more: {type: boolean, description: The log goes on after last}
+            text/event-stream: {schema: {type: string}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/events:
     get:
       summary: Follow changes, as server-sent events

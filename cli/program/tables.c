@@ -23,7 +23,8 @@
     X(cli_quota_commands) X(cli_repository_commands)                                               \
     X(cli_cache_commands) X(cli_lease_commands) X(cli_replication_commands)                        \
     X(cli_read_only_commands) X(cli_proof_commands) X(cli_gc_commands) X(cli_uploads_commands)     \
-    X(cli_audit_commands) X(cli_remote_commands) X(cli_cached_commands)                            \
+    X(cli_audit_commands) X(cli_event_commands)                                                    \
+    X(cli_remote_commands) X(cli_cached_commands)                                                  \
     X(cli_mirror_config_commands) X(cli_import_commands) X(cli_export_commands)                    \
     X(cli_signing_key_commands) X(cli_virtual_commands) X(cli_backup_commands)                     \
     X(cli_backups_commands) X(cli_verify_commands) X(cli_restore_commands)                         \

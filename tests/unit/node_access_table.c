@@ -108,6 +108,7 @@ static const struct expected {
     /* Lists for people: each entry is one that the caller may see. */
     {GET, "/api/v1/board", ACCESS_LOGIN},
     {GET, "/api/v1/events", ACCESS_LOGIN},
+    {GET, "/api/v1/event-log", ACCESS_LOGIN},
     {GET, "/api/v1/findings", ACCESS_LOGIN},
     {GET, "/api/v1/repositories", ACCESS_LOGIN},
     {GET, "/api/v1/repositories/{name}/tags", ACCESS_PULL},

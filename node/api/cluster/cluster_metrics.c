@@ -246,6 +246,8 @@ static void collection_metrics(const struct cluster_view *view, struct buffer *o
 
 static void history_metrics(const struct cluster_view *view, struct buffer *out)
 {
+    metric(out, "caisson_events_total", "counter", "Events of the cluster so far.",
+           view->last_event);
     buffer_print(out, "# HELP caisson_history_records Records of the history in the catalog.\n"
                       "# TYPE caisson_history_records gauge\n");
     for (size_t i = 0; i < HISTORY_PARTS; i++) {

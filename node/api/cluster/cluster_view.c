@@ -25,6 +25,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/events/event_log.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
@@ -367,6 +368,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     for (size_t i = 0; i < HISTORY_PARTS; i++) {
         view->history_records[i] = history_count(&txn, (enum history_part)i);
     }
+    view->last_event = event_log_last(&txn);
     view->collection.backup_ms = catalog_last_backup(&txn);
     view->collection.is_held_up = catalog_backups_until(&txn, agreed_time_ms(worker)) > 0;
     catalog_read_end(&txn);

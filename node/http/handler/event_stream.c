@@ -32,13 +32,20 @@ struct exchange *event_stream_exchange(const struct event_stream *stream)
     return stream->exchange;
 }
 
-void event_stream_send(struct event_stream *stream, struct bytes event)
+bool event_stream_send(struct event_stream *stream, struct bytes event)
 {
     /* The event was read first, so this check sees every change that came before it. */
-    if (exchange_confirm(stream->exchange, NULL) == OK) {
-        stream->sent_ms = clock_monotonic_ms();
-        exchange_write(stream->exchange, event);
+    if (exchange_confirm(stream->exchange, NULL) != OK) {
+        return false;
     }
+    stream->sent_ms = clock_monotonic_ms();
+    exchange_write(stream->exchange, event);
+    return true;
+}
+
+void event_stream_has_more(struct event_stream *stream)
+{
+    stream->polled_ms = 0;
 }
 
 static void closed_cb(uv_handle_t *handle)

@@ -26,7 +26,10 @@ typedef bool (*event_stream_poll)(struct event_stream *stream, void *data);
 /* Begin to answer. data: free()d at the end. Answers 503 if this worker has too many streams. */
 void event_stream_start(struct exchange *exchange, event_stream_poll poll, void *data_taken);
 struct exchange *event_stream_exchange(const struct event_stream *stream);
-/* A complete event, including the empty line at its end. */
-void event_stream_send(struct event_stream *stream, struct bytes event);
+/* Complete events, including the empty line at the end. False: the caller's login has ended, and
+ * nothing was sent. */
+bool event_stream_send(struct event_stream *stream, struct bytes event);
+/* In poll: call it again soon, even if no entry is applied. */
+void event_stream_has_more(struct event_stream *stream);
 
 #endif

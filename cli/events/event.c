@@ -1,0 +1,239 @@
+/* `caisson event list`: the event log, once or for as long as the command runs. */
+
+#include "node/events/event.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/escape.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "node/events/formats.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PATH_SIZE   6000
+#define POLL_US     (500 * 1000)
+#define TIMEOUT_MS  15000 /* With --follow: a frozen node holds it up no longer. */
+#define COLUMNS     4
+#define TYPE_PREFIX "caisson."
+
+static struct {
+    const char *after;
+    struct cli_list events, repositories;
+    bool follows;
+} given;
+
+struct listing {
+    const struct cli_client *client;
+    struct buffer path;  /* With the filters. */
+    struct buffer after; /* The cursor up to which everything is printed, encoded. */
+    json_t *all;         /* Gathers the events for one document; NULL: each is printed at once. */
+    bool has_headings, has_answer;
+    bool is_waiting; /* The last request failed, and that was reported. */
+    int64_t dropped;
+};
+
+/* --- printing --------------------------------------------------------------------------------- */
+
+static void type_cell(struct cli_table *table, const json_t *value)
+{
+    struct bytes type = json_bytes(value), prefix = BYTES_LITERAL(TYPE_PREFIX);
+
+    type = bytes_starts_with(type, prefix) ? bytes_slice(type, prefix.size, type.size) : type;
+    cli_table_cell(table, BYTES_FMT, BYTES_ARG(type));
+}
+
+static void sentence_cell(struct cli_table *table, const json_t *event)
+{
+    struct buffer text;
+
+    buffer_init(&text, EVENT_SENTENCE_MAX + 1);
+    event_sentence(&text, event);
+    cli_table_cell(table, "%s", buffer_string(&text));
+    buffer_release(&text);
+}
+
+static const struct cli_column columns[COLUMNS + 1] = {
+    {"CURSOR", "id"},
+    {"TIME", "time", cli_cell_time},
+    {"TYPE", "type", type_cell},
+    {"EVENT", NULL, sentence_cell},
+    {0},
+};
+
+static void print_events(struct listing *listing, json_t *events)
+{
+    struct cli_table table;
+
+    if (listing->all != NULL) {
+        json_array_extend(listing->all, events);
+    } else if (cli_wants_data()) {
+        for (size_t i = 0; i < json_array_size(events); i++) {
+            json_dumpf(json_array_get(events, i), stdout, JSON_COMPACT | JSON_SORT_KEYS);
+            putchar('\n');
+        }
+    } else if (json_array_size(events) > 0) {
+        if (listing->has_headings) {
+            cli_table_init(&table, COLUMNS, NULL);
+        } else {
+            cli_table_open(&table, columns);
+        }
+        listing->has_headings = true;
+        for (size_t i = 0; i < json_array_size(events); i++) {
+            cli_table_row(&table, columns, json_array_get(events, i));
+        }
+        cli_table_print(&table);
+    }
+    fflush(stdout);
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool page_cb(void *data, const json_t *page)
+{
+    struct listing *listing = data;
+    json_t *events = json_object_get(page, "events");
+
+    print_events(listing, events);
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+
+        if (strcmp(cli_text(event, "type"), TYPE_PREFIX EVENT_DROPPED) == 0) {
+            listing->dropped += json_member_int(json_object_get(event, "data"), "count", 0);
+        }
+    }
+    if (json_member_bytes(page, "last").size > 0) {
+        buffer_clear(&listing->after);
+        escape_append(&listing->after, json_member_bytes(page, "last"));
+    }
+    listing->has_answer = true;
+    return ferror(stdout) == 0;
+}
+
+/* Will it pass when the node, or the cluster, is back? Before a first answer, a broken connection
+ * rather means a wrong address or certificate. 502 and 504 are a load balancer's. */
+static bool may_pass(const struct listing *listing, int code, const struct cli_reply *reply)
+{
+    return code == CLI_OK ? reply->status == 429 || (reply->status >= 502 && reply->status <= 504)
+                          : code == CLI_NO_QUORUM || (code == CLI_FAILED && listing->has_answer);
+}
+
+/* Print all pages after the cursor. With --follow, a failure that may pass is CLI_OK. */
+static int print_new(struct listing *listing)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = buffer_string(&listing->path),
+                                  .is_quiet = true,
+                                  .timeout_ms = given.follows ? TIMEOUT_MS : 0,
+                                  .after = buffer_string(&listing->after),
+                                  .page_cb = page_cb,
+                                  .data = listing};
+    struct cli_reply reply;
+    int code = cli_request(listing->client, &call, &reply);
+    bool waits = given.follows && may_pass(listing, code, &reply);
+
+    if (!waits || !listing->is_waiting) {
+        if (code == CLI_OK) {
+            code = cli_reply_check(&reply);
+        } else if (reply.why.text[0] != '\0') {
+            cli_note("%s", reply.why.text);
+        }
+    }
+    if (waits && !listing->is_waiting) {
+        cli_note("trying again until it answers; no event is left out");
+    }
+    listing->is_waiting = waits;
+    cli_reply_release(&reply);
+    return ferror(stdout) != 0 ? CLI_FAILED : waits ? CLI_OK : code;
+}
+
+static int print_all(struct listing *listing)
+{
+    int code = print_new(listing);
+
+    while (given.follows && code == CLI_OK) {
+        usleep(POLL_US);
+        code = print_new(listing);
+    }
+    if (code == CLI_OK && listing->all != NULL) {
+        json_t *document = json_pack("{s:O}", "events", listing->all);
+
+        cli_print_data(document);
+        json_decref(document);
+    } else if (code == CLI_OK && !cli_wants_data() && !listing->has_headings) {
+        cli_table_list(columns, NULL);
+    }
+    if (code == CLI_OK && listing->dropped > 0 && given.after != NULL) {
+        return cli_fail(CLI_FAILED, "the log no longer has %" PRId64 " event%s after this cursor",
+                        listing->dropped, cli_plural(listing->dropped));
+    }
+    return code;
+}
+
+static void add_patterns(struct buffer *path, const char *key, const struct cli_list *patterns)
+{
+    for (size_t i = 0; i < patterns->n; i++) {
+        buffer_print(path, "%c%s=", bytes_find(buffer_view(path), '?') < 0 ? '?' : '&', key);
+        escape_append(path, bytes_of_string(patterns->items[i]));
+    }
+}
+
+static int run_list(const struct cli_args *args)
+{
+    struct listing listing = {.client = args->client};
+    int code;
+
+    if (given.follows && cli_wants_yaml()) {
+        return cli_fail(CLI_USAGE,
+                        "--follow prints a table, or with -o json an object in each line");
+    }
+    listing.all = cli_wants_yaml() ? json_array() : NULL;
+    buffer_init(&listing.path, PATH_SIZE);
+    buffer_init(&listing.after, (size_t)3 * EVENT_CURSOR_SIZE);
+    buffer_append_string(&listing.path, "/api/v1/event-log");
+    add_patterns(&listing.path, "events", &given.events);
+    add_patterns(&listing.path, "repositories", &given.repositories);
+    escape_append(&listing.after, bytes_of_string(given.after != NULL ? given.after : ""));
+    code = buffer_status(&listing.path) == OK && buffer_status(&listing.after) == OK
+               ? print_all(&listing)
+               : cli_fail(CLI_USAGE, "these values are too long");
+    buffer_release(&listing.after);
+    buffer_release(&listing.path);
+    json_decref(listing.all);
+    return code;
+}
+
+static const struct cli_option options[] = {
+    CLI_OPTION("--follow", given.follows),
+    CLI_OPTION("--after", given.after),
+    CLI_OPTION("--events", given.events),
+    CLI_OPTION("--repositories", given.repositories),
+    {0},
+};
+
+const struct cli_command cli_event_commands[] = {
+    {"event list", CLI_NEW, "show what happened to tags, promotions and settings",
+     "Usage: caisson event list [OPTIONS]\n"
+     "\n"
+     "  --after CURSOR          only events after the one with this id, or after `now`\n"
+     "  --follow                keep printing new events, also across a failover\n"
+     "  --events PATTERN        only these types: image.tagged, 'promotion.*'\n"
+     "  --repositories PATTERN  only about these repositories: 'prod/**'\n"
+     "\n"
+     "Prints the events that you may see, oldest first. With -o json each line is a\n"
+     "CloudEvent, whose id is its cursor. Patterns may be repeated. Without --follow\n"
+     "it exits with 1 if the log no longer has all events after the cursor.\n"
+     "\n"
+     "Examples:\n"
+     "  caisson event list --events 'promotion.*'\n"
+     "  caisson event list --follow --after now --repositories 'prod/**' -o json\n",
+     CLI_ACTION(run_list, CLI_NONE("event list"), options)},
+    {0},
+};
