@@ -190,7 +190,7 @@ static struct size catalog_size(struct catalog_fixture *fixture)
     catalog_read(fixture->catalog, &txn);
     for (unsigned table = 0; table < TABLE_N; table++) {
         if (table == TABLE_COMMANDS || table == TABLE_COMMAND_ORDER ||
-            table == TABLE_PROMOTION_KEYS) {
+            table == TABLE_PROMOTION_KEYS || table == TABLE_EVENTS) {
             continue;
         }
         TABLE_FOR_EACH (row, &txn, (enum table)table) {
