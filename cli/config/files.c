@@ -5,6 +5,7 @@
 #include "base/nearest.h"
 #include "cli/answers.h"
 #include "cli/config/folder.h"
+#include "cli/config/trusted_root.h"
 #include "cli/input.h"
 #include "cli/report.h"
 #include "node/api/forms/form.h"
@@ -165,7 +166,8 @@ json_t *config_file_as(const char *noun, const char *path)
     json_t *document = cli_read_yaml(path), *object = NULL;
     struct reason why;
 
-    if (document != NULL && config_document_as(noun, document, &object, &why) != OK) {
+    if (document != NULL && trusted_roots_take(document, path, NULL) &&
+        config_document_as(noun, document, &object, &why) != OK) {
         (void)cli_fail(CLI_USAGE, "%s: %s", path, why.text);
     }
     json_decref(document);
@@ -186,7 +188,7 @@ struct reading {
 static bool take_file(struct reading *reading, json_t *object, const char *to,
                       bool (*add)(json_t *body, const char *key, const char *path))
 {
-    const char *slash = strrchr(reading->path, '/'), *name;
+    const char *name;
     char from[64], path[PATH_MAX];
     bool is_added;
 
@@ -195,14 +197,9 @@ static bool take_file(struct reading *reading, json_t *object, const char *to,
     if (name == NULL) {
         return true;
     }
-    if (snprintf(path, sizeof path, "%.*s%s",
-                 name[0] == '/' || slash == NULL ? 0 : (int)(slash + 1 - reading->path),
-                 reading->path, name) >= (int)sizeof path) {
+    if (!config_folder_locate(reading->folder, reading->path, name, path)) {
         (void)cli_fail(CLI_USAGE, "%s: %s: the name is too long", reading->place, from);
         return false;
-    }
-    if (reading->folder != NULL) {
-        config_folder_use(reading->folder, path);
     }
     is_added = reading->choice->skips_secrets || add(object, to, path);
     (void)json_object_del(object, from);
@@ -310,7 +307,8 @@ static bool take_object(struct reading *reading, const struct form_kind *kind,
     enum error error = translate(kind, document, is_strict, &object, &why);
 
     if (error == OK) {
-        is_good = take_files(reading, object);
+        is_good = take_files(reading, object) &&
+                  trusted_roots_take(object, reading->path, reading->folder);
         error = is_new ? add_new(reading, kind, object, &why)
                        : add_object(reading, kind, object, is_strict, &why);
     }
@@ -469,6 +467,10 @@ static bool read_file(struct reading *reading, const char *path, bool is_below)
     bool is_good = cli_read_file(path, FILE_SIZE_MAX, &text) == CLI_OK;
 
     reading->path = path;
+    if (is_good && reading->folder != NULL && trusted_root_is(buffer_view(&text))) {
+        buffer_release(&text); /* No settings, but a file that a pipeline names. */
+        return true;
+    }
     if (is_good && yaml_all_to_json(buffer_view(&text), &documents, &why) != OK &&
         (!is_below || mentions_settings(buffer_view(&text)))) {
         is_good = false;

@@ -153,13 +153,28 @@ bool config_folder_open(const char *path, bool needs_all, struct config_folder *
     return walk(out, path, true);
 }
 
-void config_folder_use(struct config_folder *folder, const char *path)
+static void use_file(struct config_folder *folder, const char *path)
 {
     struct stat status;
 
     if (stat(path, &status) == 0) {
         (void)see(folder, &status);
     }
+}
+
+bool config_folder_locate(struct config_folder *folder, const char *from, const char *name,
+                          char path[PATH_MAX])
+{
+    const char *slash = strrchr(from, '/');
+    int size = name[0] == '/' || slash == NULL ? 0 : (int)(slash + 1 - from);
+
+    if (snprintf(path, PATH_MAX, "%.*s%s", size, from, name) >= PATH_MAX) {
+        return false;
+    }
+    if (folder != NULL) {
+        use_file(folder, path);
+    }
+    return true;
 }
 
 void config_folder_report(const struct config_folder *folder)

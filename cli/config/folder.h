@@ -2,6 +2,7 @@
 #define CLI_CONFIG_FOLDER_H
 
 #include <jansson.h>
+#include <limits.h>
 #include <stdbool.h>
 
 /* Finds the files of settings in a folder and all folders below it: *.yaml, *.yml and *.json, in
@@ -22,8 +23,10 @@ struct config_folder {
 /* False after a message: a file of settings cannot be read or, with needs_all, something that may
  * be a subfolder. Call config_folder_close() in any case. */
 bool config_folder_open(const char *path, bool needs_all, struct config_folder *out);
-/* This file is in use although it has no settings, such as a password. */
-void config_folder_use(struct config_folder *folder, const char *path);
+/* The path of a file that the file of settings `from` names, such as a password. It counts as in
+ * use in the folder, which may be NULL. False: the path is too long. */
+bool config_folder_locate(struct config_folder *folder, const char *from, const char *name,
+                          char path[PATH_MAX]);
 /* Name on stderr what was skipped and is not in use. */
 void config_folder_report(const struct config_folder *folder);
 void config_folder_close(struct config_folder *folder);

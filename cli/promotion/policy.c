@@ -5,6 +5,7 @@
 #include "cli/config/files.h"
 #include "cli/config/lint.h"
 #include "cli/config/people.h"
+#include "cli/config/trusted_root.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -76,7 +77,8 @@ static int run_lint(const struct cli_args *args)
     struct reason why = {""};
     enum error error;
 
-    if (written == NULL) {
+    if (written == NULL || !trusted_roots_take(written, given.file, NULL)) {
+        json_decref(written);
         return CLI_USAGE;
     }
     warnings = json_array();

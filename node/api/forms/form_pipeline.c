@@ -221,6 +221,7 @@ static const struct form_field root[] = {
     {"pem", FORM_TEXT, "The root CA and its intermediate CAs"},
     {"crls", FORM_TEXT, "Their revocation lists"},
     {"trusted_root", FORM_ANY, "The content of Sigstore's trusted_root.json", .api = "trustedRoot"},
+    {"trusted_root_file", FORM_TEXT, "That file, relative to this one"},
     {0},
 };
 
