@@ -480,19 +480,27 @@ paths:
       summary: Keep an image, with all its content, while a holder runs it
       operationId: putLease
       tags: [Images]
-      x-caisson-right: push
+      x-caisson-right: lease
       requestBody:
         required: true
         content:
           application/json:
             schema:
               type: object
-              required: [repository, digest, holder]
+              required: [repository, holder]
               properties:
                 repository: {type: string}
                 digest: {type: string}
                 holder: {type: string, description: 'The place where the image runs, such as cluster/prod-eu'}
                 for: {type: string, description: 'Such as 7d; default: until the lease is deleted'}
+                sync:
+                  type: boolean
+                  description: >-
+                    Write only if the lease is missing, or less than half of `for` is left. The digest may be that of
+                    a config. The answer's `result` is taken, renewed, unchanged, or uncached for a remote's image
+                    that is not here
+                tag: {type: string, description: 'With sync, in place of digest'}
+                preview: {type: boolean, description: 'With sync: give the answer, and change nothing'}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
@@ -3834,6 +3842,10 @@ paths:
                 required: [digest, size, repositories, residence, promotions, statuses, holds, evidence, origins, followed]
                 properties:
                   is_complete: {type: boolean, description: False if there are too many tags or repositories to list}
+                  leases:
+                    type: array
+                    description: Where it runs, or for an index one of its platforms; at most 1,000
+                    items: {type: object, required: [repository, digest, holder, until]}
                   followed:
                     type: array
                     description: Promotions in clusters that mirrors follow, by their signed receipts
@@ -4658,7 +4670,7 @@ components:
         actions:
           type: array
           description: 'push contains add, retag, delete, attach and promote. In requests also a role: reader, developer, approver or auditor'
-          items: {type: string, enum: [pull, push, approve, admin, add, retag, delete, attach, promote, audit, reader, developer, approver, auditor]}
+          items: {type: string, enum: [pull, push, approve, admin, add, retag, delete, attach, promote, audit, lease, reader, developer, approver, auditor]}
     Pipeline:
       type: object
       required: [name, number, revision, changed, by, document, change_waits]

@@ -226,9 +226,9 @@ static const char create_usage[] =
     "                            approvals count people, not accounts\n"
     "\n"
     "Actions, joined by commas: pull, push, approve, admin, and the narrower add,\n"
-    "retag, delete, attach, promote and audit; or the roles reader, developer,\n"
-    "approver and auditor. A pattern names repositories: '*' stays within a\n"
-    "component of the path, and '**' does not.\n"
+    "retag, delete, attach, promote, audit and lease; or the roles reader,\n"
+    "developer, approver and auditor. A pattern names repositories: '*' stays within\n"
+    "a component of the path, and '**' does not.\n"
     "\n"
     "Example:\n"
     "  caisson user create alice --grant 'pull,push:dev/**' --grant 'pull:**'\n";

@@ -21,7 +21,7 @@
     X(cli_pipeline_commands)                                                                       \
     X(cli_pipelines_commands) X(cli_pipeline_change_commands)                                      \
     X(cli_quota_commands) X(cli_repository_commands)                                               \
-    X(cli_cache_commands) X(cli_lease_commands) X(cli_replication_commands)                        \
+    X(cli_cache_commands) X(cli_lease_commands) X(cli_lease_sync_commands) X(cli_replication_commands)                        \
     X(cli_read_only_commands) X(cli_proof_commands) X(cli_gc_commands) X(cli_uploads_commands)     \
     X(cli_audit_commands) X(cli_event_commands)                                                    \
     X(cli_remote_commands) X(cli_cached_commands)                                                  \

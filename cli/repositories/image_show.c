@@ -7,6 +7,7 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
@@ -206,6 +207,23 @@ static void print_vulnerabilities(const json_t *list)
     }
 }
 
+static void print_leases(const json_t *image)
+{
+    const json_t *lease;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "leases"), i, lease)
+    {
+        uint64_t until_ms = cli_time_of(json_object_get(lease, "until"));
+        char until[QUANTITY_TEXT_MAX];
+
+        cli_line("runs in %s as %s@%.19s, leased %s%s", cli_text(lease, "holder"),
+                 cli_text(lease, "repository"), cli_text(lease, "digest"),
+                 until_ms == 0 ? "without an end" : "until ",
+                 until_ms == 0 ? "" : quantity_time(until_ms, until));
+    }
+}
+
 static void print_image(const json_t *image)
 {
     static const struct cli_column columns[] = {
@@ -230,6 +248,7 @@ static void print_image(const json_t *image)
     }
     cli_line("%s", "");
     print_places(image);
+    print_leases(image);
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -288,7 +307,8 @@ const struct cli_command cli_image_show_commands[] = {
      "\n"
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest; six digits of it are\n"
      "enough. Shows its platforms, size and vulnerabilities, every tag that it has or\n"
-     "had, and its signatures, checks and promotions. -o json adds layers and config.\n"
+     "had, its signatures, checks and promotions, and where it runs. -o json adds\n"
+     "layers and config.\n"
      "\n"
      "Examples:\n  caisson image show dev/shop/web:1.0\n  caisson image show 4f53cda18c2b\n",
      &show_action},

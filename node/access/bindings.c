@@ -60,11 +60,12 @@ static enum error read_actions(const json_t *list, unsigned *actions, struct rea
         unsigned action = text == NULL ? 0 : action_of_name(bytes_of_string(text));
 
         if (action == 0) {
-            return fail(why, ERROR_INVALID,
-                        "an action is pull, push, approve, admin, add, retag, delete, attach, "
-                        "promote or audit, or a role: reader, developer, approver or auditor; not "
-                        "'%.32s'",
-                        text == NULL ? "(not a text)" : text);
+            return fail(
+                why, ERROR_INVALID,
+                "an action is pull, push, approve, admin, add, retag, delete, attach, "
+                "promote, audit or lease, or a role: reader, developer, approver or auditor; not "
+                "'%.32s'",
+                text == NULL ? "(not a text)" : text);
         }
         *actions |= action;
     }

@@ -71,8 +71,9 @@ static bool scope_covers(const json_t *scope, unsigned action, struct bytes repo
     static const struct {
         unsigned actions;
         const char *name;
-    } names[] = {
-        {ACTION_PULL, "pull"}, {ACTION_PUSH | ACTIONS_UPLOAD, "push"}, {ACTION_DELETE, "delete"}};
+    } names[] = {{ACTION_PULL, "pull"},
+                 {ACTION_PUSH | ACTIONS_UPLOAD | ACTION_LEASE, "push"},
+                 {ACTION_DELETE, "delete"}};
     size_t i;
 
     for (i = 0; scope != NULL && i < sizeof names / sizeof names[0]; i++) {
@@ -149,8 +150,7 @@ static bool has_lease(const struct decision *decision)
 
     PIN_FOR_EACH (pin, decision->view->txn, decision->repository, &decision->digest,
                   decision->now_ms) {
-        if (!bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION)) &&
-            !bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+        if (!pin_is_reserved(pin.holder)) {
             return true;
         }
     }
@@ -302,6 +302,7 @@ static const char *verb_of(unsigned action)
            : action == ACTION_RETAG   ? "move a tag in"
            : action == ACTION_PROMOTE ? "promote from"
            : action == ACTION_APPROVE ? "approve for"
+           : action == ACTION_LEASE   ? "lease images of"
                                       : "push to";
 }
 

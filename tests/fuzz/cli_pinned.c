@@ -1,8 +1,10 @@
-/* Fuzz target: the file of `caisson import --pinned`, and images as arguments. Input: a text. */
+/* Fuzz target: the file of `caisson import --pinned`, images as arguments, and the pods of `caisson
+ * lease sync`. Input: a text. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/content/pods.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/transfer/pinned.h"
@@ -25,6 +27,21 @@ static void check_argument(struct bytes input)
     free(text);
 }
 
+static void check_pods(struct bytes input)
+{
+    char *text = bytes_to_string(input);
+    FILE *file = fmemopen(text, input.size, "r");
+    struct reason why;
+    struct pods pods;
+
+    CHECK(file != NULL);
+    (void)!pods_read(file, &pods, &why);
+    CHECK(pods.n_pods > pods.n_ended || json_array_size(pods.images) == 0);
+    json_decref(pods.images);
+    fclose(file);
+    free(text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct pinned pinned;
@@ -38,5 +55,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     pinned_release(&pinned);
     check_argument(bytes_of(data, size));
+    check_pods(bytes_of(data, size));
     return 0;
 }

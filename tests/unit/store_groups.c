@@ -96,7 +96,7 @@ static void end(struct catalog_fixture *fixture)
 }
 
 #define MEMBERS(...) ((const char *const[]){__VA_ARGS__ __VA_OPT__(, ) NULL})
-#define PUSH         (ACTION_PUSH | ACTIONS_PUSH)
+#define PUSH         (ACTION_PUSH | ACTIONS_PUSH | ACTION_LEASE)
 
 static void test_groups__members_have_their_grants(void **state)
 {
@@ -265,6 +265,23 @@ static void test_rights__anonymous_callers_only_pull_and_everybody_may(void **st
 }
 
 /* "*" matches the cluster's empty name: so it was, and stays for those who had it. */
+static void test_rights__lease_waits_for_its_level(void **state)
+{
+    static const struct test_grant lease = {"prod/**", ACTION_LEASE};
+    static const char *const nobody[] = {NULL};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    assert_int_equal(put_user(&fixture, "job", &lease, 1), ERROR_INVALID);
+    assert_int_equal(put_group(&fixture, "jobs", "**", ACTION_LEASE, nobody), ERROR_INVALID);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    assert_int_equal(put_user(&fixture, "job", &lease, 1), OK);
+    assert_int_equal(put_group(&fixture, "jobs", "**", ACTION_LEASE, nobody), OK);
+    fixture_release(&fixture);
+}
+
 static void test_rights__a_new_admin_of_one_level_is_none_of_the_cluster(void **state)
 {
     static const struct test_grant star = {"*", ACTION_ADMIN};
@@ -302,7 +319,7 @@ static void test_rights__a_list_is_valid_only_as_a_whole(void **state)
     assert_false(rights_are_valid(BYTES_NONE));
     assert_false(rights_are_valid(BYTES_LITERAL("\x92\x92\xa1x\x01"))); /* One is missing. */
     assert_false(rights_are_valid(BYTES_LITERAL("\x90\x92\xa1x\x01"))); /* One too many. */
-    assert_false(rights_are_valid(BYTES_LITERAL("\x91\x92\xa1x\xcd\x10\x01"))); /* Unknown bit. */
+    assert_false(rights_are_valid(BYTES_LITERAL("\x91\x92\xa1x\xcd\x20\x01"))); /* Unknown bit. */
 }
 
 static void test_names__many_stay_distinct_and_in_order(void **state)
@@ -335,6 +352,7 @@ int main(void)
         cmocka_unit_test(test_rights__a_list_is_valid_only_as_a_whole),
         cmocka_unit_test(test_rights__deny_takes_away_what_others_grant),
         cmocka_unit_test(test_rights__anonymous_callers_only_pull_and_everybody_may),
+        cmocka_unit_test(test_rights__lease_waits_for_its_level),
         cmocka_unit_test(test_rights__a_new_admin_of_one_level_is_none_of_the_cluster),
     };
 

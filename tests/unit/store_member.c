@@ -312,7 +312,7 @@ static void test_user__actions_and_revision(void **state)
     catalog_read(fixture.catalog, &txn);
     assert_int_equal(catalog_user(&txn, text_of("ci"), &user), OK);
     assert_int_equal(user_actions(&user, text_of("dev/a/b")),
-                     ACTION_PULL | ACTION_PUSH | ACTIONS_PUSH);
+                     ACTION_PULL | ACTION_PUSH | ACTIONS_PUSH | ACTION_LEASE);
     assert_int_equal(user_actions(&user, text_of("prod/a")), 0);
     assert_int_equal(user_actions(&user, BYTES_NONE), 0);
     revision = user.revision;

@@ -156,6 +156,42 @@ static enum error pin(struct catalog_fixture *fixture, const struct digest *dige
     return fixture_apply(fixture, &command);
 }
 
+static enum error extend(struct catalog_fixture *fixture, const struct pin *lease, uint64_t *end_ms)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct catalog_txn txn;
+    enum error error;
+
+    command_pin_extend(&command, &id, text_of("job"), lease);
+    error = fixture_apply(fixture, &command);
+    catalog_read(fixture->catalog, &txn);
+    *end_ms = catalog_pin_end(&txn, lease);
+    catalog_read_end(&txn);
+    return error;
+}
+
+/* A longer lease may have come between the request's read and its command. */
+static void test_pins__an_extension_never_shortens(void **state)
+{
+    struct pin lease = {.repository = text_of(REPO), .holder = text_of("cluster/eu")};
+    struct catalog_fixture fixture;
+    uint64_t end_ms;
+
+    (void)state;
+    fixture_init(&fixture);
+    lease.digest = fixture_image(&fixture, REPO, "image", NULL);
+    lease.until_ms = fixture.time_ms + KEPT_MS;
+    assert_int_equal(extend(&fixture, &lease, &end_ms), ERROR_INVALID);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    assert_int_equal(extend(&fixture, &lease, &end_ms), OK);
+    assert_int_equal(end_ms, lease.until_ms);
+    assert_int_equal(pin(&fixture, &lease.digest, "cluster/eu", 0, false), OK);
+    assert_int_equal(extend(&fixture, &lease, &end_ms), OK);
+    assert_int_equal(end_ms, UINT64_MAX);
+    fixture_release(&fixture);
+}
+
 /* Somebody runs it: it stays until he says so or his time is over, and cannot be deleted. */
 static void test_pins(void **state)
 {
@@ -345,6 +381,7 @@ int main(void)
         cmocka_unit_test(test_a_push_is_good_for_a_lease),
         cmocka_unit_test(test_relatives),
         cmocka_unit_test(test_pins),
+        cmocka_unit_test(test_pins__an_extension_never_shortens),
         cmocka_unit_test(test_another_media_type),
         cmocka_unit_test(test_revisions),
     };

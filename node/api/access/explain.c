@@ -85,7 +85,7 @@ static enum error explain_view(struct api_call *call)
     if (decision.action == 0 || (decision.action & (decision.action - 1)) != 0) {
         return fail(call->why, ERROR_INVALID,
                     "action is one of pull, push, approve, admin, add, retag, delete, attach, "
-                    "promote and audit");
+                    "promote, audit and lease");
     }
     if (!repository_name_is_valid(decision.repository)) {
         return fail(call->why, ERROR_INVALID,

@@ -48,8 +48,7 @@ static void add_holders(const struct listing *listing, struct bytes repository,
     struct pin pin;
 
     PIN_FOR_EACH (pin, listing->txn, repository, digest, listing->now_ms) {
-        if (!bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION)) &&
-            !bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+        if (!pin_is_reserved(pin.holder)) {
             json_array_append_new(holders, view_text(pin.holder));
         }
         if (json_array_size(holders) >= HOLDERS_LISTED) {

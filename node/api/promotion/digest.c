@@ -15,6 +15,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/pins.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
@@ -24,13 +25,15 @@
 #include <stdio.h>
 
 /* GET /digests/{digest}: its repositories and the tags it had there, reports about it, jobs that
- * pushed it, attachments and their signers, its holds, promotions of it, open and closed, and
- * promotions in other clusters. Limited to repositories that the caller may pull from. */
+ * pushed it, attachments and their signers, its holds and leases, promotions of it, open and
+ * closed, and promotions in other clusters. Limited to repositories that the caller may pull from.
+ */
 
 /* Limits of the search for one answer. Evidence takes longest, since each pipeline is parsed. */
 #define REPOSITORIES_MAX 10000
 #define EVIDENCE_MAX     100 /* Repositories. */
 #define ORIGINS_MAX      100
+#define LEASES_MAX       1000
 #define INTERVALS_MAX    10000
 #define SEARCHED_MAX     1000000u
 
@@ -38,6 +41,7 @@ struct about {
     struct exchange *exchange;
     struct catalog_txn *txn;
     struct digest digest;
+    json_t *leases;
     uint64_t now_ms;
     unsigned n_evidence;        /* Repositories whose evidence was read. */
     unsigned intervals, naming; /* Left to examine: see SEARCHED_MAX. */
@@ -118,6 +122,38 @@ static void add_origin(json_t *origins, struct bytes packed)
     json_decref(origin);
 }
 
+static void add_leases_on(struct about *about, struct bytes repository, const struct digest *digest)
+{
+    struct pin pin;
+
+    PIN_FOR_EACH (pin, about->txn, repository, digest, about->now_ms) {
+        if (json_array_size(about->leases) == LEASES_MAX) {
+            return;
+        }
+        if (!pin_is_reserved(pin.holder)) {
+            json_array_append_new(about->leases,
+                                  json_pack("{s:o, s:o, s:o, s:o}", "repository",
+                                            view_text(repository), "digest", view_digest(digest),
+                                            "holder", view_text(pin.holder), "until",
+                                            view_time(pin.until_ms)));
+        }
+    }
+}
+
+/* Where it runs. Some runtimes name an index, and others the image of their platform. */
+static void add_leases(struct about *about, struct bytes repository,
+                       const struct manifest_record *manifest)
+{
+    struct reference reference;
+
+    add_leases_on(about, repository, &about->digest);
+    REFERENCE_FOR_EACH (reference, manifest) {
+        if (reference.kind == REFERENCE_MANIFEST) {
+            add_leases_on(about, repository, &reference.digest);
+        }
+    }
+}
+
 static void add_repositories(struct about *about)
 {
     struct manifest_record manifest;
@@ -140,6 +176,7 @@ static void add_repositories(struct about *about)
         if (about->n_evidence++ < EVIDENCE_MAX) {
             digest_evidence(about->txn, name, &about->digest, about->now_ms, &about->naming,
                             about->evidence);
+            add_leases(about, name, &manifest);
         }
         add_residence(about, name);
     }
@@ -209,19 +246,20 @@ static json_t *about_json(struct about *about, uint64_t size)
     about->promotions = json_array();
     about->evidence = json_array();
     about->origins = json_array();
+    about->leases = json_array();
     about->seen = json_object();
     add_repositories(about);
     add_open_promotions(about);
     json_decref(about->seen);
     is_complete = !residence_is_cut(about) &&
                   json_array_size(about->repositories) < REPOSITORIES_MAX;
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "digest",
+    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "digest",
                      view_digest(&about->digest), "size", (json_int_t)size, "repositories",
                      about->repositories, "residence", about->residence, "promotions",
                      about->promotions, "statuses", statuses_json(about), "holds",
                      holds_json(about), "evidence", about->evidence, "origins", about->origins,
                      "followed", followed_promotions(about->exchange, about->txn, &about->digest),
-                     "is_complete", (int)is_complete);
+                     "leases", about->leases, "is_complete", (int)is_complete);
 }
 
 enum error digest_get(struct api_call *call)

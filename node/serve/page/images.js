@@ -161,11 +161,9 @@ const image = {
         if (found === null) {
             return {missing: name};
         }
-        const [known, running, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`),
-            get('leases', {repository: name}), findRepository(name), get('pipelines')]);
-        const leases = running.leases.filter((one) => one.digest === found.digest);
-        /* The registry's own leases, for open promotions and rollbacks, are no places where it runs. */
-        const holders = leases.map((one) => one.holder).filter((holder) => !/^(promotion|revision)\//.test(holder));
+        const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
+            get('pipelines')]);
+        const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
         const waiting = await openPromotions(known.promotions);
         const next = stagesAfter(pipelines, about).filter(({pipeline, stage: to}) =>
             !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'));

@@ -14,6 +14,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/table.h"
 
@@ -428,7 +429,7 @@ static bool only_pulls(struct bytes grants)
     return true;
 }
 
-static bool grants_check(const struct group_record *group, struct outcome *outcome)
+static bool grants_check(const struct group_record *group, unsigned level, struct outcome *outcome)
 {
     if (!rights_are_valid(group->grants)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "the group's grants do not decode");
@@ -436,7 +437,7 @@ static bool grants_check(const struct group_record *group, struct outcome *outco
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "callers without a login can only be allowed to pull");
     }
-    return outcome->error == OK;
+    return outcome->error == OK && rights_fit_level(group->grants, level, outcome);
 }
 
 static bool is_based_on(uint64_t revision, bool is_new, const struct group_record *old,
@@ -463,7 +464,8 @@ void apply_group_put(const struct command_context *context, struct unpacker *bod
     group.members = unpack_bin(body, GROUP_MEMBERS_SIZE);
     group.revision = unpack_uint(body);
     if (!body_check(body, outcome) || !subject_name_check(group.name, outcome) ||
-        !grants_check(&group, outcome) || !members_check(&group, outcome)) {
+        !grants_check(&group, catalog_level(context->txn), outcome) ||
+        !members_check(&group, outcome)) {
         return;
     }
     is_new = catalog_group(context->txn, group.name, &old) != OK;

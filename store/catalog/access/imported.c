@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "base/password.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
@@ -49,7 +50,8 @@ void apply_user_import(const struct command_context *context, struct unpacker *b
     unpack_array_of(body, 2);
     user_fields_unpack(body, &user);
     hash = unpack_string(body, BCRYPT_SIZE);
-    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_CLIENTS, outcome)) {
+    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_CLIENTS, outcome) ||
+        !rights_fit_level(user.bindings, catalog_level(context->txn), outcome)) {
         return;
     }
     if (!bcrypt_is_one(hash)) {

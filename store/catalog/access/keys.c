@@ -187,6 +187,9 @@ static bool key_check(struct catalog_txn *txn, const struct login_key *key, stru
             outcome, ERROR_INVALID,
             "a key has a hash, a name of letters, digits, '.', '_' and '-', and ends "
             "within 30 days");
+    } else if (key->limits.size > 0 &&
+               !rights_fit_level(key->limits, catalog_level(txn), outcome)) {
+        return false;
     } else if (catalog_user(txn, key->owner, &user) != OK) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no user " BYTES_FMT,
                            BYTES_ARG(key->owner));

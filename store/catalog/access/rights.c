@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
 #define GRANT_MAX (ACTIONS_ALL | GRANT_DENIES | GRANT_LOCAL)
@@ -171,10 +172,11 @@ unsigned rights_refused(const struct rights *rights)
 
 unsigned rights_settle(const struct rights *rights)
 {
-    unsigned allowed = with_parts(rights->allowed);
+    unsigned allowed = with_parts(rights->allowed), refused = rights_refused(rights);
 
     allowed |= (allowed & ACTIONS_PUSH) == ACTIONS_PUSH ? ACTION_PUSH : 0;
-    return allowed & ~rights_refused(rights);
+    allowed |= (allowed & ~refused & (ACTION_PUSH | ACTION_APPROVE)) != 0 ? ACTION_LEASE : 0;
+    return allowed & ~refused;
 }
 
 /* --- grants of "*" ---------------------------------------------------------------------------- */
@@ -195,6 +197,21 @@ bool rights_are_new(struct bytes grants)
         }
     }
     return !rights_are_valid(grants);
+}
+
+bool rights_fit_level(struct bytes grants, unsigned level, struct outcome *outcome)
+{
+    struct grant grant;
+
+    GRANT_FOR_EACH (grant, grants) {
+        if ((grant.bits & ACTION_LEASE) != 0 && level < LEVEL_GUARANTEES) {
+            (void)outcome_fail(outcome, ERROR_INVALID,
+                               "a member of the cluster runs an older version, which does not know "
+                               "the action lease: upgrade it first");
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool has_old_admin(struct bytes grants)

@@ -21,7 +21,10 @@ enum action {
     ACTION_DELETE = 64,
     ACTION_ATTACH = 128, /* Referrers: signatures, SBOMs. */
     ACTION_PROMOTE = 256,
-    ACTION_AUDIT = 512
+    ACTION_AUDIT = 512,
+    /* Take and extend leases; push and approve bring it along. Its bit is above the GRANT_ flags.
+     */
+    ACTION_LEASE = 4096
 };
 
 /* In the order of lists. */
@@ -35,11 +38,12 @@ enum action {
     X("delete", ACTION_DELETE)                                                                     \
     X("attach", ACTION_ATTACH)                                                                     \
     X("promote", ACTION_PROMOTE)                                                                   \
-    X("audit", ACTION_AUDIT)
+    X("audit", ACTION_AUDIT)                                                                       \
+    X("lease", ACTION_LEASE)
 
 #define ACTIONS_FIRST (ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN)
 #define ACTIONS_PUSH  (ACTION_ADD | ACTION_RETAG | ACTION_DELETE | ACTION_ATTACH | ACTION_PROMOTE)
-#define ACTIONS_ALL   (ACTIONS_FIRST | ACTIONS_PUSH | ACTION_AUDIT)
+#define ACTIONS_ALL   (ACTIONS_FIRST | ACTIONS_PUSH | ACTION_AUDIT | ACTION_LEASE)
 /* Each of them needs content to be uploaded first. */
 #define ACTIONS_UPLOAD (ACTION_ADD | ACTION_RETAG | ACTION_ATTACH)
 
@@ -82,6 +86,8 @@ bool rights_is_old_admin(struct bytes glob, unsigned grant);
 
 /* Does a list need LEVEL_CLIENTS? */
 bool rights_are_new(struct bytes grants);
+/* In apply: fails the outcome if the list has an action that a cluster of this level lacks. */
+bool rights_fit_level(struct bytes grants, unsigned level, struct outcome *outcome);
 /* In apply: convert a checked list to the form that is stored from LEVEL_CLIENTS on. *grants then
  * points into out, whose limit is over GRANTS_SIZE_MAX. Grants of "*" apply only to repositories,
  * unless before already has them for the cluster too. Fails the outcome if the list is too long;

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
@@ -203,6 +204,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     key.name = unpack_string(body, ROBOT_KEY_NAME_MAX);
     life_ms = unpack_uint(body);
     if (!body_check(body, outcome) || !user_fields_check(&robot, LEVEL_CLIENTS, outcome) ||
+        !rights_fit_level(robot.bindings, catalog_level(context->txn), outcome) ||
         !key_check(context->txn, &key, life_ms, outcome)) {
         return;
     }

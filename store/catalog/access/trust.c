@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/access/providers.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
@@ -148,6 +149,7 @@ void apply_trust_put(const struct command_context *context, struct unpacker *bod
     rule_fields_unpack(body, &rule);
     rule.name = user.name;
     if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_PEOPLE, outcome) ||
+        !rights_fit_level(user.bindings, catalog_level(context->txn), outcome) ||
         !rule_check(context->txn, &rule, outcome) ||
         !user_person_check(context->txn, &user, outcome) ||
         !user_store_new(context, &user, outcome)) {

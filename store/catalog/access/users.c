@@ -421,7 +421,8 @@ void apply_user_put(const struct command_context *context, struct unpacker *body
     user_fields_unpack(body, &user);
     revision = unpack_uint(body);
     if (!body_check(body, outcome) ||
-        !user_fields_check(&user, catalog_level(context->txn), outcome)) {
+        !user_fields_check(&user, catalog_level(context->txn), outcome) ||
+        !rights_fit_level(user.bindings, catalog_level(context->txn), outcome)) {
         return;
     }
     is_new = catalog_user(context->txn, user.name, &old) != OK;

@@ -216,8 +216,7 @@ void catalog_keep_revision(const struct command_context *context, struct bytes r
 
 /* --- for the commands on manifests ------------------------------------------------------------ */
 
-/* Does only the registry itself set pins with this holder? */
-static bool is_reserved(struct bytes holder)
+bool pin_is_reserved(struct bytes holder)
 {
     return bytes_starts_with(holder, BYTES_LITERAL(PIN_PROMOTION)) ||
            bytes_starts_with(holder, BYTES_LITERAL(PIN_REVISION));
@@ -229,7 +228,7 @@ bool pins_check(const struct command_context *context, struct bytes repository,
     struct pin pin;
 
     PIN_FOR_EACH (pin, context->txn, repository, digest, context->time_ms) {
-        if (!is_reserved(pin.holder)) {
+        if (!pin_is_reserved(pin.holder)) {
             char text[DIGEST_TEXT_MAX];
 
             digest_format(&pin.digest, text);
@@ -263,6 +262,19 @@ void pins_end(struct catalog_txn *txn, struct bytes repository, const struct dig
 static uint64_t ends_of(const struct pin *pin)
 {
     return pin->until_ms == 0 ? UINT64_MAX : pin->until_ms;
+}
+
+uint64_t catalog_pin_end(struct catalog_txn *txn, const struct pin *pin)
+{
+    struct table_key key = pin_key(pin);
+    struct bytes value;
+    struct pin stored;
+
+    if (table_get(txn, TABLE_PINS, table_key_view(&key), &value) != OK) {
+        return 0;
+    }
+    pin_value_read(value, &stored);
+    return ends_of(&stored);
 }
 
 static json_t *lease_json(const struct pin *pin)
@@ -311,28 +323,38 @@ static void audit_lease(const struct command_context *context, const struct pin 
 
 /* --- pin.put: [repository, digest, holder, until_ms]; pin.delete: the same -------------------- */
 
-static void pin_pack(struct buffer *out, const struct pin *pin)
+/* From LEVEL_GUARANTEES on, a fifth member of pin.put says that it only extends. */
+static void pin_pack(struct buffer *out, const struct pin *pin, bool only_extends)
 {
-    pack_array(out, 4);
+    pack_array(out, only_extends ? 5 : 4);
     pack_string(out, pin->repository);
     pack_digest(out, &pin->digest);
     pack_string(out, pin->holder);
     pack_uint(out, pin->until_ms);
+    if (only_extends) {
+        pack_bool(out, true);
+    }
 }
 
-static bool pin_unpack(struct unpacker *body, struct pin *out, struct outcome *outcome)
+/* only_extends NULL: the command cannot have that member. */
+static bool pin_unpack(struct unpacker *body, struct pin *out, bool *only_extends,
+                       struct outcome *outcome)
 {
-    bool is_valid;
+    struct unpacker ahead = *body;
+    bool has_fifth = only_extends != NULL && unpack_array(&ahead) == 5, is_valid;
 
-    unpack_array_of(body, 4);
+    unpack_array_of(body, has_fifth ? 5 : 4);
     out->repository = unpack_string(body, NAME_MAX_SIZE);
     unpack_digest(body, &out->digest);
     out->holder = unpack_string(body, PIN_HOLDER_MAX);
     out->until_ms = unpack_uint(body);
+    if (has_fifth) {
+        *only_extends = unpack_bool(body);
+    }
     if (!body_check(body, outcome)) {
         return false;
     }
-    is_valid = out->digest.algorithm != 0 && out->holder.size > 0 && !is_reserved(out->holder);
+    is_valid = out->digest.algorithm != 0 && out->holder.size > 0 && !pin_is_reserved(out->holder);
     for (size_t i = 0; i < out->holder.size; i++) {
         is_valid = is_valid && out->holder.data[i] > ' ' && out->holder.data[i] < 127;
     }
@@ -349,7 +371,14 @@ void command_pin_put(struct buffer *out, const struct command_id *id, struct byt
                      const struct pin *pin)
 {
     command_begin(out, COMMAND_PIN_PUT, id, actor);
-    pin_pack(out, pin);
+    pin_pack(out, pin, false);
+}
+
+void command_pin_extend(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct pin *pin)
+{
+    command_begin(out, COMMAND_PIN_PUT, id, actor);
+    pin_pack(out, pin, true);
 }
 
 void apply_pin_put(const struct command_context *context, struct unpacker *body,
@@ -357,9 +386,10 @@ void apply_pin_put(const struct command_context *context, struct unpacker *body,
 {
     struct manifest_record manifest;
     struct pin pin = {.until_ms = 0};
+    bool can_extend = catalog_level(context->txn) >= LEVEL_GUARANTEES, only_extends = false;
     enum error error;
 
-    if (!pin_unpack(body, &pin, outcome)) {
+    if (!pin_unpack(body, &pin, can_extend ? &only_extends : NULL, outcome)) {
         return;
     }
     error = catalog_manifest(context->txn, pin.repository, &pin.digest, &manifest);
@@ -368,7 +398,7 @@ void apply_pin_put(const struct command_context *context, struct unpacker *body,
                            BYTES_ARG(pin.repository));
     } else if (pin.until_ms != 0 && pin.until_ms <= context->time_ms) {
         (void)outcome_fail(outcome, ERROR_INVALID, "the lease would be over already");
-    } else {
+    } else if (!only_extends || ends_of(&pin) > catalog_pin_end(context->txn, &pin)) {
         pin.time_ms = context->time_ms;
         pin.actor = context->actor;
         audit_lease(context, &pin, &pin);
@@ -381,7 +411,7 @@ void command_pin_delete(struct buffer *out, const struct command_id *id, struct 
                         const struct pin *pin)
 {
     command_begin(out, COMMAND_PIN_DELETE, id, actor);
-    pin_pack(out, pin);
+    pin_pack(out, pin, false);
 }
 
 void apply_pin_delete(const struct command_context *context, struct unpacker *body,
@@ -389,7 +419,7 @@ void apply_pin_delete(const struct command_context *context, struct unpacker *bo
 {
     struct pin pin = {.until_ms = 0};
 
-    if (!pin_unpack(body, &pin, outcome)) {
+    if (!pin_unpack(body, &pin, NULL, outcome)) {
         return;
     }
     audit_lease(context, &pin, NULL);

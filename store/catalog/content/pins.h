@@ -32,6 +32,11 @@ struct pin_walk pin_walk_after(struct catalog_txn *txn, struct bytes repository,
                                const struct pin *after, uint64_t now_ms);
 bool pin_walk_next(struct pin_walk *walk, struct pin *out);
 void pin_walk_close(struct pin_walk *walk);
+/* The end of the pin with this repository, digest and holder, which may be past. UINT64_MAX: it has
+ * none; 0: there is no such pin. */
+uint64_t catalog_pin_end(struct catalog_txn *txn, const struct pin *pin);
+/* Does only the registry itself set pins with this holder? Others are leases. */
+bool pin_is_reserved(struct bytes holder);
 /* Read a record of TABLE_PINS; out borrows from it. */
 void pin_record_unpack(struct bytes key, struct bytes value, struct pin *out);
 
@@ -46,6 +51,9 @@ void catalog_keep_revision(const struct command_context *context, struct bytes r
 
 void command_pin_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                      const struct pin *pin);
+/* The same, but a lease that ends later stays as it is. Needs LEVEL_GUARANTEES. */
+void command_pin_extend(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct pin *pin);
 void command_pin_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct pin *pin);
 

@@ -1,0 +1,256 @@
+#include "cli/content/pods.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "cli/answers.h"
+
+#include <string.h>
+
+#define POD_VALUES_MAX 1000000u
+
+struct reader {
+    struct pods *out;
+    json_t *seen; /* Keys for out->images. */
+    /* The document without the elements of its "items", and the current one of those. */
+    struct buffer outer, item;
+    size_t depth;
+    bool is_in_string, is_escaped, is_in_items;
+};
+
+/* --- one pod ---------------------------------------------------------------------------------- */
+
+static enum error add_image(struct reader *reader, const json_t *pod, const char *image,
+                            const char *id, struct reason *why)
+{
+    const json_t *metadata = json_object_get(pod, "metadata");
+    char key[2 * POD_NAME_MAX + 2], name[320];
+
+    if (strlen(image) > POD_NAME_MAX || strlen(id) > POD_NAME_MAX) {
+        image = "(a name that is too long)";
+        id = "";
+    }
+    snprintf(key, sizeof key, "%s\n%s", image, id);
+    if (json_object_get(reader->seen, key) != NULL) {
+        return OK;
+    }
+    if (json_object_size(reader->seen) == POD_IMAGES_MAX) {
+        return fail(why, ERROR_TOO_LARGE,
+                    "more than %u different images: take one namespace at a time", POD_IMAGES_MAX);
+    }
+    snprintf(name, sizeof name, "%.63s/%.253s", cli_text_or(metadata, "namespace", "default"),
+             cli_text(metadata, "name"));
+    json_object_set_new_nocheck(reader->seen, key, json_true());
+    json_array_append_new(reader->out->images, json_pack("{s:s, s:s, s:o}", "image", image, "id",
+                                                         id, "pod", json_string_nocheck(name)));
+    return OK;
+}
+
+/* Statuses have an order of their own. The caller owns the ids, which are by name. */
+static json_t *ids_of_containers(const json_t *statuses)
+{
+    json_t *ids = json_object(), *status;
+    size_t i;
+
+    json_array_foreach(statuses, i, status)
+    {
+        json_object_set(ids, cli_text(status, "name"), json_object_get(status, "imageID"));
+    }
+    return ids;
+}
+
+/* Newer kubelets give the id of a volume's image with each mount. */
+static void add_ids_of_volumes(const json_t *statuses, json_t *ids)
+{
+    const json_t *status, *mount;
+    size_t i, k;
+
+    json_array_foreach(statuses, i, status)
+    {
+        json_array_foreach(json_object_get(status, "volumeMounts"), k, mount)
+        {
+            const json_t *image = json_object_get(json_object_get(mount, "volumeStatus"), "image");
+
+            json_object_set(ids, cli_text(mount, "name"), json_object_get(image, "imageRef"));
+        }
+    }
+}
+
+/* Init containers count after their end: the pod needs them again on its next node. */
+static enum error add_images(struct reader *reader, const json_t *pod, struct reason *why)
+{
+    static const char *const kinds[][2] = {{"containers", "containerStatuses"},
+                                           {"initContainers", "initContainerStatuses"},
+                                           {"ephemeralContainers", "ephemeralContainerStatuses"}};
+    const json_t *spec = json_object_get(pod, "spec"), *one;
+    json_t *volume_ids = json_object();
+    enum error error = OK;
+    size_t i;
+
+    for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
+        const json_t *statuses = json_object_get(json_object_get(pod, "status"), kinds[k][1]);
+        json_t *ids = ids_of_containers(statuses);
+
+        add_ids_of_volumes(statuses, volume_ids);
+        json_array_foreach(json_object_get(spec, kinds[k][0]), i, one)
+        {
+            error = error != OK ? error
+                                : add_image(reader, pod, cli_text(one, "image"),
+                                            cli_text(ids, cli_text(one, "name")), why);
+        }
+        json_decref(ids);
+    }
+    json_array_foreach(json_object_get(spec, "volumes"), i, one)
+    {
+        const char *image = json_member_string(json_object_get(one, "image"), "reference");
+
+        if (image != NULL && error == OK) {
+            error = add_image(reader, pod, image, cli_text(volume_ids, cli_text(one, "name")), why);
+        }
+    }
+    json_decref(volume_ids);
+    return error;
+}
+
+/* The elements of a PodList have no kind. */
+static enum error take_object(struct reader *reader, const json_t *object, struct reason *why)
+{
+    const char *phase = cli_text(json_object_get(object, "status"), "phase");
+
+    if (json_object_get(object, "items") != NULL) {
+        reader->out->is_partial |= cli_text(json_object_get(object, "metadata"), "continue")[0] !=
+                                   '\0';
+        return OK;
+    }
+    if (strcmp(cli_text_or(object, "kind", "Pod"), "Pod") != 0 ||
+        !json_is_array(json_object_get(json_object_get(object, "spec"), "containers"))) {
+        reader->out->n_others++;
+        return OK;
+    }
+    reader->out->n_pods++;
+    if (strcmp(phase, "Succeeded") == 0 || strcmp(phase, "Failed") == 0) {
+        reader->out->n_ended++;
+        return OK;
+    }
+    return add_images(reader, object, why);
+}
+
+/* --- cutting the text into objects ------------------------------------------------------------ */
+
+static enum error take_text(struct reader *reader, struct buffer *text, struct reason *why)
+{
+    json_t *object = NULL;
+    enum error error =
+        json_parse_foreign(buffer_view(text), POD_SIZE_MAX, POD_VALUES_MAX, &object, why);
+
+    error = error != OK ? error : take_object(reader, object, why);
+    json_decref(object);
+    buffer_clear(text);
+    return error;
+}
+
+static enum error refuse_text(struct reason *why)
+{
+    return fail(why, ERROR_INVALID, "this is not the JSON of `kubectl get pods -o json`");
+}
+
+/* A character between strings, other than white space. */
+static enum error take_structure(struct reader *reader, uint8_t byte, struct reason *why)
+{
+    bool is_between_items = reader->is_in_items && reader->depth == 2;
+    struct buffer *text;
+
+    if (is_between_items && byte == ',') {
+        return OK;
+    }
+    if (is_between_items && byte == ']') {
+        reader->is_in_items = false;
+    } else if ((is_between_items || reader->depth == 0) && byte != '{') {
+        return refuse_text(why);
+    }
+    text = reader->is_in_items ? &reader->item : &reader->outer;
+    buffer_append_byte(text, byte);
+    reader->is_in_string = byte == '"';
+    if (byte == '{' || byte == '[') {
+        reader->depth++;
+        reader->is_in_items |= reader->depth == 2 &&
+                               bytes_ends_with(buffer_view(text), BYTES_LITERAL("\"items\":["));
+    } else if ((byte == '}' || byte == ']') && --reader->depth == (reader->is_in_items ? 2 : 0)) {
+        return take_text(reader, text, why);
+    }
+    return OK;
+}
+
+/* All that matters is ASCII. Other characters become their numbers, so that no encoding, nor what a
+ * Windows console made of it, is a fault. Between documents they are byte-order marks. */
+static enum error take_unit(struct reader *reader, uint32_t unit, struct reason *why)
+{
+    struct buffer *text = reader->is_in_items ? &reader->item : &reader->outer;
+
+    if (text->size + sizeof "?ffffffff" > POD_SIZE_MAX) {
+        return fail(why, ERROR_TOO_LARGE, "an object has more than %zu MiB", POD_SIZE_MAX >> 20);
+    }
+    if (unit >= 0x80) {
+        if (reader->depth > 0) {
+            buffer_print(text, "?%x", (unsigned)unit);
+        }
+    } else if (reader->is_in_string) {
+        buffer_append_byte(text, (uint8_t)unit);
+        reader->is_in_string = reader->is_escaped || unit != '"';
+        reader->is_escaped = !reader->is_escaped && unit == '\\';
+    } else if (unit != ' ' && unit != '\n' && unit != '\r' && unit != '\t') {
+        return take_structure(reader, (uint8_t)unit, why);
+    }
+    return OK;
+}
+
+/* JSON begins with a byte-order mark or with ASCII, so its first four bytes show the encoding. */
+static size_t unit_width(const uint8_t start[4], bool *is_big_endian)
+{
+    *is_big_endian = start[0] == 0 || start[0] == 0xfe;
+    if ((start[0] == 0 && start[1] == 0) || (start[2] == 0 && start[3] == 0)) {
+        return 4;
+    }
+    return *is_big_endian || start[0] == 0xff || start[1] == 0 ? 2 : 1;
+}
+
+static enum error take_file(struct reader *reader, FILE *file, struct reason *why)
+{
+    uint8_t block[16384]; /* Only the last one is short, so none cuts a unit. */
+    size_t size = fread(block, 1, sizeof block, file);
+    bool is_big_endian = false;
+    size_t width = size >= 4 ? unit_width(block, &is_big_endian) : 1;
+    enum error error = OK;
+
+    while (size > 0 && error == OK) {
+        for (size_t at = 0; at + width <= size && error == OK; at += width) {
+            uint32_t unit = 0;
+
+            for (size_t i = 0; i < width; i++) {
+                unit = unit << 8 | block[at + (is_big_endian ? i : width - 1 - i)];
+            }
+            error = take_unit(reader, unit, why);
+        }
+        size = size == sizeof block ? fread(block, 1, sizeof block, file) : 0;
+    }
+    if (error == OK && ferror(file)) {
+        return fail(why, ERROR_IO, "it cannot be read: %m");
+    }
+    return error == OK && reader->depth > 0 ? fail(why, ERROR_INVALID, "it ends in the middle")
+                                            : error;
+}
+
+enum error pods_read(FILE *file, struct pods *out, struct reason *why)
+{
+    struct reader reader = {.out = out, .seen = json_object()};
+    enum error error;
+
+    *out = (struct pods){.images = json_array()};
+    buffer_init(&reader.outer, POD_SIZE_MAX);
+    buffer_init(&reader.item, POD_SIZE_MAX);
+    error = take_file(&reader, file, why);
+    buffer_release(&reader.outer);
+    buffer_release(&reader.item);
+    json_decref(reader.seen);
+    return error;
+}

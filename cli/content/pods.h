@@ -1,0 +1,32 @@
+#ifndef CLI_CONTENT_PODS_H
+#define CLI_CONTENT_PODS_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+/* Finds the images of pods in the JSON of Kubernetes: Lists, PodLists and Pods, one after the
+ * other, in UTF-8, UTF-16 or UTF-32. A large cluster's list has gigabytes, so only one pod is in
+ * memory at a time. */
+
+#define POD_SIZE_MAX   ((size_t)8 * 1024 * 1024) /* Without indentation. */
+#define POD_IMAGES_MAX 100000u                   /* Different pairs of name and id. */
+#define POD_NAME_MAX   1024u                     /* Of an image, and of its id. */
+
+struct pods {
+    /* A list of {"image", "id", "pod"} without repetitions. image: as in the pod's spec. id: the
+     * runtime's imageID; "" before the pull. pod: NAMESPACE/NAME of the first that has it. */
+    json_t *images;
+    size_t n_pods, n_ended; /* The images of pods that have ended are not listed. */
+    size_t n_others;        /* Objects of other kinds. */
+    bool is_partial;        /* A list is only one page of the API server's. */
+};
+
+/* ERROR_INVALID, ERROR_TOO_LARGE, ERROR_IO: *out has the pods before the fault. The caller releases
+ * out->images either way (json_decref). */
+enum error pods_read(FILE *file, struct pods *out, struct reason *why) MUST_USE;
+
+#endif
