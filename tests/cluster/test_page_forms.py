@@ -245,3 +245,7 @@ def test_a_rollback(shop, open_browser):
     assert answer.headers["Docker-Content-Digest"] == before
     page.go("#/image/prod/shop/mail:stable", "section", "Where it is, and was")
     assert "Runs in" not in page.text("main")  # It is only kept for rollbacks.
+    platform = answer.json()["manifests"][0]["digest"]  # As CRI-O may report it.
+    lease = {"repository": "prod/shop/mail", "digest": platform, "holder": "cluster/eu", "for": "1h"}
+    caisson.expect(shop.cluster.call(1, "/api/v1/leases", "PUT", lease), 200)
+    page.until("main", "cluster/eu")
