@@ -4753,6 +4753,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}
         you:
           type: object
           description: The actions that the caller may take; only while it is open

@@ -35,6 +35,7 @@ const struct command_row promotion_commands[] = {
     {COMMAND_TAGS_SWEEP, "tags.sweep", apply_tags_sweep, LEVEL_OPERATIONS},
     {COMMAND_HISTORY_CUT, "history.cut", apply_history_cut, LEVEL_GUARANTEES},
     {COMMAND_PROMOTION_AWAIT, "promotion.await", apply_promotion_await, LEVEL_GUARANTEES},
+    {COMMAND_STAGE_RECEIPT, "stage.receipt", apply_stage_receipt, LEVEL_GUARANTEES},
     /* These replace the rows of store/, which knows no votes. */
     {COMMAND_RETENTION_RULE_PUT, "keep-rule.put", apply_voted_rule_put, LEVEL_OPERATIONS},
     {COMMAND_RETENTION_RULE_DELETE, "keep-rule.delete", apply_voted_rule_delete, LEVEL_OPERATIONS},

@@ -15,6 +15,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/stage_receipts.h"
 #include "promotion/supersede.h"
 #include "promotion/view.h"
 #include "store/catalog/audit/trail.h"
@@ -113,6 +114,7 @@ static void commit(const struct command_context *context, struct promotion *prom
     FAILPOINT("promotion.before_save");
     promotion_save(context->txn, promotion);
     FAILPOINT("promotion.after_save");
+    stage_receipts_enter(context, promotion);
     promotion->gates = BYTES_NONE;
     free(gates);
     details = apply_plan_details(promotion);

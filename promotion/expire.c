@@ -10,6 +10,7 @@
 #include "base/pack.h"
 #include "promotion/protection.h"
 #include "promotion/record/apply.h"
+#include "promotion/stage_receipts.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
@@ -79,6 +80,7 @@ void apply_manifest_expire(const struct command_context *context, struct unpacke
         if (content_name_unpack(body, &name) && !is_protected(context, &name, by_ms) &&
             catalog_expire_manifest(context, name.repository, &name.digest, by_ms)) {
             audit_expired(context, name.repository, &name.digest);
+            stage_receipts_recheck(context, &name.digest);
             n_gone++;
         }
     }

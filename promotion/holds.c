@@ -12,6 +12,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/stage_receipts.h"
 #include "promotion/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -396,6 +397,9 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
                            "%d freezes and quarantines are in force: lift some first", HOLDS_MAX);
     } else {
         save_hold(context, &hold);
+        if (hold.blocks_pull) {
+            stage_receipts_recheck(context, &hold.digest);
+        }
     }
 }
 

@@ -91,6 +91,9 @@ static enum error check_target(struct import *import, struct reason *why)
                     BYTES_ARG(import->target), BYTES_ARG(virtual.name));
     }
     catalog_write_rule(import->context->txn, import->target, &rule);
+    if (write_rule_is_of_receipts(&rule, import->target, why)) {
+        return ERROR_INVALID;
+    }
     if (rule.mode != WRITE_PROMOTION_ONLY) {
         return fail(why, ERROR_INVALID,
                     "%.*s is in no promotion-only stage: import into it without --as-release",

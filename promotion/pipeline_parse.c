@@ -15,6 +15,7 @@
 #include "promotion/policy/stage_override.h"
 #include "promotion/policy/stage_tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/name.h"
 
 #include <stdio.h>
 
@@ -170,39 +171,37 @@ static enum error stage_write_mode(const json_t *value, struct stage *out, struc
     return OK;
 }
 
-static enum error stage_parse(const json_t *object, size_t number, const struct pipeline *pipeline,
+static enum error stage_receipts(const json_t *value, struct stage *out, struct reason *why)
+{
+    if (value == NULL) {
+        return OK;
+    }
+    if (!repository_name_is_valid(json_bytes(value))) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s: receipts must be the name of one repository, such as "
+                    "receipts/shop/prod",
+                    out->name);
+    }
+    if (!out->is_promotion_only) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s has receipts, but images can enter it without a promotion: set write "
+                    "to promotion-only",
+                    out->name);
+    }
+    out->receipts = json_bytes(value);
+    return OK;
+}
+
+/* All members but the name and the repositories. */
+static enum error stage_rules(const json_t *object, const struct pipeline *pipeline,
                               struct stage *out, struct reason *why)
 {
-    static const char *const allowed[] = {
-        "name", "repos",     "write", "from", "gates",         "rollback", "override",
-        "tags", "supersede", "auto",  "sync", "lateReferrers", NULL};
     const json_t *groups = json_object_get(pipeline->document, "groups");
-    const json_t *repos = json_object_get(object, "repos");
-    const char *name = json_string_value(json_object_get(object, "name"));
-    char place[128];
-    enum error error;
+    enum error error = stage_write_mode(json_object_get(object, "write"), out, why);
 
-    snprintf(place, sizeof place, "stage %zu", number + 1);
-    if (name == NULL || !pipeline_name_is_valid(bytes_of_string(name))) {
-        return fail(why, ERROR_INVALID, "%s needs a name of lower-case letters, digits and dashes",
-                    place);
+    if (error == OK) {
+        error = stage_receipts(json_object_get(object, "receipts"), out, why);
     }
-    *out = (struct stage){
-        .name = name, .trust = pipeline->trust_revision, .keep_revisions = KEEP_REVISIONS_DEFAULT};
-    snprintf(place, sizeof place, "stage %s", name);
-    error = document_check_members(object, place, allowed, NULL, why);
-    if (error != OK) {
-        return error;
-    }
-    if (!json_is_string(repos)) {
-        return fail(why, ERROR_INVALID, "stage %s: repos is missing", name);
-    }
-    error = repository_pattern_parse(json_bytes(repos), &out->repos, why);
-    if (error != OK) {
-        reason_prefix(why, "stage %s", name);
-        return error;
-    }
-    error = stage_write_mode(json_object_get(object, "write"), out, why);
     if (error == OK) {
         error = stage_gates(json_object_get(object, "gates"), pipeline, out, why);
     }
@@ -229,6 +228,42 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
     }
     return error != OK ? error
                        : stage_supersede_parse(json_object_get(object, "supersede"), out, why);
+}
+
+static enum error stage_parse(const json_t *object, size_t number, const struct pipeline *pipeline,
+                              struct stage *out, struct reason *why)
+{
+    static const char *const allowed[] = {
+        "name", "repos",     "write", "from", "gates",         "rollback", "override",
+        "tags", "supersede", "auto",  "sync", "lateReferrers", NULL};
+    static const char *const newer[] = {"receipts", NULL};
+    const json_t *repos = json_object_get(object, "repos");
+    const char *name = json_string_value(json_object_get(object, "name"));
+    char place[128];
+    enum error error;
+
+    snprintf(place, sizeof place, "stage %zu", number + 1);
+    if (name == NULL || !pipeline_name_is_valid(bytes_of_string(name))) {
+        return fail(why, ERROR_INVALID, "%s needs a name of lower-case letters, digits and dashes",
+                    place);
+    }
+    *out = (struct stage){
+        .name = name, .trust = pipeline->trust_revision, .keep_revisions = KEEP_REVISIONS_DEFAULT};
+    snprintf(place, sizeof place, "stage %s", name);
+    error = document_check_members(object, place, allowed,
+                                   pipeline->level >= LEVEL_GUARANTEES ? newer : NULL, why);
+    if (error != OK) {
+        return error;
+    }
+    if (!json_is_string(repos)) {
+        return fail(why, ERROR_INVALID, "stage %s: repos is missing", name);
+    }
+    error = repository_pattern_parse(json_bytes(repos), &out->repos, why);
+    if (error != OK) {
+        reason_prefix(why, "stage %s", name);
+        return error;
+    }
+    return stage_rules(object, pipeline, out, why);
 }
 
 static enum error resolve_from(struct pipeline *pipeline, const json_t *stages, struct reason *why)
@@ -309,7 +344,7 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
                         other->name, stage->name);
         }
     }
-    return OK;
+    return pipeline_check_receipts(pipeline, stage, why);
 }
 
 static enum error parse_groups(const json_t *groups, struct reason *why)

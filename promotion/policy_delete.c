@@ -13,6 +13,7 @@
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
+#include "promotion/stage_receipts.h"
 #include "promotion/view.h"
 #include "promotion/vote.h"
 #include "store/catalog/audit/trail.h"
@@ -160,6 +161,7 @@ static void carry_out(const struct command_context *context, const struct policy
     unpin_revisions(context, record->name);
     policy_change_drop(context->txn, record->name);
     pending_changes_drop(context->txn, record->name);
+    stage_receipts_configure(context, record->name, NULL);
     policy_remove(context->txn, record->name);
     audit_append(context, "policy.deleted", record->name, BYTES_NONE,
                  json_pack("{s:I, s:o}", "number", (json_int_t)record->number, "revision",

@@ -45,6 +45,17 @@ static enum error check_apart(const struct pipeline *pipeline, const struct pipe
     return OK;
 }
 
+static enum error check_receipts(const struct pipeline *pipeline, const struct pipeline *other,
+                                 struct reason *why)
+{
+    enum error error = OK;
+
+    for (size_t i = 0; i < pipeline->n_stages && error == OK; i++) {
+        error = pipeline_check_receipts(other, &pipeline->stages[i], why);
+    }
+    return error;
+}
+
 static enum error refuse_groups(const char *place, struct reason *why)
 {
     return fail(
@@ -118,6 +129,8 @@ enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline
         error = pipeline_parse(policy.document, policy.name, &other, why);
         if (error == OK) {
             error = check_apart(pipeline, other, why);
+            error = error != OK ? error : check_receipts(pipeline, other, why);
+            error = error != OK ? error : check_receipts(other, pipeline, why);
             pipeline_release(other);
         }
     }

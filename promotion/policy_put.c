@@ -15,6 +15,7 @@
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
 #include "promotion/retention_vote.h"
+#include "promotion/stage_receipts.h"
 #include "promotion/vote.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/audit/trail.h"
@@ -63,6 +64,7 @@ static void put_in_force(const struct putting *putting, const struct policy_chan
     digest_format(&putting->pipeline->revision, now);
     automatic_begin(context, putting->pipeline);
     number = policy_save(context, putting->pipeline);
+    stage_receipts_configure(context, putting->name, putting->pipeline);
     policy_change_drop(context->txn, putting->name);
     if (putting->pipeline->changes.min == 0) {
         pending_changes_drop(context->txn, putting->name);
@@ -158,6 +160,14 @@ static void put(const struct putting *putting)
     pipeline_release(in_force);
 }
 
+static enum error check_document(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                 struct reason *why)
+{
+    enum error error = policy_check(txn, pipeline, why);
+
+    return error != OK ? error : stage_receipts_check(txn, pipeline, why);
+}
+
 static void put_document(struct putting *putting, struct bytes document)
 {
     struct pipeline *pipeline = NULL;
@@ -166,7 +176,7 @@ static void put_document(struct putting *putting, struct bytes document)
                                          putting->name, &pipeline, &why);
 
     if (error == OK) {
-        error = policy_check(putting->context->txn, pipeline, &why);
+        error = check_document(putting->context->txn, pipeline, &why);
     }
     putting->pipeline = pipeline;
     if (error == OK) {
@@ -293,7 +303,7 @@ static void decide(struct putting *putting, struct policy_change *change, bool i
         error = pipeline_parse(change->document, putting->name, &pipeline, &why);
     }
     if (error == OK && is_approval) {
-        error = policy_check(putting->context->txn, pipeline, &why);
+        error = check_document(putting->context->txn, pipeline, &why);
     }
     putting->pipeline = pipeline;
     if (error != OK) {

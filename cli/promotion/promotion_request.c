@@ -11,6 +11,7 @@
 #include "cli/promotion/ids.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "promotion/stage_receipts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,6 +22,7 @@
 
 #define RETRY_MS    15000
 #define POLL_US     500000
+#define RECEIPTS_US 50000 /* They take moments. */
 #define KEY_HEX_MAX 33
 #define TWIN_MS     5000
 #define TWINS_MAX   100 /* Open promotions to compare a new one with. */
@@ -96,9 +98,20 @@ static json_t *promotion_of(const struct cli_reply *reply)
                                                           : NULL;
 }
 
-/* Poll until the promotion is closed or the time is up. *promotion is replaced by the latest
+static bool is_open(const json_t *promotion)
+{
+    return !cli_promotion_is_closed(promotion);
+}
+
+static bool lacks_receipts(const json_t *promotion)
+{
+    return json_is_true(json_object_get(promotion, "receipts_pending"));
+}
+
+/* Poll while goes_on() holds, until the time is up. *promotion is replaced by the latest
  * document. */
-static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
+static void wait_while(const struct cli_client *client, bool (*goes_on)(const json_t *promotion),
+                       uint64_t wait_ms, json_t **promotion)
 {
     const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
     uint64_t began_ms = clock_monotonic_ms();
@@ -107,14 +120,15 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
     if (!cli_is_id(cli_text(*promotion, "id"))) {
         return;
     }
-    while (!cli_promotion_is_closed(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
+    while (goes_on(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
         struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
-        const char *waits = CLI_PROMOTION_WAITS(*promotion);
+        const char *waits = lacks_receipts(*promotion) ? "its receipts"
+                                                       : CLI_PROMOTION_WAITS(*promotion);
         struct cli_reply reply;
 
         progress_wait(began_ms, "%.*s waits for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
-        usleep(POLL_US);
+        usleep(lacks_receipts(*promotion) ? RECEIPTS_US : POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
         if (!has_failed && reply.status == 200 && reply.body != NULL) {
             json_decref(*promotion);
@@ -123,6 +137,17 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
         cli_reply_release(&reply);
     }
     progress_wait_end();
+}
+
+/* A deployment that came before the receipts would be refused. */
+static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
+{
+    wait_while(client, is_open, wait_ms, promotion);
+    wait_while(client, lacks_receipts, STAGE_RECEIPTS_WAIT_MS, promotion);
+    if (lacks_receipts(*promotion)) {
+        cli_note("its receipts are not stored yet, so admission control still refuses its images: "
+                 "the leader's log says why");
+    }
 }
 
 /* A key that was used before returns the old promotion, whatever its state is now. */

@@ -287,13 +287,16 @@ static enum error add_chosen(struct walk *walk, const struct export_choice *choi
 static enum error add_all_tags(struct walk *walk, const struct export_choice *choice,
                                struct reason *why)
 {
+    bool has_tags = walk->tags.n > 0, has_images = false;
     enum error error = OK;
-    bool has_tags = false;
 
+    for (size_t i = 0; i < walk->tags.n; i++) {
+        has_images = has_images || !attachment_tag_is(bytes_of_string(walk->tags.items[i]));
+    }
     for (size_t i = 0; i < walk->tags.n && error == OK; i++) {
-        /* Attachments are added together with their images. */
-        if (!attachment_tag_is(bytes_of_string(walk->tags.items[i]))) {
-            has_tags = true;
+        /* Attachments are added together with their images, unless these are elsewhere, as for the
+         * receipts of a stage. */
+        if (!has_images || !attachment_tag_is(bytes_of_string(walk->tags.items[i]))) {
             error = add_chosen(walk, choice, walk->tags.items[i], why);
         }
     }

@@ -117,8 +117,14 @@ static void explain_stage(const struct decision *decision, struct buffer *becaus
                           struct buffer *way_out)
 {
     struct write_rule rule;
+    struct reason why;
 
     catalog_write_rule(decision->view->txn, decision->repository, &rule);
+    if (write_rule_is_of_receipts(&rule, decision->repository, &why)) {
+        buffer_append_string(because, why.text);
+        buffer_print(way_out, "push to a repository of your own");
+        return;
+    }
     if (rule.mode == WRITE_REMOTE) {
         buffer_print(because, BYTES_FMT " only has images that a remote gets from another registry",
                      BYTES_ARG(decision->repository));

@@ -13,6 +13,7 @@
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/attachments.h"
+#include "node/promoter/receipter.h"
 #include "node/promoter/remote_watch.h"
 #include "node/promoter/verify.h"
 #include "node/promoter/webhooks.h"
@@ -55,7 +56,7 @@
  * which posts the task "changed" once, and again only after a turn has cleared the flag.
  *
  * A stop lets the proposal and the verification under way end, then closes the timer, the webhooks,
- * the attachments and the watch over remotes, and frees the promoter. */
+ * the attachments, the receipter and the watch over remotes, and frees the promoter. */
 
 #define TURN_MAX 16 /* Evaluations, commits and automatic changes of one turn, each. */
 /* Nothing announces that this node has become the leader, so the status is polled this often. */
@@ -73,6 +74,7 @@ struct promoter {
     struct automatic_watch *automatic;
     struct webhooks *webhooks;
     struct attachments *attachments;
+    struct receipter *receipter;
     struct remote_watch *remotes;
     /* Sent by the control thread at the first change since the last turn started: there may be
      * thousands of entries a second, and each message costs the worker a turn of its loop. */
@@ -109,11 +111,18 @@ static void remotes_closed_cb(void *data)
     free(promoter);
 }
 
-static void attachments_closed_cb(void *data)
+static void receipter_closed_cb(void *data)
 {
     struct promoter *promoter = data;
 
     remote_watch_close(promoter->remotes, remotes_closed_cb, promoter);
+}
+
+static void attachments_closed_cb(void *data)
+{
+    struct promoter *promoter = data;
+
+    receipter_close(promoter->receipter, receipter_closed_cb, promoter);
 }
 
 static void webhooks_closed_cb(void *data)
@@ -335,6 +344,7 @@ static void turn(struct promoter *promoter)
     for (i = 0; i < turn.n_unverified; i++) {
         enqueue(promoter, unverified[i]);
     }
+    receipter_wake(promoter->receipter);
     verify_next(promoter);
     propose_next(promoter);
 }
@@ -402,6 +412,7 @@ struct promoter *promoter_start(struct worker *worker)
     promoter->automatic = automatic_watch_open(worker->catalog);
     promoter->webhooks = webhooks_open(worker);
     promoter->attachments = attachments_open(worker);
+    promoter->receipter = receipter_open(worker);
     promoter->remotes = remote_watch_open(worker);
     promoter->changed.run = changed_cb;
     periodic_init(&promoter->job, &worker->loop, tick, NULL);

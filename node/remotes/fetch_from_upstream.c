@@ -30,6 +30,7 @@
 #include "node/remotes/stale.h"
 #include "node/remotes/tag_answer.h"
 #include "node/remotes/upstream/upstream.h"
+#include "promotion/record/attachment.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/cached/cached.h"
 #include "store/catalog/catalog_read.h"
@@ -115,21 +116,21 @@ static void answer_unknown(struct upstream_fetch *fetch)
     fetch_fail(fetch, error, &why, 0, UNKNOWN_MS);
 }
 
-/* The tag stays for a while, so that a deletion elsewhere does not immediately stop anybody. */
+/* The tag stays for a while, so that a deletion elsewhere stops nobody, unless it is meant to. */
 static void tag_is_gone(struct upstream_fetch *fetch, struct remote_answer *cached)
 {
     const struct lookup *lookup = fetch->lookup;
     struct remotes *remotes = lookup->remotes;
-    uint64_t now_ms = agreed_time_ms(remotes->home), since_ms;
+    struct bytes in = bytes_of_string(lookup->repository), tag = bytes_of_string(lookup->reference);
+    uint64_t now_ms = agreed_time_ms(remotes->home), since_ms, kept_ms;
     char since[CLOCK_TEXT_MAX];
     struct catalog_txn txn;
 
     catalog_read(remotes->home->catalog, &txn);
-    since_ms = catalog_tag_gone(&txn, bytes_of_string(lookup->repository),
-                                bytes_of_string(lookup->reference));
+    kept_ms = attachment_is_receipt(&txn, in, tag) ? 0 : fetch->gone_ms;
+    since_ms = catalog_tag_gone(&txn, in, tag);
     catalog_read_end(&txn);
-    if (fetch->gone_ms == 0 ||
-        (since_ms > 0 && now_ms > since_ms && now_ms - since_ms >= fetch->gone_ms)) {
+    if (kept_ms == 0 || (since_ms > 0 && now_ms > since_ms && now_ms - since_ms >= kept_ms)) {
         record_gone(remotes, lookup->repository, lookup->reference, 0);
         remote_answer_release(cached);
         answer_unknown(fetch);

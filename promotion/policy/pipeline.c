@@ -36,6 +36,25 @@ void pipeline_stage_names(const struct pipeline *pipeline, char *text, size_t si
     }
 }
 
+enum error pipeline_check_receipts(const struct pipeline *pipeline, const struct stage *stage,
+                                   struct reason *why)
+{
+    struct bytes name = stage->receipts, capture;
+
+    for (size_t i = 0; i < pipeline->n_stages && name.size > 0; i++) {
+        const struct stage *other = &pipeline->stages[i];
+
+        if (repository_pattern_match(&other->repos, name, &capture) ||
+            (other != stage && bytes_equal(other->receipts, name))) {
+            return fail(why, ERROR_INVALID,
+                        "stage %s: receipts need a repository of their own, but " BYTES_FMT
+                        " also belongs to stage %s of pipeline %s",
+                        stage->name, BYTES_ARG(name), other->name, pipeline->name);
+        }
+    }
+    return OK;
+}
+
 void pipeline_write(const struct pipeline *pipeline, struct buffer *out)
 {
     json_write(out, pipeline->document);

@@ -59,6 +59,7 @@ struct stage {
     const char *name;
     struct digest trust; /* The pipeline's trust_revision. */
     struct repository_pattern repos;
+    struct bytes receipts; /* A repository (promotion/stage_receipts.h); empty: none. */
     bool is_promotion_only;
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
     const struct stage *from; /* NULL: images enter the pipeline here. */
@@ -111,6 +112,11 @@ void pipeline_write(const struct pipeline *pipeline, struct buffer *out);
 const char *pipeline_offset_time(const struct pipeline *pipeline);
 
 const struct stage *pipeline_stage(const struct pipeline *pipeline, struct bytes name);
+
+/* ERROR_INVALID: the repository for the stage's receipts belongs to a stage of the pipeline, or has
+ * the receipts of another. */
+enum error pipeline_check_receipts(const struct pipeline *pipeline, const struct stage *stage,
+                                   struct reason *why) MUST_USE;
 
 /* "a, b, c": the stages' names, for sentences. */
 void pipeline_stage_names(const struct pipeline *pipeline, char *text, size_t size);

@@ -80,19 +80,23 @@ bool policy_next(struct table_cursor *cursor, struct policy_record *out)
 
 static void set_rules(struct catalog_txn *txn, const struct pipeline *pipeline)
 {
-    struct bytes patterns[STAGES_MAX], stages[STAGES_MAX];
-    enum write_mode modes[STAGES_MAX];
-    size_t i;
+    struct bytes patterns[2 * STAGES_MAX], stages[2 * STAGES_MAX];
+    enum write_mode modes[2 * STAGES_MAX];
+    size_t n = pipeline->n_stages;
 
-    for (i = 0; i < pipeline->n_stages; i++) {
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
         patterns[i] = pipeline->stages[i].repos.text;
         stages[i] = bytes_of_string(pipeline->stages[i].name);
         modes[i] = pipeline->stages[i].is_promotion_only ? WRITE_PROMOTION_ONLY
                    : pipeline->stages[i].is_remote       ? WRITE_REMOTE
                                                          : WRITE_OPEN;
+        if (pipeline->stages[i].receipts.size > 0) {
+            patterns[n] = pipeline->stages[i].receipts;
+            stages[n] = BYTES_LITERAL("");
+            modes[n++] = WRITE_PROMOTION_ONLY;
+        }
     }
-    catalog_set_rules(txn, bytes_of_string(pipeline->name), patterns, stages, modes,
-                      pipeline->n_stages);
+    catalog_set_rules(txn, bytes_of_string(pipeline->name), patterns, stages, modes, n);
 }
 
 uint64_t policy_save(const struct command_context *context, const struct pipeline *pipeline)

@@ -39,6 +39,8 @@ void apply_candidate_put(const struct command_context *context, struct unpacker 
                          struct outcome *outcome);
 void apply_stage_import(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome);
+void apply_stage_receipt(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome);
 void apply_tags_sweep(const struct command_context *context, struct unpacker *body,
                       struct outcome *outcome);
 void apply_history_cut(const struct command_context *context, struct unpacker *body,

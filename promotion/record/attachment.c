@@ -41,6 +41,15 @@ bool attachment_subject(struct bytes tag, struct digest *subject)
     return digest_parse(bytes_of_string(text), subject) == OK;
 }
 
+bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
+{
+    struct manifest_record image;
+    struct digest subject;
+
+    return bytes_ends_with(tag, BYTES_LITERAL(".att")) && attachment_subject(tag, &subject) &&
+           catalog_manifest(txn, repository, &subject, &image) != OK;
+}
+
 struct entry {
     struct digest digest;
     uint64_t note;

@@ -14,6 +14,7 @@ struct catalog_txn;
 struct manifest_record;
 
 #define ATTACHMENT_TAGS     4
+#define ATTACHMENT_TAG_ATT  1 /* The number of ".att". */
 #define ATTACHMENT_TAG_SIZE (DIGEST_HEX_MAX + 16)
 /* The tags for a digest, by number: "sha256-<hex>" (an index of referrers), then with ".att",
  * ".sbom" and ".sig". */
@@ -21,6 +22,9 @@ void attachment_tag(const struct digest *subject, size_t number, char name[ATTAC
 /* The digest that a tag of the tag schemes stands for. False for other tags, and for those of a
  * SHA-512, which hold only a part of it. */
 bool attachment_subject(struct bytes tag, struct digest *subject);
+/* Is it the tag of an attestation whose image is not in the repository, as with the receipts of a
+ * stage? */
+bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag);
 
 enum attachment_step {
     ATTACHMENT_SET,      /* Absent in the target, or the source has all of it and more. */

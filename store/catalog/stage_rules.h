@@ -15,6 +15,8 @@ enum write_mode {
     WRITE_REMOTE, /* From LEVEL_REMOTES on; in a pipeline: a stage that a remote fills. */
 };
 
+/* The repository for the receipts of a stage is promotion-only too, but its stage is empty: it is
+ * in none. */
 struct stage_rule {
     struct bytes pipeline, stage;
     struct bytes pattern; /* A glob of repositories. */

@@ -8,17 +8,27 @@ import caisson
 import manual
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import conda_tool  # noqa: E402
 import go_tool  # noqa: E402
 import pip_tool  # noqa: E402
 
 PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages() if manual.steps_of(page).exists()]
 FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
+# Steps find these programs in the variables of their names.
+PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO}
 
 
 @pytest.mark.parametrize("page", [pytest.param(page, marks=() if page in FIRST_STEPS else pytest.mark.long)
                                   for page in PAGES])
 def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
-    if "tests/cluster/ci.sh" in manual.steps_of(caisson.ROOT / page).read_text():
+    steps = manual.steps_of(caisson.ROOT / page).read_text()
+    try:
+        for name, tool in PROGRAMS.items():
+            if f"${name}" in steps:
+                monkeypatch.setenv(name, str(conda_tool.install(*tool)))
+    except conda_tool.CannotRun as why:
+        pytest.skip(str(why))
+    if "tests/cluster/ci.sh" in steps:
         try:  # For jobs.py.
             monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
         except pip_tool.CannotRun as why:

@@ -10,6 +10,8 @@ import subprocess
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "build" / "tools"
 HELM = ("kubernetes-helm", "4.2.0", "helm")
 COSIGN = ("cosign", "3.0.4", "cosign")
+COSIGN_2 = ("cosign", "2.6.0", "cosign")
+KYVERNO = ("kyverno-cli", "1.17.1", "kyverno")
 
 
 class CannotRun(Exception):
@@ -41,7 +43,7 @@ def install(package, version, program):
 
 
 if __name__ == "__main__":
-    for tool in (HELM, COSIGN):
+    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO):
         try:
             print(install(*tool))
         except CannotRun as why:

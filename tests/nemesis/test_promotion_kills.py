@@ -32,6 +32,7 @@ def new_pipeline(cluster, name):
     answer = cluster.call(1, f"{API}/pipelines/{name}", "PUT", json.dumps({"stages": [
         {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
         {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev",
+         "receipts": f"receipts/{name}",
          "gates": [{"id": "soak", "type": "soak", "min": "1s"}]}]}).encode(),
                           {"Content-Type": "application/json"})
     assert answer.status == 200, answer
@@ -86,6 +87,9 @@ def test_the_leader_dies_at_every_moment_of_a_promotion(nodes):
         receipt = cluster.call(2, f"{API}/promotions/{promotion['id']}/receipt")
         assert receipt.status == 200, receipt
     assert len(before[1]) == len(MOMENTS)
+    wanted = sorted(one["items"][0]["digest"].replace(":", "-") + ".att" for one in made.values())
+    caisson.wait_until(lambda: cluster.call(2, f"/v2/receipts/{name}/tags/list").json().get("tags") == wanted, 60,
+                       "each image has the receipt of its stage")
 
     # The numbers of what was refused meanwhile, keys, tags: all of it comes with a snapshot.
     fresh = next(node for node in cluster.all() if node != cluster.leader())

@@ -278,6 +278,8 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     repair_metrics(view, out);
     collection_metrics(view, out);
     history_metrics(view, out);
+    metric(out, "caisson_receipts_pending", "gauge",
+           "Images that wait for the receipts of their stage.", view->receipts_pending);
     metric(out, "caisson_can_lose_a_node", "gauge", "1 when any one node may go now.",
            view->can_lose_a_node);
     metric(out, "caisson_disk_free_bytes", "gauge", "Free bytes where blobs are kept.",

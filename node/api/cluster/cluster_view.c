@@ -16,6 +16,7 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "promotion/cut.h"
+#include "promotion/record/receipted.h"
 #include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
@@ -368,6 +369,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     for (size_t i = 0; i < HISTORY_PARTS; i++) {
         view->history_records[i] = history_count(&txn, (enum history_part)i);
     }
+    view->receipts_pending = receipted_count_waiting(&txn);
     view->last_event = event_log_last(&txn);
     view->collection.backup_ms = catalog_last_backup(&txn);
     view->collection.is_held_up = catalog_backups_until(&txn, agreed_time_ms(worker)) > 0;

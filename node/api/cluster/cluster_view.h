@@ -71,6 +71,7 @@ struct cluster_view {
     struct repair_status repair;       /* Of this node; zeros in a program without repair. */
     struct collector_status collector; /* Of this node. */
     uint64_t history_records[HISTORY_PARTS];
+    uint64_t receipts_pending; /* Images that wait for the receipts of their stage. */
     uint64_t last_event;
     struct collection_view collection;
     struct sweep_status sweep;

@@ -184,6 +184,7 @@ static const struct form_field stage[] = {
      .words = "supersede-pending fail"},
     {"late_referrers", FORM_TEXT, "For later attachments", .words = "reevaluate include",
      .api = "lateReferrers"},
+    {"receipts", FORM_TEXT, "The repository for signed proofs that images entered it"},
     {"tags", FORM_OBJECT, "Its versions and channels", tags},
     {"gates", FORM_OBJECTS, "What an image must meet", form_gate_fields},
     {"rollback", FORM_OBJECT, "The gates of rollbacks", some_gates},

@@ -11,6 +11,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
+#include "promotion/stage_receipts.h"
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 
@@ -270,6 +271,9 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
 
     if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
         add_for_caller(exchange, txn, promotion, evaluation, document);
+    }
+    if (stage_receipts_are_pending(txn, promotion->id)) {
+        json_object_set_new(document, "receipts_pending", json_true());
     }
     hidden_find(&hidden, exchange, txn, promotion);
     exchange_view_access(exchange, txn, &access);

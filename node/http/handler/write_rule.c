@@ -81,7 +81,7 @@ bool write_rule_allows(struct exchange *exchange)
     struct access_view view;
     struct write_rule rule;
     struct catalog_txn txn;
-    bool is_open, is_remote = false;
+    bool is_open, is_remote = false, has_receipts = false;
     struct reason why;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
@@ -96,10 +96,13 @@ bool write_rule_allows(struct exchange *exchange)
                    " and takes only promotions: push to the pipeline's first stage, then run "
                    "\"caisson promote\"",
                    BYTES_ARG(repository), BYTES_ARG(rule.stage), BYTES_ARG(rule.pipeline));
+        has_receipts = write_rule_is_of_receipts(&rule, repository, &why);
     }
     catalog_read_end(&txn);
     if (is_remote) {
         refuse_for_remote(exchange, repository);
+    } else if (has_receipts) {
+        exchange_fail(exchange, ERROR_DENIED, &why);
     } else if (!is_open) {
         write_rule_refuse(exchange, why.text);
     }

@@ -133,10 +133,26 @@ static void choose_newest(const struct mirror_settings *settings, const json_t *
 
 /* --- the choice of tags ----------------------------------------------------------------------- */
 
+static bool has_only_attachments(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!tag_is_valid(item_at(list, i)) || !attachment_tag_is(item_at(list, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void choose_tags(const struct mirror_settings *settings, const json_t *list, struct tag_choice *out)
 {
     out->n = 0;
     out->is_cut = false;
+    if (has_only_attachments(list)) {
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            take(out, item_at(list, i));
+        }
+        return;
+    }
     if (settings->newest > 0) {
         choose_newest(settings, list, out);
         return;
@@ -157,6 +173,12 @@ enum error choice_check(const struct mirror_settings *settings, struct bytes rep
 {
     size_t n_matching = 0;
 
+    if (choice->is_cut && has_only_attachments(list)) {
+        return fail(why, ERROR_TOO_LARGE,
+                    "only %u of its %zu attachments are mirrored: the others come with their first "
+                    "pull",
+                    MIRROR_TAGS_MAX, json_array_size(list));
+    }
     if (choice->is_cut) {
         return fail(why, ERROR_TOO_LARGE, "more than %u match: say which in `tags`",
                     MIRROR_TAGS_MAX);

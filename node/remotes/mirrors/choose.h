@@ -22,8 +22,9 @@ struct tag_choice {
     bool is_cut; /* There are more than MIRROR_TAGS_MAX. */
 };
 /* list: an array of names. With settings->newest, the highest releases come first. With that or
- * settings->from, tags that are not versions are left out. Attachments of the tag schemes are never
- * chosen: they come with their images. */
+ * settings->from, tags that are not versions are left out. Attachments of the tag schemes come
+ * with their images; if there are only such tags, as for the receipts of a stage, all are chosen.
+ */
 void choose_tags(const struct mirror_settings *settings, const json_t *list,
                  struct tag_choice *out);
 /* Fails if the choice is cut, or is empty in a repository that is named itself. Among those that a

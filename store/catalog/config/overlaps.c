@@ -132,7 +132,14 @@ static bool check_visit(void *data, const struct overlap *overlap)
     struct bytes value;
 
     checking->has_overlaps = true;
-    if (!undo_get_original(&txn->catalog->undo, txn, overlap->table, overlap->name, &value)) {
+    if (rule->stage.size == 0) { /* No overlap with receipts is old. */
+        (void)outcome_fail(checking->outcome, ERROR_CONFLICT,
+                           "the %s " BYTES_FMT " and receipts of pipeline " BYTES_FMT
+                           " would share the name " BYTES_FMT ": choose another for one of them",
+                           overlap->kind, BYTES_ARG(overlap->name), BYTES_ARG(rule->pipeline),
+                           BYTES_ARG(rule->pattern));
+    } else if (!undo_get_original(&txn->catalog->undo, txn, overlap->table, overlap->name,
+                                  &value)) {
         (void)outcome_fail(checking->outcome, ERROR_CONFLICT,
                            "the %s " BYTES_FMT " would answer for names of stage " BYTES_FMT
                            " of pipeline " BYTES_FMT " (" BYTES_FMT

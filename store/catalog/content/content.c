@@ -94,6 +94,10 @@ bool repository_check_open(struct catalog_txn *txn, struct bytes repository,
                            BYTES_ARG(repository));
         return false;
     }
+    if (write_rule_is_of_receipts(&rule, repository, &outcome->why)) {
+        outcome->error = ERROR_DENIED;
+        return false;
+    }
     (void)outcome_fail(outcome, ERROR_PROMOTION_ONLY,
                        "repository " BYTES_FMT " takes only promotions of pipeline " BYTES_FMT
                        " (stage " BYTES_FMT "): use 'caisson promote ... --to " BYTES_FMT "'",

@@ -43,6 +43,19 @@ void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct
     }
 }
 
+bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repository,
+                               struct reason *why)
+{
+    if (rule->mode != WRITE_PROMOTION_ONLY || rule->stage.size > 0) {
+        return false;
+    }
+    (void)fail(why, ERROR_DENIED,
+               "repository " BYTES_FMT " has receipts of pipeline " BYTES_FMT
+               ", which only the cluster writes",
+               BYTES_ARG(repository), BYTES_ARG(rule->pipeline));
+    return true;
+}
+
 bool catalog_same_stage(struct catalog_txn *txn, struct bytes a, struct bytes b)
 {
     struct write_rule of_a, of_b;

@@ -2,6 +2,7 @@
 #define STORE_CATALOG_CONTENT_RULES_H
 
 #include "base/bytes.h"
+#include "base/error.h"
 #include "store/catalog/stage_rules.h"
 
 struct catalog_txn;
@@ -17,6 +18,10 @@ struct write_rule {
 };
 
 void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct write_rule *out);
+/* Does the repository hold the receipts of a stage? Then the sentence tells why nobody can write to
+ * it. */
+bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repository,
+                               struct reason *why);
 /* Are both names in one stage, or both in none? */
 bool catalog_same_stage(struct catalog_txn *txn, struct bytes a, struct bytes b);
 

@@ -1,0 +1,164 @@
+"""The receipts of a stage: who writes them, when they go, and that they reach other sites. The steps of
+docs/use/admission.md have cosign and Kyverno verify them."""
+import base64
+import contextlib
+import json
+import uuid
+
+import pytest
+
+import caisson
+import command
+from caisson import wait_until
+from test_backup import Restored, wait_announced
+from test_mirror_schedule import Mirror
+from test_promotion import stages
+
+INDEX = "application/vnd.oci.image.index.v1+json"
+
+
+class Shop:
+    """A pipeline whose stage test has receipts, and an image of two platforms in dev."""
+
+    def __init__(self, cluster):
+        self.cluster, self.name = cluster, "p" + uuid.uuid4().hex[:8]
+        self.receipts = f"{self.name}/receipts"
+        wait_announced(cluster)
+        assert self.put(self.receipts).status == 200
+        parts = [{"mediaType": caisson.MANIFEST, "size": len(cluster.image(self.name + platform)[2]),
+                  "digest": cluster.push_image(1, f"dev/{self.name}/web", platform, self.name + platform),
+                  "platform": {"os": "linux", "architecture": platform}} for platform in ("amd64", "arm64")]
+        index = json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": parts}).encode()
+        assert cluster.put_manifest(1, f"dev/{self.name}/web", "1.0", index, INDEX).status == 201
+        self.digests = [caisson.digest_of(index)] + [part["digest"] for part in parts]
+        self.wanted = sorted(map(tag_of, self.digests))
+
+    def put(self, receipts):
+        document = stages(self.name, [])
+        document["stages"][1]["receipts"] = receipts
+        return self.cluster.call(1, f"/api/v1/pipelines/{self.name}", "PUT", document)
+
+    def run(self, *arguments, **more):
+        return command.run(self.cluster, *arguments, node=1, **more)
+
+    def promote(self):
+        return self.run("promote", f"dev/{self.name}/web:1.0", "--wait", "50s")
+
+    def tags(self, cluster=None, prefix=""):
+        answer = (cluster or self.cluster).call(1, f"/v2/{prefix}{self.receipts}/tags/list")
+        return answer.json()["tags"] if answer.status == 200 else []
+
+    def wait_for(self, tags):
+        wait_until(lambda: self.tags() == tags, 60, f"the receipts {tags}")
+
+    def envelopes(self, cluster=None, prefix="", node=1):
+        def get(path):
+            answer = (cluster or self.cluster).call(node, f"/v2/{prefix}{self.receipts}/{path}")
+            assert answer.status == 200, answer
+            return answer.json()
+        manifests = [get(f"manifests/{tag_of(digest)}") for digest in self.digests]
+        assert get(f"blobs/{manifests[0]['config']['digest']}") == {}
+        return [get(f"blobs/{manifest['layers'][0]['digest']}") for manifest in manifests]
+
+
+def tag_of(digest):
+    return digest.replace(":", "-") + ".att"
+
+
+def pending(cluster):
+    return int(cluster.call(1, "/metrics").body.decode().split("\ncaisson_receipts_pending ")[1].split()[0])
+
+
+@pytest.fixture(name="shop")
+def _shop(cluster):
+    shop = Shop(cluster)
+    yield shop
+    shop.run("pipeline", "delete", shop.name, "--yes")
+    shop.wait_for([])
+
+
+def test_each_platform_has_one_until_a_quarantine(cluster, shop):
+    assert "not stored yet" in shop.promote() or shop.tags() == shop.wanted
+    shop.wait_for(shop.wanted)
+    envelopes = shop.envelopes(node=3)
+    for digest, envelope in zip(shop.digests, envelopes):
+        statement = json.loads(base64.b64decode(envelope["payload"]))
+        assert statement["predicateType"] == f"urn:caisson:stage:v1:{shop.name}:test"
+        assert statement["subject"] == [{"name": f"test/{shop.name}/web", "digest": {"sha256": digest[7:]}}]
+        assert statement["predicate"]["image"] == shop.digests[0] and "admin" not in json.dumps(statement)
+    assert f"receipts: {shop.receipts}" in shop.run("pipeline", "show", shop.name, "-o", "yaml")
+
+    shop.run("image", "quarantine", shop.digests[1], "--block-pull", "--reason", "a backdoor")
+    assert shop.tags() == []
+    shop.run("image", "unquarantine", shop.digests[1])
+    shop.wait_for(shop.wanted)
+    assert shop.envelopes() == envelopes
+
+    layer = caisson.digest_of(cluster.image(shop.name + "arm64")[1])
+    shop.run("image", "quarantine", layer, "--block-pull", "--reason", "a backdoor")
+    shop.wait_for([])
+    shop.run("image", "unquarantine", layer)
+    shop.wait_for(shop.wanted)
+
+
+def test_only_the_cluster_writes_them(cluster, shop):
+    for path, method, body in (
+            ("imports", "POST", {"from": f"dev/{shop.name}/web", "repository": shop.receipts}),
+            (f"remotes/{shop.name}", "PUT", {"upstream": "http://127.0.0.1:9"})):
+        answer = cluster.call(2, f"/api/v1/{path}", method, body)
+        assert answer.status in (400, 409) and "receipts of pipeline" in answer.error()[1], answer
+    shop.promote()
+    shop.wait_for(shop.wanted)
+    for method, path in (("POST", "blobs/uploads/"), ("DELETE", f"manifests/{shop.wanted[0]}")):
+        answer = cluster.call(2, f"/v2/{shop.receipts}/{path}", method)
+        assert answer.status == 403 and "only the cluster writes" in answer.error()[1], answer
+    assert "only the cluster" in shop.run("repository", "delete", shop.receipts, "--yes", code=2)
+    assert "only the cluster" in shop.run("repository", "rename", shop.receipts, shop.name, "--yes", code=2)
+    assert shop.tags() == shop.wanted
+
+
+def test_those_that_cannot_be_stored_are_told_of(cluster, shop):
+    shop.run("quota", "create", shop.receipts, "--tags", "1")
+    try:
+        assert "its receipts are not stored yet" in shop.promote()
+        assert pending(cluster) == 1
+    finally:
+        shop.run("quota", "delete", shop.receipts, "--yes")
+    shop.wait_for(shop.wanted)
+    assert pending(cluster) == 0
+
+
+def test_exports_backups_and_mirrors_carry_them(fresh_cluster, run, tmp_path):
+    shop = Shop(fresh_cluster(nodes=1))
+    second = fresh_cluster(nodes=1, extra=f"remote_networks: [127.0.0.1]\nremote_credentials: {tmp_path}\n")
+    shop.promote()
+    shop.wait_for(shop.wanted)
+    envelopes = shop.envelopes()
+
+    shop.run("image", "export", "test/**", f"{shop.name}/**", "--platform", "linux/amd64",
+             "--to", tmp_path / "bundle.tar")
+    (tmp_path / "key").write_text(shop.run("signing-key", "show"))
+    done = run("image", "import", tmp_path / "bundle.tar", "--trust", tmp_path / "key",
+               env=command.environment(second, node=1))
+    assert done.returncode == 0 and shop.envelopes(second) == envelopes, done
+
+    shop.run("backup", "create", "--to", tmp_path / "backup")
+    with contextlib.closing(Restored(run, tmp_path / "backup", tmp_path / "restored")) as restored:
+        restored.serve()
+        restored.admin = shop.cluster.admin
+        assert shop.envelopes(restored) == envelopes
+
+    (tmp_path / "first").write_text(":".join(shop.cluster.admin))
+    (tmp_path / "first").chmod(0o600)
+    wait_announced(second)
+    mirror = Mirror(second, follow=shop.cluster.url(1), credentials="first", repositories=[f"{shop.name}/**"],
+                    tags={"newest": 1})
+    wait_until(lambda: any(look["tags"] == 3 and look["complete"] for look in mirror.api("/status").json()["looks"]),
+               60, "the mirror has them")
+    command.run(second, "remote", "update", mirror.name, "--fresh", "1s", node=1)
+    shop.cluster.kill(1)
+    assert shop.envelopes(second, f"{mirror.name}/") == envelopes
+    shop.cluster.start()
+    shop.run("image", "quarantine", shop.digests[0], "--block-pull", "--reason", "a backdoor")
+    path = f"/v2/{mirror.name}/{shop.receipts}/manifests/{tag_of(shop.digests[0])}"
+    wait_until(lambda: second.call(1, path).status == 404, 60, "the second site withdraws it, too")
