@@ -167,6 +167,9 @@ static const struct answer_form forms[] = {
     LIST("virtuals", "virtuals"),
     ONE("virtuals/*", "members"),
     ONE("virtuals/*/explain", "because"),
+    LIST("webhooks", "webhooks"),
+    ONE("webhooks/*", "state"),
+    {"POST", "/api/v1/webhooks/*/test", "delivered", false, NULL, NULL},
     {"GET", "/v2/**/_oci/tag-history/*", "manifests", true, &by_time, NULL},
     {NULL, NULL, NULL, false, NULL, NULL},
 };

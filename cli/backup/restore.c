@@ -15,6 +15,7 @@
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/events/paused.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/place.h"
@@ -212,9 +213,11 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
     const struct cluster_files *files = &restoring->cluster.files;
 
     if (cli_wants_data()) {
-        json_t *made = json_pack("{s:s, s:s, s:s, s:s, s:I}", "backup", restoring->name, "cluster",
-                                 files->identity.cluster, "node", files->identity.name, "token",
-                                 restoring->cluster.token, "missing", (json_int_t)n_missing);
+        json_t *made = json_pack("{s:s, s:s, s:s, s:s, s:I, s:I}", "backup", restoring->name,
+                                 "cluster", files->identity.cluster, "node", files->identity.name,
+                                 "token", restoring->cluster.token, "missing",
+                                 (json_int_t)n_missing, "paused_webhooks",
+                                 (json_int_t)restoring->cluster.paused_webhooks);
 
         cli_print_data(made);
         json_decref(made);
@@ -231,6 +234,7 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
     cli_place_print_start(files);
     cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
              "with --dry-run, it shows what they would remove.");
+    cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
 }
 
 static int show_dry_run(const struct restoring *restoring)

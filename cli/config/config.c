@@ -67,7 +67,7 @@ static const char *const apply_usage =
     "      - {id: 4eyes, type: approvals, rules: [{users: [\"group:web\"], min: 2}]}\n"
     "\n"
     "Kinds: user, group, robot, everybody, link, directory, issuer, trust, pipeline,\n"
-    "remote, mirror, virtual, signing-key, retention, scanner, quota, cache,\n"
+    "remote, mirror, virtual, signing-key, webhook, retention, scanner, quota, cache,\n"
     "replication, gc. The name of the last four is a pattern of repositories.\n"
     "\"caisson NOUN show NAME -o yaml\" and \"caisson config export\" print such\n"
     "documents. Pipelines and links are never pruned.\n"

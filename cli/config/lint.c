@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/config/files.h"
 #include "cli/report.h"
+#include "node/api/events/webhooks.h"
 #include "node/api/forms/form.h"
 #include "node/api/promotion/zone_rules.h"
 #include "node/api/retention/rule_body.h"
@@ -157,6 +158,12 @@ static enum error lint_rule(const json_t *rule, json_t *warnings, struct reason 
     return error;
 }
 
+static enum error lint_webhook(const json_t *webhook, json_t *warnings, struct reason *why)
+{
+    (void)warnings;
+    return webhook_lint(webhook, why);
+}
+
 static int lint_kind(const struct config_files *files, const char *noun,
                      enum error (*lint)(const json_t *object, json_t *warnings, struct reason *why),
                      json_t *warnings)
@@ -190,6 +197,7 @@ int config_lint(const struct config_files *files, json_t *warnings)
 {
     int pipelines = lint_kind(files, "pipeline", config_lint_pipeline, warnings);
     int rules = lint_kind(files, "retention", lint_rule, warnings);
+    int webhooks = lint_kind(files, "webhook", lint_webhook, warnings);
 
-    return pipelines != CLI_OK ? pipelines : rules;
+    return pipelines != CLI_OK ? pipelines : rules != CLI_OK ? rules : webhooks;
 }

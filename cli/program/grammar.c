@@ -67,6 +67,7 @@ const struct cli_word cli_nouns[] = {
     {"Cluster", "drill", "a failure on purpose, with its measured effects"},
     {"Records", "audit", "who changed what, and what it was before"},
     {"Records", "event", "what happened, in order, for programs that react to it"},
+    {"Records", "webhook", "a receiver that is told of events"},
     {"Records", "request", "a request that a node has answered"},
     {0},
 };

@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
+#include "cli/events/paused.h"
 #include "cli/output.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
@@ -128,6 +129,7 @@ static void print_end(const struct cluster_recovery *recovery)
         printf("`caisson join-token create` makes a join token.\n");
     }
     cli_line("Other nodes join at %s, with empty data directories.", identity.data_address);
+    cli_paused_webhooks_print(json_member_int(recovery->report, "paused_webhooks", 0));
     printf(
         "Start no node of the old cluster again: its clients would not see what happens here.\n");
 }

@@ -29,6 +29,7 @@
 #include "store/blobs/path.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
@@ -313,20 +314,23 @@ static json_t *make_report(struct recover *recover)
     const struct surviving_state *surviving = &recover->surviving;
     struct lost_images lost;
     struct catalog_txn txn;
+    size_t paused_webhooks;
     json_t *report;
 
     catalog_read(recover->catalog, &txn);
     lost_images_find(&txn, UINT64_MAX, SIZE_MAX, &lost);
+    paused_webhooks = webhooks_count_recovered(&txn);
     catalog_read_end(&txn);
     report = json_pack(
-        "{s:s, s:s, s:s, s:I, s:I, s:o, s:I, s:s?, s:o, s:O, s:I, s:o}", "node", recover->old.name,
-        "from", recover->old.cluster, "cluster", recover->files.identity.cluster, "last_term",
-        (json_int_t)surviving->last_term, "last_index", (json_int_t)surviving->last_index,
-        "last_time", view_time(surviving->last_ms), "committed_index",
-        (json_int_t)surviving->committed, "damage",
+        "{s:s, s:s, s:s, s:I, s:I, s:o, s:I, s:s?, s:o, s:O, s:I, s:o, s:I}", "node",
+        recover->old.name, "from", recover->old.cluster, "cluster", recover->files.identity.cluster,
+        "last_term", (json_int_t)surviving->last_term, "last_index",
+        (json_int_t)surviving->last_index, "last_time", view_time(surviving->last_ms),
+        "committed_index", (json_int_t)surviving->committed, "damage",
         surviving->damage.text[0] != '\0' ? surviving->damage.text : NULL, "lost_index",
         number_or_null(surviving->lost_index), "doubtful", recover->uncommitted, "lost_blobs",
-        (json_int_t)lost.blobs, "images", lost.images);
+        (json_int_t)lost.blobs, "images", lost.images, "paused_webhooks",
+        (json_int_t)paused_webhooks);
     CHECK(report != NULL);
     return report;
 }

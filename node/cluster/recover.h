@@ -26,6 +26,7 @@
  *                                null: nothing is damaged
  *    "doubtful": [{"index", "time", "actor", "command", "object"}]
  *                                changes that other members may not have confirmed; they stay
+ *    "paused_webhooks"           how many the recovery has paused
  *    "lost_blobs", "images"      content that only others had: see node/http/handler/lost.h} */
 
 struct cluster_recovery {

@@ -16,6 +16,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/recovery/adoption.h"
@@ -321,6 +322,11 @@ enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_m
     enum error error = adopt(restore, why);
 
     if (error == OK) {
+        struct catalog_txn txn;
+
+        catalog_read(restore->catalog, &txn);
+        restore->paused_webhooks = webhooks_count_recovered(&txn);
+        catalog_read_end(&txn);
         error = claim_content(restore, n_missing, why);
     }
     if (error == OK) {

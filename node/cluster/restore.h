@@ -26,6 +26,7 @@ struct cluster_restore {
     const char *admin_password; /* New password of the user 'admin'; NULL: unchanged. */
     uint64_t token_ttl_ms;      /* 0: it does not expire. */
     char token[JOIN_TOKEN_MAX]; /* Out: for more nodes. */
+    size_t paused_webhooks;     /* Out: those that the restore has paused. */
     /* Valid between begin and finish. */
     struct catalog *catalog;  /* The state, which lists the content. */
     struct blob_store *blobs; /* Of the new node. */

@@ -19,6 +19,7 @@
 #include "node/api/content/gc.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/event_log.h"
+#include "node/api/events/webhooks.h"
 #include "node/api/exports/exports.h"
 #include "node/api/exports/signing_keys.h"
 #include "node/api/lists/lists.h"
@@ -47,6 +48,7 @@
     routes_promotion, \
     routes_lists, \
     routes_event_log, \
+    routes_webhooks, \
     routes_statuses, \
     routes_holds, \
     routes_webhook, \

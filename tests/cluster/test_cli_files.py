@@ -64,6 +64,8 @@ stages:
 {kind: scanner, name: bot}
 ---
 {kind: signing-key, name: hq, key: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789}
+---
+{kind: webhook, name: chat, url_secret: chat, format: slack, events: ["promotion.*"], paused: true}
 """
 DOCUMENTS = list(yaml.safe_load_all(EVERY_KIND))
 SHOP = next(document for document in DOCUMENTS if document["kind"] == "pipeline")

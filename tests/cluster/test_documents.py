@@ -14,7 +14,7 @@ PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked
 PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop", "group": "web",
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
-          "retention": "builds", "account": "somebody", "name": "dev/a"}
+          "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo"}
 INPUTS = {"string": [5, ["x"], {"x": "x"}, True], "integer": ["1", 1.5, [1], True],
           None: [["x"], {"x": "x"}, True],  # Text or a number.
           "boolean": ["true", 1, []], "array": ["x", {"x": "x"}, 5, True], "object": [["x"], "x", 5]}
@@ -95,6 +95,10 @@ GOOD = {
     "putMirror": {"follow": "http://127.0.0.1:1", "credentials": "x", "repositories": ["x/**"],
                   "tags": {"match": ["#.#"], "deny": ["*-rc*"], "newest": 5}, "platforms": ["linux/amd64"],
                   "every": "1h", "budget": 50},
+    "putWebhook": {"url": "http://127.0.0.1:1", "url_secret": "x", "format": "slack", "events": ["image.*"],
+                   "repositories": ["x/**"], "registry": "x.example", "secret": "x", "secret_header": "X",
+                   "paused": True},
+    "resendWebhook": {"after": "x"},
     "freezeRemote": {"reason": "x"},
     "dropDigest": {"digest": DIGEST, "reason": "x"},
     "refreshTag": {"repository": "library/nginx", "tag": "1"},

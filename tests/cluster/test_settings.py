@@ -45,6 +45,7 @@ def filled(nodes):
     put(nodes, "virtuals/all", {"members": ["apps", "hub"], "claims": {"apps": ["acme/**"]}, "push": "apps"})
     put(nodes, "signing-keys/hq", {"key": "0123456789abcdef" * 4}, 204)
     put(nodes, "scanners/ci", {}, 204)
+    put(nodes, "webhooks/argo", {"url": "http://127.0.0.1:9", "repositories": ["prod/**"], "paused": True})
     put(nodes, "pipelines/shop", {"pipeline": "shop", "stages": [
         {"name": "test", "repos": "shop-test/*", "write": "open"},
         {"name": "prod", "repos": "shop-prod/*", "write": "promotion-only", "from": "test"}]})

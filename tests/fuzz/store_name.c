@@ -1,11 +1,12 @@
-/* Fuzz target: the grammars of digests, names of accounts and repositories, tags and globs. Input:
- * a text, or a glob, a newline and a text. */
+/* Fuzz target: the grammars of digests, names of accounts and repositories, tags, globs and the
+ * URLs of webhooks. Input: a text, or a glob, a newline and a text. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/name.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -39,6 +40,22 @@ static void check_account(struct bytes text)
     CHECK(!account_name_is_plain(text) || account_name_is_valid(text));
 }
 
+/* What is shown of a URL has no user, path or query, and is its own origin. */
+static void check_url(struct bytes text)
+{
+    struct buffer origin, again;
+
+    buffer_init(&origin, WEBHOOK_URL_MAX);
+    buffer_init(&again, WEBHOOK_URL_MAX);
+    if (webhook_url_origin(text, &origin)) {
+        CHECK(strpbrk(strstr(buffer_string(&origin), "//") + 2, "@/?#\\") == NULL);
+        CHECK(webhook_url_origin(buffer_view(&origin), &again));
+    }
+    CHECK(bytes_equal(buffer_view(&origin), buffer_view(&again)));
+    buffer_release(&origin);
+    buffer_release(&again);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes text = bytes_of(data, size), glob = BYTES_NONE;
@@ -50,6 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     check_digest(text);
     check_account(text);
+    check_url(text);
     /* Both become paths and URLs. */
     if (repository_name_is_valid(text)) {
         CHECK(text.size > 0 && text.size <= 255 && text.data[0] != '/' && !has(text, '\0'));

@@ -2,6 +2,7 @@
 
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/webhooks.h"
 #include "tests/lib/test.h"
 
 #include <jansson.h>
@@ -191,6 +192,34 @@ static void test_others__what_does_not_answer_is_named(void **state)
     free(found);
 }
 
+#define WEBHOOK(state) "{\"webhooks\": [{\"name\": \"argo\", \"state\": {" state "}}]}"
+#define LONG_AGO       "\"2020-01-01T00:00:00Z\""
+
+static void test_webhooks__are_bad_once_they_fail_for_long(void **state)
+{
+    static const struct {
+        const char *answer;
+        enum finding_level level;
+    } cases[] = {
+        {WEBHOOK("\"skipped\": [{\"time\": " LONG_AGO "}]"), FINDING_GOOD},
+        {WEBHOOK("\"condition\": \"paused\", \"oldest\": " LONG_AGO), FINDING_GOOD},
+        {WEBHOOK("\"condition\": \"paused\", \"recovered\": true"), FINDING_SOON},
+        {WEBHOOK("\"condition\": \"sending\", \"oldest\": " LONG_AGO), FINDING_SOON},
+        {WEBHOOK("\"skipped\": [{\"time\": \"2999-01-01T00:00:00Z\"}]"), FINDING_SOON},
+        {WEBHOOK("\"condition\": \"failing\""), FINDING_SOON},
+        {WEBHOOK("\"condition\": \"failing\", \"failing_since\": " LONG_AGO), FINDING_BAD},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct findings *found = find(cases[i].answer, webhooks_find);
+
+        assert_int_equal(found->n, 1);
+        assert_int_equal(found->list[0].level, cases[i].level);
+        free(found);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +230,7 @@ int main(void)
         cmocka_unit_test(test_cluster__an_election_is_no_loss),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),
         cmocka_unit_test(test_others__what_does_not_answer_is_named),
+        cmocka_unit_test(test_webhooks__are_bad_once_they_fail_for_long),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@
 #include "node/api/access/users.h"
 #include "node/api/content/gc.h"
 #include "node/api/content/settings.h"
+#include "node/api/events/webhooks.h"
 #include "node/api/exports/signing_keys.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/api/promotion/promotion.h"
@@ -161,6 +162,15 @@ const struct setting_kind setting_kinds[] = {
      .list = signing_keys_export,
      .put = signing_key_put,
      .remove = signing_key_delete},
+    {.name = "webhooks",
+     .one = "webhook",
+     .key = "name",
+     .defaults = "{\"format\": \"cloudevents\", \"events\": [], \"repositories\": []}",
+     .kept = "paused",
+     .list = webhooks_export,
+     .put = webhook_put,
+     .remove = webhook_delete,
+     .conceal = webhook_conceal},
 };
 const size_t setting_kinds_n = sizeof setting_kinds / sizeof setting_kinds[0];
 

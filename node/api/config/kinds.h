@@ -28,7 +28,8 @@ struct setting_kind {
     /* Defaults for members omitted in a file, as a JSON object; NULL: those of the command. Without
      * them, a right that somebody added by hand would not count as a difference. */
     const char *defaults;
-    const char *kept; /* A member that stays if it is omitted: earlier exports lacked it. */
+    /* A member that stays if it is omitted: earlier exports lacked it, or files seldom mean it. */
+    const char *kept;
     /* Members with new secrets, which answers never contain. Alone they are not a difference: the
      * cluster cannot tell whether its own are the same. NULL: there is none. */
     const char *secrets[SETTING_SECRETS_MAX];
@@ -45,6 +46,9 @@ struct setting_kind {
     /* Removing an object may take several commands, the first of which ends it; NULL: one is
      * enough. */
     bool (*has_more)(const struct command_result *result);
+    /* For members that are secret in part: once put() has written its command, turn the object
+     * into what answers may show. NULL: there are none. */
+    void (*conceal)(struct catalog_txn *txn, struct bytes name, json_t *object);
 };
 
 /* In order of dependency: members of a group come before the group. Removals use the reverse

@@ -220,6 +220,24 @@ static const struct form_field retention[] = {
 
 static const struct form_field scanner[] = {NAME, {0}};
 
+/* --- events ----------------------------------------------------------------------------------- */
+
+static const struct form_field webhook[] = {
+    NAME,
+    {"url", FORM_TEXT, "The receiver; an export has only its host"},
+    {"url_secret", FORM_TEXT, "In place of url: a file with it in the nodes' webhook_secrets"},
+    {"format", FORM_TEXT, "The form of the bodies; slack is also for Mattermost",
+     .usual = "\"cloudevents\"", .words = "cloudevents docker-registry slack teams"},
+    {"events", FORM_TEXTS, "Only these types of events: promotion.*", NO_ITEMS},
+    {"repositories", FORM_TEXTS, "Only events about these repositories: prod/**", NO_ITEMS},
+    {"registry", FORM_TEXT, "The name that clients pull from: registry.example"},
+    {"secret", FORM_TEXT, "A file in the nodes' webhook_secrets that signs the requests"},
+    {"secret_header", FORM_TEXT, "A header in which that secret is also sent"},
+    {"paused", FORM_BOOL, "Events wait; if omitted, it stays as it is", .usual = "false"},
+    {"state", FORM_SHOWN},
+    {0},
+};
+
 /* --- all kinds -------------------------------------------------------------------------------- */
 
 #define GC_PART(...)                                                                               \
@@ -251,6 +269,7 @@ const struct form_kind form_kinds[] = {
     {"retention", "retention", "A rule for the tags to keep", retention},
     {"scanner", "scanners", "An account whose pulls do not count as use", scanner},
     {"signing-key", "signing-keys", "Another cluster whose exports are trusted", signing_key},
+    {"webhook", "webhooks", "A receiver that is told of events", webhook},
     {0},
 };
 

@@ -9,14 +9,16 @@ const cluster = {
     async load() {
         const own = (path) => (me.administrator ? get(path) : {});
         const [state, {drills}, {quotas}, {read_only: readOnly}, {remotes = []}, {mirrors = []}, {caches = []},
-            {retention = []}] = await Promise.all([get('cluster'), get('drills'), get('quotas'), get('read-only'),
-            own('remotes?nodes=all'), own('mirrors'), own('caches'), own('retention')]);
+            {retention = []}, {webhooks = []}] = await Promise.all([get('cluster'), get('drills'), get('quotas'),
+            get('read-only'), own('remotes?nodes=all'), own('mirrors'), own('caches'), own('retention'),
+            own('webhooks')]);
         const isCache = (quota) => caches.some((one) => one.repositories === quota.repositories);
 
         return {state: withoutNoise(state), drill: drills[0], quotas: quotas.filter((one) => !isCache(one)), readOnly,
-            remotes: remotes.map(remoteFacts), mirrors: mirrors.map(mirrorFacts), caches, retention};
+            remotes: remotes.map(remoteFacts), mirrors: mirrors.map(mirrorFacts), caches, retention,
+            webhooks: webhooks.map(webhookFacts)};
     },
-    draw({state, drill, quotas, readOnly, remotes, mirrors, caches, retention}) {
+    draw({state, drill, quotas, readOnly, remotes, mirrors, caches, retention, webhooks}) {
         const {yes, why} = state.can_lose_a_node;
 
         return [
@@ -35,6 +37,10 @@ const cluster = {
                     remotes.map(remoteRow))),
             mirrors.length > 0 && section('Mirrors',
                 table(['mirror', 'of', 'state', 'up to date', 'tags'], mirrors.map(mirrorRow))),
+            webhooks.length > 0 && section('Webhooks',
+                table(['webhook', 'to', 'state', 'behind'], webhooks.map(webhookRow))),
+            webhooks.some((one) => one.skipped.length > 0) && section('Events that receivers refused',
+                table(['webhook', 'event', 'skipped', 'why'], webhooks.flatMap(skippedRows))),
             quotas.length > 0 && section('Quotas',
                 table(['repositories', 'used', 'part', 'tags'], quotas.map((one) => quotaRow(one, 0.8)))),
             caches.length > 0 && section('Caches', /* They are full most of the time. */
@@ -161,6 +167,34 @@ function mirrorRow({name, of, repositories, failed, complete, tags, waits}) {
                 : mark('good', 'works'),
         complete ? [ago(complete), ' ago'] : 'not yet',
         String(tags)];
+}
+
+/* Without the cursors, which move with every event. */
+function webhookFacts({name, url, url_secret: file, state}) {
+    return {...state, cursor: null, newest: null, name, to: url ?? `the URL in the file ${file}`};
+}
+
+function webhookState({condition, recovered, error, failing_since: since}) {
+    if (condition === 'paused') {
+        return mark('wait', recovered ? 'paused, because the cluster was restored or recovered' : 'paused');
+    }
+    return condition === 'failing' ? [mark('bad', error), since && [' for ', ago(since)]] : mark('good', 'works');
+}
+
+function webhookRow(webhook) {
+    const {name, to, waiting, partial, oldest, dropped} = webhook;
+
+    return [
+        name,
+        to,
+        webhookState(webhook),
+        [waiting > 0 ? [partial && 'at least ', count(waiting, 'event'), ', from ', ago(oldest), ' ago']
+            : partial ? 'unknown' : 'nothing',
+        dropped > 0 && [' ', mark('bad', `${count(dropped, 'event')} lost`)]]];
+}
+
+function skippedRows({name, skipped}) {
+    return skipped.map(({id, time, why}) => [name, code(id), [ago(time), ' ago'], why]).reverse();
 }
 
 function retentionRow({retention: name, repositories, tags, kinds, stages, keep, by}) {

@@ -364,6 +364,17 @@ void apply_webhook_delete(const struct command_context *context, struct unpacker
 
 /* --- recovery --------------------------------------------------------------------------------- */
 
+size_t webhooks_count_recovered(struct catalog_txn *txn)
+{
+    struct webhook_record record;
+    size_t n = 0;
+
+    WEBHOOK_FOR_EACH (record, txn) {
+        n += record.is_recovered;
+    }
+    return n;
+}
+
 void webhooks_pause_recovered(const struct command_context *context)
 {
     struct webhook_record record;

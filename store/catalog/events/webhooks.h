@@ -7,6 +7,7 @@
 #include "store/catalog/table.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Webhooks: receivers of the event log (event_log.h). Each has settings, which people write, and a
@@ -56,6 +57,8 @@ enum error catalog_webhook(struct catalog_txn *txn, struct bytes name,
 #define WEBHOOK_FOR_EACH(record, txn)                                                              \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_WEBHOOKS, BYTES_NONE), webhook_next)
 bool webhook_next(struct table_cursor *cursor, struct webhook_record *out);
+/* The number of webhooks that are paused because the cluster was restored or recovered. */
+size_t webhooks_count_recovered(struct catalog_txn *txn);
 
 /* Append what anybody may know of a URL: "https://hooks.example:8443", without user, path and
  * query. False, and nothing is appended: it is no http or https URL. */
