@@ -11,6 +11,7 @@
 #include "promotion/view.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/cut_marks.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/history_lifetimes.h"
@@ -171,8 +172,15 @@ static json_t *document_or_null(struct bytes text)
     return document != NULL ? document : json_null();
 }
 
-static void describe_tag(const struct event_record *row, struct event *out)
+static void describe_tag(struct catalog_txn *txn, const struct event_record *row, struct event *out)
 {
+    struct manifest_record manifest;
+
+    if (row->has_digest && catalog_manifest(txn, row->repository, &row->digest, &manifest) == OK) {
+        snprintf(out->media_type, sizeof out->media_type, BYTES_FMT,
+                 BYTES_ARG(manifest.media_type));
+        out->size = manifest.size;
+    }
     snprintf(out->subject, sizeof out->subject, BYTES_FMT ":" BYTES_FMT, BYTES_ARG(row->repository),
              BYTES_ARG(row->tag));
     out->data = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "repository",
@@ -357,7 +365,7 @@ static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct 
     }
     name_event(txn, row->number, row->time_ms, out);
     if (row->audit == 0) {
-        describe_tag(row, out);
+        describe_tag(txn, row, out);
         return true;
     }
     spend(walk, describe_audit(txn, row->audit, out));
@@ -372,7 +380,7 @@ bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct ev
 {
     struct event_record row;
 
-    out->data = NULL;
+    *out = (struct event){0};
     EVENT_FOR_EACH(row, txn, walk->after)
     {
         if (walk->left == 0) {

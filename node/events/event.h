@@ -27,9 +27,10 @@ struct catalog_txn;
 #define EVENT_UNTAGGED "image.untagged"
 #define EVENT_DROPPED  "events.dropped"
 
-#define EVENT_CURSOR_SIZE  (CLUSTER_ID_DIGITS + 22)
-#define EVENT_TYPE_SIZE    64
-#define EVENT_SUBJECT_SIZE 400
+#define EVENT_CURSOR_SIZE     (CLUSTER_ID_DIGITS + 22)
+#define EVENT_TYPE_SIZE       64
+#define EVENT_MEDIA_TYPE_SIZE 256
+#define EVENT_SUBJECT_SIZE    400
 
 /* It borrows nothing, so it may outlive the transaction. */
 struct event {
@@ -39,6 +40,9 @@ struct event {
     /* "repository:tag", a promotion's id, or the object of the audit record; may be empty. */
     char subject[EVENT_SUBJECT_SIZE];
     json_t *data;
+    /* Of a tagged image that still exists, for docker-registry's envelope; else empty and 0. */
+    char media_type[EVENT_MEDIA_TYPE_SIZE];
+    uint64_t size;
 };
 
 void event_release(struct event *event);

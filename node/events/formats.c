@@ -102,6 +102,11 @@ static json_t *target_of(const struct event *event, const struct event_origin *o
                                          BYTES_ARG(origin->url), BYTES_ARG(repository),
                                          BYTES_ARG(digest)));
     }
+    if (event->size > 0) {
+        json_object_set_new(target, "mediaType", json_string(event->media_type));
+        json_object_set_new(target, "size", json_integer((json_int_t)event->size));
+        json_object_set_new(target, "length", json_integer((json_int_t)event->size));
+    }
     return target;
 }
 

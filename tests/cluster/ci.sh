@@ -39,7 +39,7 @@ stages:
   - {id: release, type: approvals, rules: [{users: [alice], min: 1}]}
 END
 
-mkdir work
+mkdir -p work
 cd work || exit
 printf 'FROM scratch\nCOPY release /\n' >Containerfile
 echo first >release

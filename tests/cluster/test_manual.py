@@ -1,4 +1,5 @@
 """The commands in the README and the manual work as printed: see manual.py."""
+import re
 import sys
 
 import jsonschema
@@ -28,7 +29,7 @@ def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
                 monkeypatch.setenv(name, str(conda_tool.install(*tool)))
     except conda_tool.CannotRun as why:
         pytest.skip(str(why))
-    if "tests/cluster/ci.sh" in steps:
+    if re.search(r"tests/cluster/(ci|hooks)\.sh", steps):
         try:  # For jobs.py.
             monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
         except pip_tool.CannotRun as why:

@@ -1,0 +1,103 @@
+"""The bodies of webhooks as their receivers read them, and how approvers hear of a release."""
+import sys
+
+import pytest
+
+import caisson
+from test_promotion import API, ask, new_pipeline, new_user, put_json
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import event_readers as readers  # noqa: E402
+from receiver import Receiver  # noqa: E402
+
+SECRET = "7c1f0b6e52d94a38b7c1f0b6e52d94a3"
+AWAITING = "promotion.awaiting-approval"
+CHATS = {"slack": (readers.slack, readers.mattermost), "teams": (readers.teams,)}
+LOUD = (r"@channel <!here> <@U1> &#64;all x-@here <https://a.example|b> [c](https://d.example) www.e.example "
+        r"f.example/g *h* _i_ `j` ~~k~~ :tada: \@all {{DATE(2026-01-01T00:00:00Z)}}")
+
+
+@pytest.fixture(scope="module")
+def hooked(tmp_path_factory, binary):
+    secrets = tmp_path_factory.mktemp("secrets")
+    (secrets / "hook").write_text(SECRET + "\n")
+    cluster = caisson.Cluster(extra=f"webhook_secrets: {secrets}\nwebhook_networks: [127.0.0.0/8]\n")
+    yield cluster
+    cluster.close()
+
+
+@pytest.fixture
+def listen(hooked):
+    """listen(NAME, SETTINGS...) makes a webhook, and returns its receiver."""
+    receivers = {}
+
+    def make(name, **settings):
+        receivers[name] = Receiver()
+        caisson.expect(put_json(hooked, 1, f"/api/v1/webhooks/{name}", {"url": receivers[name].url, **settings}), 200)
+        return receivers[name]
+    yield make
+    for name, receiver in receivers.items():
+        hooked.call(1, f"/api/v1/webhooks/{name}", "DELETE")
+        receiver.close()
+
+
+def first(receiver, n):
+    receiver.wait(lambda _: len(receiver.first_seen()) >= n)
+    return receiver.first_seen()[:n]
+
+
+def test_deployment_tools_find_the_image(hooked, listen):
+    common = {"repositories": ["tools/**"], "registry": "registry.example"}
+    events = listen("events", secret="hook", secret_header="X-Webhook-Secret", **common)
+    envelopes = listen("envelopes", format="docker-registry", **common)
+    hooked.push_image(1, "tools/web", "1.0", "tools")
+    pushed = hooked.call(1, "/v2/tools/web/manifests/1.0", headers={"Accept": caisson.MANIFEST})
+    image = "registry.example/tools/web:1.0@" + caisson.digest_of(pushed.body)
+    caisson.expect(hooked.call(2, "/v2/tools/web/manifests/1.0", "DELETE"), 202)
+
+    (tagged,) = first(events, 1)
+    assert readers.image_updater(tagged, SECRET) == image
+    assert readers.flux_accepts(tagged, SECRET.encode())
+    assert readers.kargo(tagged) == "registry.example/tools/web"
+    tagged, untagged = first(envelopes, 2)
+    assert readers.keel(tagged) == [image] and readers.keel(untagged) == []
+    target = readers.registry_events(tagged)[0]["target"]
+    assert (target["mediaType"], target["size"]) == (caisson.MANIFEST, len(pushed.body))
+    assert readers.registry_events(untagged)[0]["target"] == {"repository": "tools/web", "tag": "1.0"}
+
+
+def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
+    name = new_pipeline(hooked)
+    ann = new_user(hooked, "ann", f"prod/{name}/**")
+    document = hooked.call(1, f"/api/v1/pipelines/{name}").json()
+    document["groups"] = {"release-managers": ["ann"]}
+    document["stages"][2]["gates"] = [{"id": "release", "type": "approvals", "rules": [{"group": "release-managers"}]}]
+    caisson.expect(put_json(hooked, 1, f"/api/v1/pipelines/{name}", document), 200)
+    rooms = {kind: listen(kind, format=kind, events=[AWAITING, "promotion.rejected"]) for kind in CHATS}
+
+    def request(node, tag):
+        hooked.push_image(node, f"dev/{name}/web", tag, tag)
+        caisson.expect(ask(hooked, node, name, "dev", "test", tag), 200)
+        return ask(hooked, node, name, "test", "prod", tag, wait=0).json()["id"]
+
+    promotion = request(1, "1.4.2")
+    for room in rooms.values():
+        room.wait(1)
+    old = hooked.leader()
+    hooked.kill(old)
+    try:
+        node = caisson.wait_until(lambda: (now := hooked.leader()) != old and now, 60, "a new leader")
+        request(node, "1.4.3")  # The new leader looks at the older promotion first.
+        for room in rooms.values():
+            first(room, 2)
+        decision = {"decision": "reject", "comment": LOUD}
+        put_json(hooked, node, f"{API}/{promotion}/approvals", decision, "POST", auth=ann)
+        messages = [[read(request) for request in first(rooms[kind], 3)] for kind in CHATS for read in CHATS[kind]]
+    finally:
+        hooked.restart(old)
+    for waits, second, rejected in messages:
+        assert waits.text == f"{name}/web 1.4.2 waits for release-managers to enter prod"
+        assert waits.links in [[f"{url}/#/promotion/{promotion}"] for url in hooked.urls]
+        assert "1.4.3 waits" in second.text
+        assert rejected.text == f"ann rejected {name}/web 1.4.2 for prod: {LOUD}"
+        assert rejected.live == [] and [link.split("/#/")[1] for link in rejected.links] == [f"promotion/{promotion}"]
