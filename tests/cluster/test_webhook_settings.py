@@ -62,7 +62,7 @@ def test_the_verbs(node):
     run(node, "webhook update argo --url-secret argo-url")
     assert "url" not in show(node, "argo") and "in the file argo-url" in run(node, "webhook show argo")
     run(node, "webhook delete argo")
-    assert "webhook.resent" in run(node, "audit --action webhook -o json")
+    assert "webhook.resent" in run(node, "audit --action webhook.resent -o json")
     assert "s3cret" not in node.log(1)
 
 
