@@ -61,15 +61,15 @@ static json_t *state_json(struct catalog_txn *txn, const struct webhook_record *
 
     catalog_webhook_state(txn, record->name, &state);
     backlog = backlog_count(txn, record, state.position);
+    state.dropped += backlog.gone;
     return json_pack("{s:s, s:b, s:o, s:o, s:I, s:b, s:o, s:o, s:o, s:I, s:o}", "condition",
                      condition_of(record, &state, &backlog), "recovered", record->is_recovered,
                      "cursor", cursor_json(txn, state.position), "newest",
                      cursor_json(txn, event_log_last(txn)), "waiting", (json_int_t)backlog.waiting,
                      "partial", backlog.is_partial, "oldest", view_time(backlog.oldest_ms), "error",
                      state.error.size > 0 ? view_text(state.error) : json_null(), "failing_since",
-                     view_time(state.failing_since_ms), "dropped",
-                     (json_int_t)(state.dropped + backlog.gone), "skipped",
-                     skipped_json(txn, &state));
+                     view_time(state.failing_since_ms), "dropped", (json_int_t)state.dropped,
+                     "skipped", skipped_json(txn, &state));
 }
 
 static json_t *named_settings(const struct webhook_record *record)
