@@ -2401,6 +2401,27 @@ paths:
                     type: array
                     items: {type: object, required: [step, ok, text], properties: {step: {type: string}, ok: {type: boolean}, text: {type: string}}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/webhooks/{webhook}/test:
+    parameters: [{name: webhook, in: path, required: true, schema: {type: string}, description: The webhook's name}]
+    post:
+      summary: Send one event of the type webhook.test from this node, and keep nothing
+      operationId: testWebhook
+      tags: [Records]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The outcome
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [delivered, status, error, milliseconds]
+                properties:
+                  delivered: {type: boolean}
+                  status: {type: integer, nullable: true, description: Of the receiver's answer}
+                  error: {type: string, nullable: true}
+                  milliseconds: {type: integer}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/mirrors:
     get:
       summary: List the mirrors, which fetch images of remotes by schedule

@@ -19,6 +19,7 @@
 #include "node/api/content/gc.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/event_log.h"
+#include "node/api/events/webhook_test.h"
 #include "node/api/events/webhooks.h"
 #include "node/api/exports/exports.h"
 #include "node/api/exports/signing_keys.h"
@@ -49,6 +50,7 @@
     routes_lists, \
     routes_event_log, \
     routes_webhooks, \
+    routes_webhook_test, \
     routes_statuses, \
     routes_holds, \
     routes_webhook, \

@@ -1,8 +1,8 @@
 """The alert rules and the dashboard: sound to promtool, about metrics that nodes have, and right when something breaks.
 A real Prometheus watches a cluster of its own; both listen on loopback only.
 
-Each alert is also caused by something that breaks: here, in test_tls.py, or in tests/nemesis, where nodes can have bad
-disks and clocks (test_diagnosis.py, test_divergence.py, test_years.py)."""
+Each alert is also caused by something that breaks: here, in test_tls.py, in test_delivery.py, or in tests/nemesis,
+where nodes can have bad disks and clocks (test_diagnosis.py, test_divergence.py, test_years.py)."""
 import contextlib
 import json
 import re
@@ -61,6 +61,8 @@ CASES = {
     "CaissonRemoteDown": ({'caisson_remote_up{remote="hub"}': "0x40"}, {'caisson_remote_up{remote="hub"}': "1x40"}),
     "CaissonMirrorLate": ({'caisson_mirror_lag_seconds{mirror="base"}': "180000x40"},
                           {'caisson_mirror_lag_seconds{mirror="base"}': "90000x40"}),
+    "CaissonWebhookLate": ({'caisson_webhook_lag_seconds{webhook="chat"}': "0+60x40"},
+                           {'caisson_webhook_lag_seconds{webhook="chat"}': "500x40"}),
     "CaissonDirectorySilent": ({'caisson_source_logins_total{source="ad",result="silent"}': "0+1x40"},
                                {'caisson_source_logins_total{source="ad",result="silent"}': "5x40",
                                 'caisson_source_logins_total{source="ad",result="wrong"}': "0+1x40"}),

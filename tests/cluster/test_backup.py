@@ -81,11 +81,12 @@ class Restored(caisson.Cluster):
         return [word for offset, option in ((0, "--listen"), (100, "--raft-listen"), (200, "--data-listen"))
                 for word in (option, f"127.0.0.1:{self.base_port + offset + node}")]
 
-    def serve(self, directory=None, node=1):
+    def serve(self, directory=None, node=1, options=()):
         directory = directory or self.directory
         with open(f"{directory}.log", "wb") as log:
             self.processes.append(subprocess.Popen(
-                [caisson.BINARY, "serve", "--data-dir", directory, *self.addresses(node)[:2]], stdout=log, stderr=log))
+                [caisson.BINARY, "serve", "--data-dir", directory, *self.addresses(node)[:2], *options],
+                stdout=log, stderr=log))
         caisson.wait_until(lambda: self.is_ready(node), 60, f"the restored node {node} is ready")
 
     def join(self, directory):

@@ -112,6 +112,7 @@ static const struct expected {
     {GET, "/api/v1/webhooks", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN},
     {POST, "/api/v1/webhooks/{webhook}/resend", ACCESS_ADMIN},
+    {POST, "/api/v1/webhooks/{webhook}/test", ACCESS_ADMIN},
     {GET, "/api/v1/findings", ACCESS_LOGIN},
     {GET, "/api/v1/repositories", ACCESS_LOGIN},
     {GET, "/api/v1/repositories/{name}/tags", ACCESS_PULL},

@@ -65,4 +65,10 @@ void access_metrics(struct worker *worker, struct buffer *out);
 /* Metrics of remotes, and of this node's requests to their registries, for /metrics. */
 void remote_metrics(struct worker *worker, struct buffer *out);
 
+/* Metrics of webhooks, for /metrics. Without webhooks, there are no samples. */
+void webhook_metrics(struct worker *worker, struct buffer *out);
+
+/* The lines before the samples of a metric. type: "counter" or "gauge". */
+void metric_heading(struct buffer *out, const char *name, const char *type, const char *help);
+
 #endif

@@ -14,11 +14,16 @@
 
 #include <inttypes.h>
 
+void metric_heading(struct buffer *out, const char *name, const char *type, const char *help)
+{
+    buffer_print(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
 static void metric(struct buffer *out, const char *name, const char *type, const char *help,
                    uint64_t value)
 {
-    buffer_print(out, "# HELP %s %s\n# TYPE %s %s\n%s %" PRIu64 "\n", name, help, name, type, name,
-                 value);
+    metric_heading(out, name, type, help);
+    buffer_print(out, "%s %" PRIu64 "\n", name, value);
 }
 
 static void log_metrics(const struct cluster_view *view, struct buffer *out)

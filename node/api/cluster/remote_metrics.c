@@ -32,15 +32,10 @@ static void visit_registry(void *data, const struct upstream_status *status)
     }
 }
 
-static void heading(struct buffer *out, const char *name, const char *type, const char *help)
-{
-    buffer_print(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
-}
-
 static void metric(struct buffer *out, const char *name, const char *type, const char *help,
                    uint64_t value)
 {
-    heading(out, name, type, help);
+    metric_heading(out, name, type, help);
     buffer_print(out, "%s %" PRIu64 "\n", name, value);
 }
 
@@ -48,8 +43,8 @@ static void metric(struct buffer *out, const char *name, const char *type, const
 
 static void request_metrics(const struct registries *registries, struct buffer *out)
 {
-    heading(out, "caisson_remote_requests_total", "counter",
-            "Requests of this node to registries, by kind and result.");
+    metric_heading(out, "caisson_remote_requests_total", "counter",
+                   "Requests of this node to registries, by kind and result.");
     for (size_t i = 0; i < registries->n; i++) {
         const struct upstream_status *status = &registries->items[i];
 
@@ -70,25 +65,27 @@ static void request_metrics(const struct registries *registries, struct buffer *
 
 static void registry_metrics(const struct registries *registries, struct buffer *out)
 {
-    heading(out, "caisson_remote_up", "gauge", "1 if the registry's last answer was good.");
+    metric_heading(out, "caisson_remote_up", "gauge", "1 if the registry's last answer was good.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_up{remote=\"%s\"} %d\n", registries->items[i].name,
                      registries->items[i].is_up);
     }
-    heading(out, "caisson_remote_queue", "gauge", "Requests that wait for a free connection.");
+    metric_heading(out, "caisson_remote_queue", "gauge",
+                   "Requests that wait for a free connection.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_queue{remote=\"%s\"} %" PRIu64 "\n",
                      registries->items[i].name, registries->items[i].waiting);
     }
-    heading(out, "caisson_remote_limit_remaining", "gauge",
-            "Pulls that the registry still allows, if it says so.");
+    metric_heading(out, "caisson_remote_limit_remaining", "gauge",
+                   "Pulls that the registry still allows, if it says so.");
     for (size_t i = 0; i < registries->n; i++) {
         if (registries->items[i].limit_remaining >= 0) {
             buffer_print(out, "caisson_remote_limit_remaining{remote=\"%s\"} %" PRId64 "\n",
                          registries->items[i].name, registries->items[i].limit_remaining);
         }
     }
-    heading(out, "caisson_remote_bytes_total", "counter", "Bytes of blobs from the registry.");
+    metric_heading(out, "caisson_remote_bytes_total", "counter",
+                   "Bytes of blobs from the registry.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_bytes_total{remote=\"%s\"} %" PRIu64 "\n",
                      registries->items[i].name, registries->items[i].bytes);
@@ -102,8 +99,8 @@ static void gone_metrics(struct worker *worker, struct buffer *out)
     struct remote_record remote;
     struct catalog_txn txn;
 
-    heading(out, "caisson_remote_gone_tags", "gauge",
-            "Cached tags that the registry does not have any more.");
+    metric_heading(out, "caisson_remote_gone_tags", "gauge",
+                   "Cached tags that the registry does not have any more.");
     catalog_read(worker->catalog, &txn);
     REMOTE_FOR_EACH (remote, &txn) {
         struct gone_tag gone;
@@ -129,19 +126,19 @@ static void mirror_metrics(struct worker *worker, struct buffer *out)
     catalog_read(worker->catalog, &txn);
     n = catalog_mirror_progress(&txn, mirrors, MIRRORS_MAX);
     catalog_read_end(&txn);
-    heading(out, "caisson_mirror_lag_seconds", "gauge",
-            "Maximum age of the mirror's content: the time since all of it was compared.");
+    metric_heading(out, "caisson_mirror_lag_seconds", "gauge",
+                   "Maximum age of the mirror's content: the time since all of it was compared.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_lag_seconds{mirror=\"%s\"} %" PRIu64 "\n",
                      mirrors[i].name, mirror_lag_s(&mirrors[i], now_ms));
     }
-    heading(out, "caisson_mirror_failed", "gauge",
-            "Repositories of the mirror whose last look failed.");
+    metric_heading(out, "caisson_mirror_failed", "gauge",
+                   "Repositories of the mirror whose last look failed.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_failed{mirror=\"%s\"} %" PRIu64 "\n", mirrors[i].name,
                      mirrors[i].failed);
     }
-    heading(out, "caisson_mirror_tags", "gauge", "Tags that the mirror has chosen.");
+    metric_heading(out, "caisson_mirror_tags", "gauge", "Tags that the mirror has chosen.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_tags{mirror=\"%s\"} %" PRIu64 "\n", mirrors[i].name,
                      mirrors[i].tags);

@@ -116,6 +116,13 @@ groups:
         annotations:
           summary: "The mirror {{ $labels.mirror }} has not been complete for {{ $value | humanizeDuration }}"
           action: "caisson mirror show {{ $labels.mirror }} says which repositories fail, and why."
+      - alert: CaissonWebhookLate
+        expr: min by (webhook) (caisson_webhook_lag_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The webhook {{ $labels.webhook }} is {{ $value | humanizeDuration }} behind"
+          action: "caisson webhook show {{ $labels.webhook }} says why: it fails, is paused, or is too slow."
       - alert: CaissonDirectorySilent
         expr: sum by (source) (increase(caisson_source_logins_total{result="silent"}[10m])) > 0
         for: 5m
