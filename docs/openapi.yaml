@@ -3145,6 +3145,85 @@ paths:
                   more: {type: boolean, description: The log goes on after last}
             text/event-stream: {schema: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/webhooks:
+    get:
+      summary: List the webhooks, with how far each is behind
+      operationId: listWebhooks
+      tags: [Records]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: All webhooks
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [webhooks]
+                properties: {webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/webhooks/{webhook}:
+    parameters: [{name: webhook, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: Get a webhook
+      operationId: getWebhook
+      tags: [Records]
+      x-caisson-right: admin
+      responses:
+        '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Create or replace a webhook
+      operationId: putWebhook
+      tags: [Records]
+      x-caisson-right: admin
+      description: A new webhook begins at the end of the event log; a replaced one keeps its place
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                url: {type: string, description: 'The receiver. As GET shows it, ending with "/ (hidden)", it stands for the stored URL'}
+                url_secret: {type: string, description: 'In place of url: a file with it in the nodes'' webhook_secrets'}
+                format: {type: string, enum: [cloudevents, docker-registry, slack, teams], default: cloudevents}
+                events: {type: array, items: {type: string}, description: 'Patterns of types; none: all'}
+                repositories: {type: array, items: {type: string}, description: 'Patterns of repositories; none: all'}
+                registry: {type: string, description: The name that clients pull from}
+                secret: {type: string, description: A file in webhook_secrets that signs the requests}
+                secret_header: {type: string, description: A header in which that secret is also sent}
+                paused: {type: boolean, default: false}
+      responses:
+        '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Delete a webhook; what waits is not sent
+      operationId: deleteWebhook
+      tags: [Records]
+      x-caisson-right: admin
+      responses:
+        '204': {description: Deleted}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/webhooks/{webhook}/resend:
+    parameters: [{name: webhook, in: path, required: true, schema: {type: string}}]
+    post:
+      summary: Let a webhook go on after an earlier or a later event
+      operationId: resendWebhook
+      tags: [Records]
+      x-caisson-right: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [after]
+              properties:
+                after: {type: string, description: 'The id of an event; 409 if it is from another cluster'}
+      responses:
+        '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        '409': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/events:
     get:
       summary: Follow changes, as server-sent events
@@ -4429,6 +4508,40 @@ components:
         retention: {type: array, items: {type: object}, description: 'As PUT /api/v1/retention/{retention}'}
         scanners: {type: array, items: {type: object}, description: 'As PUT /api/v1/scanners/{account}, with name'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
+        webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
+    Webhook:
+      type: object
+      required: [name, format, events, repositories, paused, state]
+      properties:
+        name: {type: string}
+        url: {type: string, description: 'Scheme and host; "/ (hidden)" stands for the rest'}
+        url_secret: {type: string}
+        format: {type: string}
+        events: {type: array, items: {type: string}}
+        repositories: {type: array, items: {type: string}}
+        registry: {type: string}
+        secret: {type: string}
+        secret_header: {type: string}
+        paused: {type: boolean}
+        state:
+          type: object
+          description: As the leader last stored it, about once a second
+          required: [condition, recovered, cursor, newest, waiting, partial, oldest, error, failing_since, dropped, skipped]
+          properties:
+            condition: {type: string, enum: [current, sending, failing, paused]}
+            recovered: {type: boolean, description: It is paused because the cluster was restored or recovered}
+            cursor: {type: string, description: The events up to this one are done}
+            newest: {type: string, description: The cursor of the newest event in the log}
+            waiting: {type: integer, description: The events that it has yet to get}
+            partial: {type: boolean, description: 'The count ended early: there may be more'}
+            oldest: {type: string, format: date-time, nullable: true, description: The time of the first of them}
+            error: {type: string, nullable: true, description: Why the next event is not delivered}
+            failing_since: {type: string, format: date-time, nullable: true}
+            dropped: {type: integer, description: Events that left the log before their turn}
+            skipped:
+              type: array
+              description: The last 20 events that the receiver refused for good
+              items: {type: object, required: [id, time, why]}
     Virtual:
       type: object
       required: [name, members, claims, push, changed]
