@@ -44,13 +44,17 @@ void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVEN
     snprintf(out, EVENT_CURSOR_SIZE, BYTES_FMT "-%" PRIu64, BYTES_ARG(id), number);
 }
 
+bool event_cursor_number(struct bytes text, uint64_t *out)
+{
+    return bytes_find(text, '-') == CLUSTER_ID_DIGITS &&
+           bytes_to_uint(bytes_slice(text, CLUSTER_ID_DIGITS + 1, text.size), out) == OK &&
+           *out <= INT64_MAX;
+}
+
 enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
                               struct reason *why)
 {
-    struct bytes digits = bytes_slice(text, CLUSTER_ID_DIGITS + 1, text.size);
-
-    if (bytes_find(text, '-') != CLUSTER_ID_DIGITS || bytes_to_uint(digits, number) != OK ||
-        *number > INT64_MAX) {
+    if (!event_cursor_number(text, number)) {
         return fail(why, ERROR_INVALID,
                     "a cursor is the id of an event: the cluster's id, a hyphen and a number");
     }

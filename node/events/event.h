@@ -74,6 +74,8 @@ bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct ev
 
 /* "<cluster id>-<number>". */
 void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVENT_CURSOR_SIZE]);
+/* The number in a cursor of any cluster. False: it is no cursor. */
+bool event_cursor_number(struct bytes text, uint64_t *out);
 /* ERROR_INVALID: it is no cursor. ERROR_CONFLICT: it is one of another cluster. The number may be
  * beyond the end of the log. */
 enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
