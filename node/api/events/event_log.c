@@ -180,6 +180,9 @@ static bool poll_events(struct event_stream *stream, void *data)
     if (is_cut_off(exchange_worker(exchange), reader)) {
         return false;
     }
+    if (!reader->has_begun) {
+        event_stream_watch(stream, TABLE_EVENTS);
+    }
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     page = read_page(exchange, &txn, reader, LIMIT_MAX);
     catalog_read_end(&txn);

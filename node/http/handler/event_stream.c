@@ -1,20 +1,25 @@
 #include "node/http/handler/event_stream.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
+#include "store/catalog/changes.h"
 #include "store/catalog/machine/catalog.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #define LOOK_MS      250  /* Interval of checks if new entries were applied. */
 #define POLL_IDLE_MS 1000 /* Interval otherwise. */
+#define WAKE_MS      50 /* Changes wake a stream no more often, so a busy cluster sends batches. */
 #define KEEP_MS      10000
 #define STREAMS_MAX  200 /* Per worker. */
 
@@ -25,6 +30,14 @@ struct event_stream {
     uv_timer_t timer;
     uint64_t index; /* Applied index at the last check. */
     uint64_t polled_ms, sent_ms;
+    /* For event_stream_watch(). */
+    enum table table;
+    struct worker *worker;
+    struct change_listener listener;
+    struct task wake;
+    atomic_bool has_changed; /* From when that task is posted, until the next poll. */
+    bool is_woken;           /* The task has arrived. */
+    const char *last;        /* Not NULL: the stream ends with this when the task arrives. */
 };
 
 struct exchange *event_stream_exchange(const struct event_stream *stream)
@@ -56,19 +69,35 @@ static void closed_cb(uv_handle_t *handle)
     free(stream);
 }
 
-static void stream_end(struct event_stream *stream, const char *last)
+static void stream_close(struct event_stream *stream)
 {
     exchange_worker(stream->exchange)->followers--;
     if (!exchange_is_gone(stream->exchange)) {
-        exchange_write(stream->exchange, bytes_of_string(last));
+        exchange_write(stream->exchange, bytes_of_string(stream->last));
         exchange_end(stream->exchange);
     }
     exchange_release(stream->exchange);
     uv_close((uv_handle_t *)&stream->timer, closed_cb);
 }
 
+static void stream_end(struct event_stream *stream, const char *last)
+{
+    stream->last = last;
+    uv_timer_stop(&stream->timer);
+    if (stream->listener.cb != NULL) {
+        catalog_unlisten(stream->worker->catalog, &stream->listener);
+    }
+    if (stream->is_woken || !atomic_load(&stream->has_changed)) {
+        stream_close(stream);
+    }
+}
+
 static bool stream_poll(struct event_stream *stream)
 {
+    if (stream->is_woken) {
+        stream->is_woken = false;
+        atomic_store(&stream->has_changed, false);
+    }
     stream->index = catalog_applied_index(exchange_worker(stream->exchange)->catalog);
     stream->polled_ms = clock_monotonic_ms();
     return stream->poll(stream, stream->data) && exchange_confirm(stream->exchange, NULL) == OK;
@@ -79,7 +108,7 @@ static bool is_time(const struct event_stream *stream)
     struct worker *worker = exchange_worker(stream->exchange);
 
     return exchange_queued(stream->exchange) == 0 &&
-           (catalog_applied_index(worker->catalog) != stream->index ||
+           (stream->is_woken || catalog_applied_index(worker->catalog) != stream->index ||
             clock_monotonic_ms() >= stream->polled_ms + POLL_IDLE_MS);
 }
 
@@ -98,6 +127,39 @@ static void timer_cb(uv_timer_t *timer)
                exchange_queued(exchange) == 0) {
         event_stream_send(stream, BYTES_LITERAL(": still there\n\n"));
     }
+}
+
+static void wake_run(struct task *task)
+{
+    struct event_stream *stream = container_of(task, struct event_stream, wake);
+    uint64_t now_ms = clock_monotonic_ms(), due_ms = stream->polled_ms + WAKE_MS;
+
+    stream->is_woken = true;
+    if (stream->last != NULL) {
+        stream_close(stream);
+    } else {
+        uv_timer_start(&stream->timer, timer_cb, due_ms > now_ms ? due_ms - now_ms : 0, LOOK_MS);
+    }
+}
+
+/* Runs on the control thread. */
+static void table_changed(void *data)
+{
+    struct event_stream *stream = data;
+
+    if (!atomic_exchange(&stream->has_changed, true)) {
+        mailbox_post(&stream->worker->mailbox, &stream->wake);
+    }
+}
+
+void event_stream_watch(struct event_stream *stream, enum table table)
+{
+    stream->table = table;
+    stream->worker = exchange_worker(stream->exchange);
+    stream->wake.run = wake_run;
+    stream->listener = (struct change_listener){
+        .tables = &stream->table, .n_tables = 1, .cb = table_changed, .data = stream};
+    catalog_listen(stream->worker->catalog, &stream->listener);
 }
 
 void event_stream_start(struct exchange *exchange, event_stream_poll poll, void *data_taken)

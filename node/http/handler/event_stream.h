@@ -2,6 +2,7 @@
 #define NODE_HTTP_HANDLER_EVENT_STREAM_H
 
 #include "base/bytes.h"
+#include "store/catalog/table.h"
 
 /* Answers as server-sent events, for as long as the client listens:
  *
@@ -29,6 +30,8 @@ struct exchange *event_stream_exchange(const struct event_stream *stream);
 /* Complete events, including the empty line at the end. False: the caller's login has ended, and
  * nothing was sent. */
 bool event_stream_send(struct event_stream *stream, struct bytes event);
+/* In poll, once: from now on, call it as soon as this table changes. */
+void event_stream_watch(struct event_stream *stream, enum table table);
 /* In poll: call it again soon, even if no entry is applied. */
 void event_stream_has_more(struct event_stream *stream);
 
