@@ -18,11 +18,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PATH_SIZE   6000
-#define POLL_US     (500 * 1000)
-#define TIMEOUT_MS  15000 /* With --follow: a frozen node holds it up no longer. */
-#define COLUMNS     4
-#define TYPE_PREFIX "caisson."
+#define PATH_SIZE  6000
+#define POLL_US    (500 * 1000)
+#define TIMEOUT_MS 15000 /* With --follow: a frozen node holds it up no longer. */
+#define COLUMNS    4
 
 static struct {
     const char *after;
@@ -44,7 +43,7 @@ struct listing {
 
 static void type_cell(struct cli_table *table, const json_t *value)
 {
-    struct bytes type = json_bytes(value), prefix = BYTES_LITERAL(TYPE_PREFIX);
+    struct bytes type = json_bytes(value), prefix = BYTES_LITERAL(EVENT_TYPE_PREFIX);
 
     type = bytes_starts_with(type, prefix) ? bytes_slice(type, prefix.size, type.size) : type;
     cli_table_cell(table, BYTES_FMT, BYTES_ARG(type));
@@ -105,7 +104,7 @@ static bool page_cb(void *data, const json_t *page)
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
 
-        if (strcmp(cli_text(event, "type"), TYPE_PREFIX EVENT_DROPPED) == 0) {
+        if (strcmp(cli_text(event, "type"), EVENT_TYPE_PREFIX EVENT_DROPPED) == 0) {
             listing->dropped += json_member_int(json_object_get(event, "data"), "count", 0);
         }
     }

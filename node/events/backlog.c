@@ -17,26 +17,11 @@ static bool has_patterns(struct bytes patterns)
     return false;
 }
 
-static bool has_body(enum webhook_format format, const struct event *event)
-{
-    const struct event_origin any = {BYTES_LITERAL(""), BYTES_LITERAL("")};
-    struct buffer body;
-    bool has;
-
-    if (format == WEBHOOK_CLOUDEVENTS) {
-        return true;
-    }
-    buffer_init(&body, WEBHOOK_BODY_MAX);
-    has = webhook_body(format, event, &any, &body) != NULL;
-    buffer_release(&body);
-    return has;
-}
-
 struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_record *webhook,
                              uint64_t position)
 {
     const uint64_t last = event_log_last(txn), dropped = event_log_dropped(txn);
-    const bool wants_all = webhook->format == WEBHOOK_CLOUDEVENTS &&
+    const bool wants_all = webhook->format != WEBHOOK_DOCKER_REGISTRY &&
                            !has_patterns(webhook->events) && !has_patterns(webhook->repositories);
     struct backlog backlog = {.gone = position < dropped ? dropped - position : 0};
     struct event_walk walk = {.after = position + backlog.gone,
@@ -45,7 +30,7 @@ struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_recor
     struct event event;
 
     while (event_walk_next(txn, &walk, &event)) {
-        if (has_body(webhook->format, &event) && backlog.waiting++ == 0) {
+        if (webhook_format_takes(webhook->format, event.type) && backlog.waiting++ == 0) {
             backlog.oldest_ms = event.time_ms;
         }
         event_release(&event);

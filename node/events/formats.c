@@ -114,8 +114,8 @@ static json_t *envelope_of(const struct event *event, const struct event_origin 
 {
     bool is_push = strcmp(event->type, EVENT_TAGGED) == 0;
 
-    if (!is_push && strcmp(event->type, EVENT_UNTAGGED) != 0) {
-        return strcmp(event->type, EVENT_TEST) == 0 ? json_pack("{s:[]}", "events") : NULL;
+    if (strcmp(event->type, EVENT_TEST) == 0) {
+        return json_pack("{s:[]}", "events");
     }
     return json_pack("{s:[{s:s, s:o, s:s, s:o, s:{s:s, s:o, s:s, s:s}, s:{s:o}, s:{s:o, s:o}}]}",
                      "events", "id", event->id, "timestamp", time_of(event), "action",
@@ -194,12 +194,21 @@ static json_t *message_of(const struct event *event, const struct event_origin *
     return message;
 }
 
+bool webhook_format_takes(enum webhook_format format, const char *type)
+{
+    return format != WEBHOOK_DOCKER_REGISTRY || strcmp(type, EVENT_TAGGED) == 0 ||
+           strcmp(type, EVENT_UNTAGGED) == 0 || strcmp(type, EVENT_TEST) == 0;
+}
+
 const char *webhook_body(enum webhook_format format, const struct event *event,
                          const struct event_origin *origin, struct buffer *out)
 {
     const char *content_type = "application/json";
     json_t *body;
 
+    if (!webhook_format_takes(format, event->type)) {
+        return NULL;
+    }
     if (format == WEBHOOK_CLOUDEVENTS) {
         content_type = "application/cloudevents+json";
         body = event_cloudevent(event, origin);

@@ -28,6 +28,8 @@ struct event_origin {
  * and "link". The caller's (json_decref). */
 json_t *event_cloudevent(const struct event *event, const struct event_origin *origin);
 
+/* Has the format a body for this type? Only docker-registry's lacks some. */
+bool webhook_format_takes(enum webhook_format format, const char *type);
 /* Append the body that tells a receiver of this format about the event, at most WEBHOOK_BODY_MAX
  * bytes, and return its content type. NULL: the format has nothing for this event. */
 const char *webhook_body(enum webhook_format format, const struct event *event,

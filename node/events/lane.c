@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/text/letters.h"
 #include "node/events/event.h"
 #include "node/events/post.h"
 #include "store/catalog/events/webhooks.h"
@@ -109,13 +110,7 @@ void lane_pass(struct lane *lane)
 
 static void copy_reason(char out[WEBHOOK_ERROR_MAX + 1], const struct reason *why)
 {
-    size_t size = strnlen(why->text, WEBHOOK_ERROR_MAX);
-
-    while (size > 0 && (why->text[size] & 0xc0) == 0x80) {
-        size--; /* Not inside a character. */
-    }
-    memcpy(out, why->text, size);
-    out[size] = '\0';
+    letters_copy(out, WEBHOOK_ERROR_MAX + 1, why->text, strlen(why->text));
 }
 
 static void note_skip(struct lane *lane, const struct reason *why, uint64_t time_ms)

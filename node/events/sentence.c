@@ -60,6 +60,7 @@ static const struct form forms[] = {
     {"member.added", "node {object} joined the cluster", NULL},
     {"member.changed", "node {object} has new addresses", NULL},
     {"member.removed", "node {object} left the cluster", NULL},
+    {"join-token.used", "a node used a join token", NULL},
     {"copy.damaged", "node {node} found its copy of {digest} damaged", NULL},
     {"copy.missing", "node {node} found its copy of {digest} missing", NULL},
 };
@@ -269,14 +270,15 @@ static void add_form(struct buffer *out, const json_t *data, const struct form *
 static void add_general(struct buffer *out, const json_t *data, struct bytes type)
 {
     ptrdiff_t dot = bytes_find(type, '.');
+    struct bytes noun = bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot);
     struct bytes object = json_member_bytes(data, "object");
     struct bytes actor = json_member_bytes(data, "actor");
 
-    add_name(out, bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot));
+    add_name(out, noun);
     if (object.size == 0) {
         object = json_member_bytes(data, "repository");
     }
-    if (object.size > 0) {
+    if (object.size > 0 && !bytes_equal(object, noun)) {
         buffer_append_byte(out, ' ');
         add_name(out, object);
     }
