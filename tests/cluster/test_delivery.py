@@ -1,7 +1,8 @@
 """Events reach the receivers of webhooks: signed, in order and at least once, whatever the receivers and the leader
-do. tests/unit/node_lane.c has the pauses, and a receiver that is down for longer than the log lasts."""
+do. tests/unit/node_sender.c has the pauses, and a receiver that is down for longer than the log lasts."""
 import concurrent.futures
 import contextlib
+import datetime
 import hmac
 import itertools
 import json
@@ -18,6 +19,7 @@ import test_versions
 from caisson import wait_until
 from test_backup import Restored
 from test_promotion import ask, new_user
+from test_stage_receipts import Shop
 from test_webhook import new_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -74,6 +76,7 @@ class Hook:
 def _node(tmp_path_factory, binary):  # pylint: disable=unused-argument
     secrets = tmp_path_factory.mktemp("secrets")
     (secrets / "ci-hook").write_bytes(SECRET + b"\n")
+    (secrets / "shown.header").write_bytes(SECRET + b"\n")
     with contextlib.closing(caisson.Cluster(nodes=1, extra=f"{LOOPBACK}webhook_secrets: {secrets}\n")) as node:
         node.secrets = secrets
         yield node
@@ -101,7 +104,7 @@ def assert_no_secret(node, *more):
 # --- requests ---------------------------------------------------------------------------------------------------------
 
 def test_events_come_signed_and_in_order_on_one_connection(node, new_hook):
-    hook = new_hook(secret="ci-hook", secret_header="X-Webhook-Secret", registry="registry.example")
+    hook = new_hook(secret="shown", secret_header="X-Webhook-Secret", registry="registry.example")
     tags = [f"v{i}" for i in range(30)]
     hook.push(*tags)
     hook.wait_tags(*tags)
@@ -132,10 +135,29 @@ def test_files_of_secrets_are_read_for_each_attempt(node, new_hook):
     hook.wait_tags("1")
     assert "webhook-signature" not in hook.receiver.requests[0].headers
 
-    (node.secrets / f"{name}-lines").write_text("one\r\nX-Other: two\n")
+    (node.secrets / f"{name}-lines.header").write_text("one\r\nX-Other: two\n")
     hook.change(secret=f"{name}-lines", secret_header="Authorization")
     assert "must be one line" in hook.test()["error"]
     assert_no_secret(node, refused)
+
+
+def test_only_a_file_named_for_it_is_sent_in_a_header(node, new_hook):
+    hook = new_hook(secret="ci-hook", secret_header="Authorization")
+    assert "ci-hook.header" in hook.test()["error"] and not hook.receiver.requests
+    for field in ("secret", "url_secret"):
+        url = {"url": hook.receiver.url} if field == "secret" else {}
+        assert node.call(1, hook.path, "PUT", {**url, field: "shown.header"}).status == 400
+
+
+def test_the_events_of_a_promotion_wait_for_its_receipts_but_not_for_ever(node, new_hook):
+    shop = Shop(node)
+    hook = new_hook(repositories=[f"test/{shop.name}/*"], events=["image.tagged"])
+    shop.run("quota", "create", shop.receipts, "--tags", "1")  # So the receipts never come.
+    assert ask(node, 1, shop.name, "dev", "test", "1.0").json()["state"] == "committed"
+    request = hook.receiver.wait(1)[0]
+    committed = datetime.datetime.fromisoformat(request.json["time"]).timestamp()
+    assert int(request.headers["webhook-timestamp"]) >= int(committed) + 5
+    assert shop.tags() != shop.wanted
 
 
 @pytest.mark.parametrize("form", ("cloudevents", "docker-registry", "slack", "teams"))
