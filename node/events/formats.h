@@ -22,7 +22,8 @@ struct event_origin {
  * the webhook as object. It names no image, since receivers would deploy it. */
 #define EVENT_TEST "webhook.test"
 
-#define WEBHOOK_BODY_MAX ((size_t)1024 * 1024)
+/* Room for the three documents of the largest audit record, and the images of a promotion. */
+#define WEBHOOK_BODY_MAX ((size_t)4 * 1024 * 1024)
 
 /* The event as a CloudEvent 1.0 in the structured form. Its data is the event's, with "registry"
  * and "link". The caller's (json_decref). */

@@ -56,11 +56,6 @@ bool event_stream_send(struct event_stream *stream, struct bytes event)
     return true;
 }
 
-void event_stream_has_more(struct event_stream *stream)
-{
-    stream->polled_ms = 0;
-}
-
 static void closed_cb(uv_handle_t *handle)
 {
     struct event_stream *stream = handle->data;
@@ -129,6 +124,12 @@ static void timer_cb(uv_timer_t *timer)
     }
 }
 
+void event_stream_has_more(struct event_stream *stream)
+{
+    stream->polled_ms = 0;
+    uv_timer_start(&stream->timer, timer_cb, WAKE_MS, LOOK_MS);
+}
+
 static void wake_run(struct task *task)
 {
     struct event_stream *stream = container_of(task, struct event_stream, wake);
@@ -192,9 +193,8 @@ void event_stream_start(struct exchange *exchange, event_stream_poll poll, void 
     /* Keeps nginx from buffering events. */
     exchange_set_header(exchange, "X-Accel-Buffering", "no");
     exchange_start(exchange, 200, "text/event-stream", -1);
-    if (exchange_method(exchange) != HTTP_HEAD_ && stream_poll(stream)) {
-        uv_timer_start(&stream->timer, timer_cb, LOOK_MS, LOOK_MS);
-    } else {
+    uv_timer_start(&stream->timer, timer_cb, LOOK_MS, LOOK_MS);
+    if (exchange_method(exchange) == HTTP_HEAD_ || !stream_poll(stream)) {
         stream_end(stream, "event: end\ndata: closed\n\n");
     }
 }
