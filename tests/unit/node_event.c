@@ -7,6 +7,7 @@
 #include "store/catalog/content/renames.h"
 #include "store/catalog/events/event_log.h"
 #include "tests/lib/cut_fixture.h"
+#include "tests/lib/mirror_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
 #define DEV        "dev/shop/web"
@@ -98,6 +99,20 @@ static void test_event__none_for_caches_and_remotes(void **state)
     assert_int_equal(last_event(fixture), start);
     assert_int_equal(fixture_delete_manifest(fixture, "cache/web", &digest), OK);
     expect(fixture, start, "image.*", NULL, "");
+}
+
+static void test_event__a_mirror_tells_of_its_tags(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    const char *settings = "{\"remote\":\"hub\",\"repositories\":[\"library/nginx\"]}";
+    uint64_t start;
+
+    assert_int_equal(put_remote(fixture, "hub", HUB_SETTINGS), OK);
+    assert_int_equal(put_mirror(fixture, "base", settings), OK);
+    start = last_event(fixture);
+    (void)cache_one(fixture, "hub/library/nginx", "nginx", "latest");
+    (void)cache_one(fixture, "hub/library/ngin", "other", "latest");
+    expect(fixture, start, NULL, NULL, "image.tagged hub/library/nginx:latest;");
 }
 
 static void test_event__a_renaming_matches_both_names(void **state)
@@ -249,6 +264,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_event__one_for_each_change_of_a_tag),
         SHOP_TEST(test_event__none_for_caches_and_remotes),
+        SHOP_TEST(test_event__a_mirror_tells_of_its_tags),
         SHOP_TEST(test_event__a_renaming_matches_both_names),
         SHOP_TEST(test_event__a_promotion_matches_by_its_images),
         SHOP_TEST(test_event__a_cut_trail_is_told),

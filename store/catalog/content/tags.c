@@ -268,11 +268,14 @@ bool tag_intervals_forget(struct catalog_txn *txn, struct bytes prefix, uint64_t
 
 /* --- changes --------------------------------------------------------------------------------- */
 
-/* Nobody waits for the tags of attachments, caches and remotes, and they would hide the others. */
+/* Nobody waits for the tags of attachments, caches and remotes, and they would hide the others.
+ * Mirrors differ: they bring releases, as to a second site. A sync records which tags it includes
+ * only after it has set them, so the whole repository counts. */
 static bool is_event(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
 {
     return !attachment_tag_is(tag) && !catalog_is_cache(txn, repository) &&
-           (!remote_of_repository(txn, repository, NULL) || stage_overrules(txn, repository));
+           (!remote_of_repository(txn, repository, NULL) || stage_overrules(txn, repository) ||
+            repository_is_mirrored(txn, repository));
 }
 
 static void tag_drop_index(const struct command_context *context, struct bytes repository,

@@ -85,6 +85,14 @@ bool remote_of_repository(struct catalog_txn *txn, struct bytes repository,
     return true;
 }
 
+bool repository_is_mirrored(struct catalog_txn *txn, struct bytes repository)
+{
+    struct table_key prefix = key_of_names(repository, BYTES_NONE), first;
+
+    return table_first_key(table_cursor_under(txn, TABLE_MIRRORED, table_key_view(&prefix)),
+                           &first);
+}
+
 struct table_key remote_prefix(struct bytes name)
 {
     struct table_key key = key_of_name(name);

@@ -53,6 +53,8 @@ bool remote_next(struct table_cursor *cursor, struct remote_record *out);
  * the remote neither fetches nor serves it, and what it has cached there leaves with it. */
 bool remote_of_repository(struct catalog_txn *txn, struct bytes repository,
                           struct remote_record *out);
+/* Does a mirror include this repository of a remote? True already before its first sync. */
+bool repository_is_mirrored(struct catalog_txn *txn, struct bytes repository);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
