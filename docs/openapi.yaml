@@ -3219,7 +3219,7 @@ paths:
               type: object
               required: [after]
               properties:
-                after: {type: string, description: 'The id of an event; 409 if it is from another cluster'}
+                after: {type: string, description: 'The id of an event, or now; 409 if it is from another cluster'}
       responses:
         '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
         '409': {$ref: '#/components/responses/Errors'}

@@ -31,8 +31,10 @@ static void find_one(const char *name, const json_t *state, struct findings *out
     if (json_is_true(json_object_get(state, "recovered"))) {
         findings_add(out, FINDING_SOON, "webhook",
                      "%s is paused, because the cluster was restored or recovered", name);
-        findings_fix(out, "Unless this cluster is a copy: caisson webhook update %s --paused no",
-                     name);
+        findings_fix(out,
+                     "Unless this cluster is a copy: caisson webhook update %s --paused no. "
+                     "To leave out what waits, first: caisson webhook resend %s --after now",
+                     name, name);
     } else if (strcmp(condition, "paused") == 0) {
         findings_add(out, FINDING_GOOD, "webhook", "%s is paused; events that wait: %s", name,
                      waiting);
@@ -41,7 +43,7 @@ static void find_one(const char *name, const json_t *state, struct findings *out
                      "webhook", "%s has failed for %s: %s; events that wait: %s", name,
                      CLI_DURATION(age_of(state, "failing_since")), cli_text(state, "error"),
                      waiting);
-        findings_fix(out, "Mend the receiver; caisson webhook test %s tries it.", name);
+        findings_fix(out, "When the cause is mended, caisson webhook test %s tries it.", name);
     } else if (age_of(state, "oldest") > LATE_MS) {
         findings_add(out, FINDING_SOON, "webhook", "%s is %s behind; events that wait: %s", name,
                      CLI_DURATION(age_of(state, "oldest")), waiting);

@@ -55,8 +55,8 @@ static void warn_of_waiting(struct setting_call *call)
         strcmp(cli_text(state, "cursor"), cli_text(state, "newest")) != 0) {
         edit_warn(call,
                   "It also gets the events that waited when the cluster was restored or recovered. "
-                  "To leave them out, first run `caisson webhook resend %s --after %s`.",
-                  call->name, cli_text(state, "newest"));
+                  "`caisson webhook resend %s --after now` leaves out those not yet sent.",
+                  call->name);
     }
 }
 
@@ -101,15 +101,15 @@ static int run_resend(const struct cli_args *args)
     const char *name = args->items[0];
 
     if (given.after == NULL) {
-        return cli_fail(CLI_USAGE, "--after is needed: the id of an event in `caisson event list`");
+        return cli_fail(CLI_USAGE, "--after is needed: an id from `caisson event list`, or now");
     }
     return cli_change(
-        args, &(struct cli_change){.call = {.method = "POST",
-                                            .path = CLI_PATH(PATH "/%s/resend", name),
-                                            .body = json_pack("{s:s}", "after", given.after)},
-                                   .name = name,
-                                   .done = CLI_TEXT_OF("The webhook %s goes on after the event %s.",
-                                                       name, given.after)});
+        args, &(struct cli_change){
+                  .call = {.method = "POST",
+                           .path = CLI_PATH(PATH "/%s/resend", name),
+                           .body = json_pack("{s:s}", "after", given.after)},
+                  .name = name,
+                  .done = CLI_TEXT_OF("The webhook %s goes on after %s.", name, given.after)});
 }
 
 /* --- showing ---------------------------------------------------------------------------------- */
@@ -313,7 +313,7 @@ const struct cli_command cli_webhook_commands[] = {
      "Usage: caisson webhook resend NAME --after CURSOR\n"
      "\n"
      "  --after CURSOR   go on with the event after this one: an id from\n"
-     "                   `caisson event list` or `caisson webhook show`\n"
+     "                   `caisson event list` or `caisson webhook show`, or `now`\n"
      "\n"
      "An earlier cursor repeats events, a later one leaves events out. A paused\n"
      "webhook stays paused.\n"

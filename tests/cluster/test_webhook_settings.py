@@ -56,6 +56,8 @@ def test_the_verbs(node):
     assert show(node, "argo")["state"]["waiting"] == 0
     run(node, f"webhook resend argo --after {state['cursor']}")
     assert show(node, "argo")["state"]["waiting"] == 2
+    run(node, "webhook resend argo --after now")
+    assert show(node, "argo")["state"]["waiting"] == 0
     assert "yet" in run(node, f"webhook resend argo --after {state['newest']}000", code=64)
     assert "cluster" in run(node, f"webhook resend argo --after {'0' * 32}-1", code=4)
 

@@ -296,9 +296,13 @@ static enum error webhook_resend(struct api_call *call)
     error = error != OK ? error
                         : document_text(call->body, "the resend", "after", &cursor, call->why);
     if (error == OK && cursor.size == 0) {
-        return fail(call->why, ERROR_INVALID, "the resend needs after: the id of an event");
+        return fail(call->why, ERROR_INVALID, "the resend needs after: the id of an event, or now");
     }
-    error = error != OK ? error : event_cursor_parse(call->txn, cursor, &after, call->why);
+    if (bytes_equal_string(cursor, "now")) {
+        after = event_log_last(call->txn);
+    } else if (error == OK) {
+        error = event_cursor_parse(call->txn, cursor, &after, call->why);
+    }
     if (error == OK) {
         command_webhook_resend(call->command, call->id, call->actor, call->name, after);
     }
