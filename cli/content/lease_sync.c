@@ -136,6 +136,17 @@ static void take_answer(struct sync *sync, json_t *lease)
     }
 }
 
+/* The request's fields are fixed, so only an earlier version finds one of them unknown. */
+static int check_reply(const struct cli_client *client, const struct cli_reply *reply,
+                       const json_t *error)
+{
+    return reply->status == 400 && strstr(cli_text(error, "message"), "unknown field") != NULL
+               ? cli_fail(CLI_FAILED,
+                          "%s runs an earlier version than this command needs: upgrade it",
+                          client->server)
+               : cli_reply_check(reply);
+}
+
 /* member: "digest" or "tag". False: there is no such image, and nothing was said. */
 static bool lease(struct sync *sync, const json_t *use, const char *repository, const char *member,
                   const char *value)
@@ -156,7 +167,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
     if (code == CLI_OK && reply.status == 403) {
         leave_out(sync, use, CLI_BLOCKED, cli_text_or(error, "message", "it was refused"));
     } else if (!is_missing) {
-        code = code != CLI_OK ? code : cli_reply_check(&reply);
+        code = code != CLI_OK ? code : check_reply(sync->args->client, &reply, error);
         if (code == CLI_OK) {
             take_answer(sync, reply.body);
         } else {

@@ -8,6 +8,7 @@ import pytest
 import caches
 import caisson
 import command
+import receiver
 from caisson import digest_of, expect, wait_until
 from test_access import new_user
 
@@ -201,3 +202,12 @@ def test_eviction_and_collection_keep_what_runs(fresh_cluster, hub, tmp_path):
         command.run(cluster, "gc", "update", option, "1s", "--force", node=1)
     wait_until(lambda: command.run(cluster, "gc", "run", node=1) and not is_here(site.web, idle), 60, "the collection")
     assert is_here(site.web, runs)
+
+
+def test_an_earlier_server_is_named_as_the_cause(run, tmp_path, monkeypatch):
+    error = {"code": "INVALID", "message": 'the lease: unknown field "preview"; allowed here: repository, digest'}
+    monkeypatch.setattr(receiver.Handler, "do_PUT", receiver.Handler.do_POST, raising=False)
+    (tmp_path / "pods.json").write_text(json.dumps({"items": [pod(f"{HOST}/web:1")]}))
+    with receiver.Receiver(receiver.Answer(400, json.dumps({"errors": [error]}).encode())) as old:
+        done = run("lease", "sync", "-f", tmp_path / "pods.json", "--registry", HOST, "--server", old.url)
+    assert done.returncode == 1 and "runs an earlier version" in done.stderr, done
