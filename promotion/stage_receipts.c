@@ -27,11 +27,6 @@
 
 #define SEARCHED_MAX 100u /* Images of earlier promotions for one command, roughly. */
 
-bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes promotion)
-{
-    return promotion.size == PROMOTION_ID_SIZE && receipted_has_waiting(txn, promotion);
-}
-
 /* --- judging an image ------------------------------------------------------------------------- */
 
 enum standing { IMAGE_ADMITTED, IMAGE_HELD, IMAGE_GONE };
@@ -212,7 +207,6 @@ static void enter(const struct command_context *context, struct receipted_image 
     struct parts parts = {.n = 0};
     struct buffer packed;
 
-    receipted_image_name(image);
     if (receipted_image_load(context->txn, &image->id, &known)) {
         bool is_active = known.is_active;
 
@@ -233,6 +227,21 @@ static void enter(const struct command_context *context, struct receipted_image 
     stage_receipts_settle(context, &image->id);
 }
 
+static struct receipted_image image_of(const struct promotion *promotion, size_t item,
+                                       const struct receipted_stage *stage)
+{
+    struct receipted_image image = {.pipeline = promotion->pipeline,
+                                    .stage = promotion->to,
+                                    .receipts = stage->receipts,
+                                    .since_ms = stage->since_ms,
+                                    .repository = promotion->items[item].target,
+                                    .promotion = promotion->id,
+                                    .root = promotion->items[item].root};
+
+    receipted_image_name(&image);
+    return image;
+}
+
 void stage_receipts_enter(const struct command_context *context, const struct promotion *promotion)
 {
     char receipts[NAME_MAX_SIZE + 1];
@@ -244,15 +253,38 @@ void stage_receipts_enter(const struct command_context *context, const struct pr
         return;
     }
     snprintf(receipts, sizeof receipts, BYTES_FMT, BYTES_ARG(stage.receipts));
+    stage.receipts = bytes_of_string(receipts); /* The table is about to change. */
     for (size_t i = 0; i < promotion->n_items; i++) {
-        enter(context, &(struct receipted_image){.pipeline = promotion->pipeline,
-                                                 .stage = promotion->to,
-                                                 .receipts = bytes_of_string(receipts),
-                                                 .since_ms = stage.since_ms,
-                                                 .repository = promotion->items[i].target,
-                                                 .promotion = promotion->id,
-                                                 .root = promotion->items[i].root});
+        struct receipted_image image = image_of(promotion, i, &stage);
+
+        enter(context, &image);
     }
+}
+
+/* An image that is promoted again still waits under its first promotion. */
+bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id)
+{
+    struct receipted_stage stage;
+    struct promotion promotion;
+    bool is_pending = false;
+
+    if (receipted_count_waiting(txn) == 0 || id.size != PROMOTION_ID_SIZE ||
+        promotion_load(txn, id, &promotion) != OK) {
+        return false;
+    }
+    if (promotion.state == PROMOTION_COMMITTED &&
+        receipted_stage_find(txn, promotion.pipeline, promotion.to, &stage)) {
+        for (size_t i = 0; i < promotion.n_items && !is_pending; i++) {
+            struct receipted_image image = image_of(&promotion, i, &stage), known;
+
+            if (receipted_image_load(txn, &image.id, &known)) {
+                is_pending = receipted_is_waiting(txn, &known);
+                receipted_image_release(&known);
+            }
+        }
+    }
+    promotion_release(&promotion);
+    return is_pending;
 }
 
 static bool find_unsearched(struct catalog_txn *txn, struct receipted_stage *out)

@@ -26,12 +26,12 @@ struct pipeline;
 struct promotion;
 struct receipted_image;
 
-/* How long others wait for the receipts of a promotion, from its commit. */
+/* How long webhooks wait for the receipts of a promotion, from its commit. */
 #define STAGE_RECEIPTS_WAIT_MS 5000u
 
 /* True while the leader has yet to store a receipt for an image of this committed promotion. One
- * lookup; false for an empty or unknown id. */
-bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes promotion);
+ * lookup while no image waits; false for an empty or unknown id. */
+bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id);
 
 /* --- for other commands of promotion/ --------------------------------------------------------- */
 

@@ -11,7 +11,6 @@
 #include "cli/promotion/ids.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "promotion/stage_receipts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +21,8 @@
 
 #define RETRY_MS    15000
 #define POLL_US     500000
-#define RECEIPTS_US 50000 /* They take moments. */
+#define QUICK_US    50000
+#define QUICK_POLLS 20 /* For receipts, which usually take moments. */
 #define KEY_HEX_MAX 33
 #define TWIN_MS     5000
 #define TWINS_MAX   100 /* Open promotions to compare a new one with. */
@@ -98,29 +98,25 @@ static json_t *promotion_of(const struct cli_reply *reply)
                                                           : NULL;
 }
 
-static bool is_open(const json_t *promotion)
-{
-    return !cli_promotion_is_closed(promotion);
-}
-
 static bool lacks_receipts(const json_t *promotion)
 {
     return json_is_true(json_object_get(promotion, "receipts_pending"));
 }
 
-/* Poll while goes_on() holds, until the time is up. *promotion is replaced by the latest
- * document. */
-static void wait_while(const struct cli_client *client, bool (*goes_on)(const json_t *promotion),
-                       uint64_t wait_ms, json_t **promotion)
+/* Poll until the promotion is closed and has its receipts, without which a deployment would be
+ * refused, or until the time is up. *promotion is replaced by the latest document. */
+static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
     const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
     uint64_t began_ms = clock_monotonic_ms();
+    unsigned n_quick = 0;
     bool has_failed = false;
 
     if (!cli_is_id(cli_text(*promotion, "id"))) {
         return;
     }
-    while (goes_on(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
+    while ((!cli_promotion_is_closed(*promotion) || lacks_receipts(*promotion)) &&
+           clock_monotonic_ms() - began_ms < wait_ms) {
         struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
         const char *waits = lacks_receipts(*promotion) ? "its receipts"
                                                        : CLI_PROMOTION_WAITS(*promotion);
@@ -128,7 +124,7 @@ static void wait_while(const struct cli_client *client, bool (*goes_on)(const js
 
         progress_wait(began_ms, "%.*s waits for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
-        usleep(lacks_receipts(*promotion) ? RECEIPTS_US : POLL_US);
+        usleep(lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS ? QUICK_US : POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
         if (!has_failed && reply.status == 200 && reply.body != NULL) {
             json_decref(*promotion);
@@ -137,17 +133,6 @@ static void wait_while(const struct cli_client *client, bool (*goes_on)(const js
         cli_reply_release(&reply);
     }
     progress_wait_end();
-}
-
-/* A deployment that came before the receipts would be refused. */
-static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
-{
-    wait_while(client, is_open, wait_ms, promotion);
-    wait_while(client, lacks_receipts, STAGE_RECEIPTS_WAIT_MS, promotion);
-    if (lacks_receipts(*promotion)) {
-        cli_note("its receipts are not stored yet, so admission control still refuses its images: "
-                 "the leader's log says why");
-    }
 }
 
 /* A key that was used before returns the old promotion, whatever its state is now. */
@@ -223,6 +208,10 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     code = cli_promotion_exit(promotion);
     if (is_dry_run && strcmp(cli_text(promotion, "state"), "ready") == 0) {
         code = CLI_OK;
+    } else if (wait_ms > 0 && lacks_receipts(promotion)) {
+        code = cli_fail(CLI_WAITING, "it is committed, but its receipts are not stored yet, so "
+                                     "admission control still refuses its images: the leader's "
+                                     "log says why");
     }
     json_decref(promotion);
     return code;

@@ -15,6 +15,7 @@
 #include "node/core/worker.h"
 #include "node/http/handler/cluster_key.h"
 #include "node/http/handler/envelope.h"
+#include "promotion/record/attachment.h"
 #include "promotion/record/signing_key.h"
 #include "promotion/stage_receipt_command.h"
 #include "promotion/stage_receipts.h"
@@ -88,10 +89,13 @@ static void note_failure(struct receipter *receipter, const char *text)
     }
 }
 
+/* Receipts that cannot be stored must not slow down a review, which withdraws others. */
 static void work_over(struct receipter *receipter)
 {
+    bool pauses = receipter->has_failed && !receipter->review.is_running;
+
     if (periodic_end(&receipter->job) && !periodic_is_busy(&receipter->job)) {
-        periodic_after(&receipter->job, receipter->has_failed ? RETRY_MS : STEP_GAP_MS);
+        periodic_after(&receipter->job, pauses ? RETRY_MS : STEP_GAP_MS);
     }
 }
 
@@ -205,8 +209,9 @@ static void write_pieces(struct making *making, json_t *statement, const struct 
 
     json_object_set_new(layer, "annotations", annotations);
     json_decref(write_piece(making, RECEIPT_MANIFEST, MANIFEST_TYPE,
-                            json_pack("{s:i, s:s, s:o, s:[o]}", "schemaVersion", 2, "mediaType",
-                                      MANIFEST_TYPE, "config", config, "layers", layer)));
+                            json_pack("{s:i, s:s, s:s, s:o, s:[o]}", "schemaVersion", 2,
+                                      "mediaType", MANIFEST_TYPE, "artifactType",
+                                      ATTACHMENT_RECEIPT_TYPE, "config", config, "layers", layer)));
 }
 
 static struct making *making_new(struct receipter *receipter,
@@ -335,7 +340,8 @@ static void tick(struct periodic *job)
     if (periodic_is_busy(job)) {
         return;
     }
-    receipter->is_active = receipter->review.is_running;
+    /* A change during a review needs another, and nobody wakes us for it again. */
+    receipter->is_active = receipter->review.is_running || receipter->review.due_ms == 0;
     if (receipter->is_active) {
         periodic_after(job, STEP_GAP_MS);
     }

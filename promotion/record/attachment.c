@@ -43,11 +43,12 @@ bool attachment_subject(struct bytes tag, struct digest *subject)
 
 bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
 {
-    struct manifest_record image;
-    struct digest subject;
+    struct manifest_record manifest;
+    struct tag_record record;
 
-    return bytes_ends_with(tag, BYTES_LITERAL(".att")) && attachment_subject(tag, &subject) &&
-           catalog_manifest(txn, repository, &subject, &image) != OK;
+    return catalog_tag(txn, repository, tag, &record) == OK &&
+           catalog_manifest(txn, repository, &record.digest, &manifest) == OK &&
+           bytes_equal_string(manifest.artifact_type, ATTACHMENT_RECEIPT_TYPE);
 }
 
 struct entry {

@@ -22,8 +22,10 @@ void attachment_tag(const struct digest *subject, size_t number, char name[ATTAC
 /* The digest that a tag of the tag schemes stands for. False for other tags, and for those of a
  * SHA-512, which hold only a part of it. */
 bool attachment_subject(struct bytes tag, struct digest *subject);
-/* Is it the tag of an attestation whose image is not in the repository, as with the receipts of a
- * stage? */
+
+/* The artifact type of the receipts of a stage, by which other sites know them. */
+#define ATTACHMENT_RECEIPT_TYPE "application/vnd.caisson.stage-receipt.v1"
+/* Does the tag name a manifest of that type? */
 bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag);
 
 enum attachment_step {

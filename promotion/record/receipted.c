@@ -253,15 +253,29 @@ uint64_t receipted_count_waiting(struct catalog_txn *txn)
     return number_get(txn, TABLE_STAGE_RECEIPTS, WAITING_KEY);
 }
 
+static struct table_key waiting_key(const struct receipted_image *image)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("p"), image->promotion);
+
+    table_key_add_digest(&key, &image->id);
+    return key;
+}
+
+bool receipted_is_waiting(struct catalog_txn *txn, const struct receipted_image *image)
+{
+    struct table_key key = waiting_key(image);
+    struct bytes value;
+
+    return table_get(txn, TABLE_STAGE_RECEIPTS, table_key_view(&key), &value) == OK;
+}
+
 void receipted_set_waiting(struct catalog_txn *txn, const struct receipted_image *image,
                            bool is_waiting)
 {
-    struct table_key key = key_of_names(BYTES_LITERAL("p"), image->promotion);
+    struct table_key key = waiting_key(image);
     uint64_t n = receipted_count_waiting(txn);
-    struct bytes value;
 
-    table_key_add_digest(&key, &image->id);
-    if ((table_get(txn, TABLE_STAGE_RECEIPTS, table_key_view(&key), &value) == OK) == is_waiting) {
+    if (receipted_is_waiting(txn, image) == is_waiting) {
         return;
     }
     mark(txn, &key, is_waiting);
@@ -271,14 +285,6 @@ void receipted_set_waiting(struct catalog_txn *txn, const struct receipted_image
     } else {
         (void)table_delete(txn, TABLE_STAGE_RECEIPTS, WAITING_KEY);
     }
-}
-
-bool receipted_has_waiting(struct catalog_txn *txn, struct bytes promotion)
-{
-    struct table_key prefix = key_of_names(BYTES_LITERAL("p"), promotion), first;
-
-    return table_first_key(table_cursor_under(txn, TABLE_STAGE_RECEIPTS, table_key_view(&prefix)),
-                           &first);
 }
 
 struct table_cursor receipted_waiting_cursor(struct catalog_txn *txn, struct bytes after)

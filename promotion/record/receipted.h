@@ -80,8 +80,7 @@ bool receipted_id_next(struct table_cursor *cursor, struct digest *out);
 void receipted_set_waiting(struct catalog_txn *txn, const struct receipted_image *image,
                            bool is_waiting);
 uint64_t receipted_count_waiting(struct catalog_txn *txn);
-/* Does an image of the promotion wait? */
-bool receipted_has_waiting(struct catalog_txn *txn, struct bytes promotion);
+bool receipted_is_waiting(struct catalog_txn *txn, const struct receipted_image *image);
 /* Those of the newest promotion first, after the row with this key (empty: from the start). */
 struct table_cursor receipted_waiting_cursor(struct catalog_txn *txn, struct bytes after);
 

@@ -41,11 +41,11 @@ class Shop:
     def run(self, *arguments, **more):
         return command.run(self.cluster, *arguments, node=1, **more)
 
-    def promote(self):
-        return self.run("promote", f"dev/{self.name}/web:1.0", "--wait", "50s")
+    def promote(self, wait="50s", **more):
+        return self.run("promote", f"dev/{self.name}/web:1.0", "--wait", wait, "--idempotency-key", self.name, **more)
 
-    def tags(self, cluster=None, prefix=""):
-        answer = (cluster or self.cluster).call(1, f"/v2/{prefix}{self.receipts}/tags/list")
+    def tags(self, cluster=None, prefix="", node=1):
+        answer = (cluster or self.cluster).call(node, f"/v2/{prefix}{self.receipts}/tags/list")
         return answer.json()["tags"] if answer.status == 200 else []
 
     def wait_for(self, tags):
@@ -78,8 +78,9 @@ def _shop(cluster):
 
 
 def test_each_platform_has_one_until_a_quarantine(cluster, shop):
-    assert "not stored yet" in shop.promote() or shop.tags() == shop.wanted
-    shop.wait_for(shop.wanted)
+    shop.promote()
+    assert shop.tags() == shop.wanted
+    wait_until(lambda: shop.tags(node=3) == shop.wanted, 60, "node 3 has them")
     envelopes = shop.envelopes(node=3)
     for digest, envelope in zip(shop.digests, envelopes):
         statement = json.loads(base64.b64decode(envelope["payload"]))
@@ -120,7 +121,7 @@ def test_only_the_cluster_writes_them(cluster, shop):
 def test_those_that_cannot_be_stored_are_told_of(cluster, shop):
     shop.run("quota", "create", shop.receipts, "--tags", "1")
     try:
-        assert "its receipts are not stored yet" in shop.promote()
+        wait_until(lambda: "its receipts are not stored yet" in shop.promote("1s", code=3), 60, "the commit")
         assert pending(cluster) == 1
     finally:
         shop.run("quota", "delete", shop.receipts, "--yes")
@@ -162,3 +163,11 @@ def test_exports_backups_and_mirrors_carry_them(fresh_cluster, run, tmp_path):
     shop.run("image", "quarantine", shop.digests[0], "--block-pull", "--reason", "a backdoor")
     path = f"/v2/{mirror.name}/{shop.receipts}/manifests/{tag_of(shop.digests[0])}"
     wait_until(lambda: second.call(1, path).status == 404, 60, "the second site withdraws it, too")
+
+    other = f"{shop.name}/attestations"
+    digest = shop.cluster.push_image(1, other, shop.wanted[0], "by somebody else")
+    path = f"/v2/{mirror.name}/{other}/manifests/{shop.wanted[0]}"
+    assert second.call(1, path).status == 200
+    wait_until(lambda: second.call(1, f"/api/v1/digests/{digest}").json().get("repositories"), 60, "it is cached")
+    assert shop.cluster.call(1, f"/v2/{other}/manifests/{digest}", "DELETE").status == 202
+    wait_until(lambda: "has had no tag" in second.call(1, path).headers.get("Warning", ""), 60, "keep.gone holds")

@@ -68,6 +68,16 @@ static void test_tags__by_pattern_and_version(void **state)
     expect_tags("{\"from\":\"v1.10\",\"newest\":5}", list, "2.0 1.10.0");
 }
 
+#define ZEROS "sha256-0000000000000000000000000000000000000000000000000000000000000000"
+
+static void test_tags__of_receipts_are_all_chosen(void **state)
+{
+    (void)state;
+    expect_tags("{\"newest\":3}", "[\"" ZEROS ".att\"]", ZEROS ".att");
+    expect_tags("{}", "[\"" ZEROS ".att\",\"" ZEROS ".sig\"]", "");
+    expect_tags("{}", "[\"" ZEROS ".att\",\"1.0\"]", "1.0");
+}
+
 static void test_tags__variants_and_pre_releases(void **state)
 {
     static const char list[] =
@@ -295,6 +305,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tags__by_pattern_and_version),
+        cmocka_unit_test(test_tags__of_receipts_are_all_chosen),
         cmocka_unit_test(test_tags__variants_and_pre_releases),
         cmocka_unit_test(test_repositories__the_namespace_of_all_patterns),
         cmocka_unit_test(test_repositories__what_is_left_out_is_named),

@@ -8,16 +8,22 @@
 #include "promotion/record/receipted.h"
 #include "promotion/stage_receipt_command.h"
 #include "promotion/stage_receipts.h"
+#include "store/catalog/cached/cache_commands.h"
+#include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/repositories/removal.h"
+#include "tests/lib/keep_fixture.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/virtual_fixture.h"
 
 /* Which images have the receipts of a stage. The tests play the leader. */
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
 #define RECEIPTS "receipts/prod"
-#define WEB      "prod/shop/web"
+#define PROD     "prod/shop/web"
 #define WITH(prod)                                                                                 \
     "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \
     "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\",\"from\":\"dev\","  \
@@ -30,7 +36,7 @@ static struct digest promote_tag(struct catalog_fixture *fixture, const char *id
 
     assert_int_equal(shop_create(fixture, id, "prod", "dev/shop/web", tag).status, OK);
     assert_int_equal(shop_commit(fixture, id).status, OK);
-    assert_int_equal(shop_tag(fixture, WEB, tag, &digest), OK);
+    assert_int_equal(shop_tag(fixture, PROD, tag, &digest), OK);
     return digest;
 }
 
@@ -199,6 +205,8 @@ static void test_receipts__follow_the_commit_for_each_platform(void **state)
     (void)promote_index(fixture, "A", "amd", "arm");
     assert_true(is_pending(fixture, "A", 1));
     assert_false(is_pending(fixture, "B", 1));
+    (void)promote_tag(fixture, "C", "A");
+    assert_true(is_pending(fixture, "C", 1));
     assert_int_equal(lead(fixture), 1);
     assert_true(has(fixture, "A") && has(fixture, "amd") && has(fixture, "arm"));
     assert_false(is_pending(fixture, "A", 0));
@@ -262,7 +270,7 @@ static void test_receipts__return_when_the_quarantine_of_a_layer_ends(void **sta
     (void)promote_index(fixture, "A", "amd", "arm");
     (void)lead(fixture);
     catalog_read(fixture->catalog, &txn);
-    assert_int_equal(catalog_manifest(&txn, text_of(WEB), &amd, &manifest), OK);
+    assert_int_equal(catalog_manifest(&txn, text_of(PROD), &amd, &manifest), OK);
     REFERENCE_FOR_EACH (reference, &manifest) {
         hold.digest = reference.digest;
     }
@@ -301,7 +309,7 @@ static void test_receipts__are_judged_again_by_apply(void **state)
 static void test_receipts__go_when_the_image_is_collected(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    const struct content_name name = {text_of(WEB), digest_of_text("A")};
+    const struct content_name name = {text_of(PROD), digest_of_text("A")};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
@@ -319,7 +327,7 @@ static void test_receipts__go_when_the_image_is_collected(void **state)
     id = fixture_id(fixture);
     command_manifest_expire(&command, &id, text_of("caisson"), UINT64_MAX, &name, 1);
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_false(shop_has_manifest(fixture, WEB, &name.digest) || has(fixture, "A"));
+    assert_false(shop_has_manifest(fixture, PROD, &name.digest) || has(fixture, "A"));
     assert_true(has(fixture, "B"));
 }
 
@@ -380,9 +388,72 @@ static void test_receipts__have_a_repository_of_their_own(void **state)
     assert_int_equal(
         shop_pipeline(fixture, "other", OTHER("a/*", ",\"receipts\":\"" RECEIPTS "\"")),
         ERROR_INVALID);
-    assert_int_equal(shop_pipeline(fixture, "other", OTHER("a/*", ",\"receipts\":\"" WEB "\"")),
+    assert_int_equal(shop_pipeline(fixture, "other", OTHER("a/*", ",\"receipts\":\"" PROD "\"")),
                      ERROR_INVALID);
     assert_int_equal(shop_pipeline(fixture, "other", OTHER("a/*", ",\"receipts\":\"r\"")), OK);
+}
+
+/* Promote "A" to a stage with receipts; returns the manifest of its receipt. */
+static struct digest make_receipt(struct catalog_fixture *fixture, char tag[ATTACHMENT_TAG_SIZE])
+{
+    struct digest digest;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", IN(RECEIPTS)), OK);
+    digest = promote(fixture, "A");
+    (void)lead(fixture);
+    attachment_tag(&digest, ATTACHMENT_TAG_ATT, tag);
+    assert_int_equal(shop_tag(fixture, RECEIPTS, tag, &digest), OK);
+    return digest;
+}
+
+static void test_receipts__are_changed_by_nobody_else(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    char tag[ATTACHMENT_TAG_SIZE];
+    const struct digest receipt = make_receipt(fixture, tag);
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_repository_delete(&command, &id, text_of("admin"), text_of(RECEIPTS),
+                              &(struct digest){.algorithm = 0});
+    assert_int_equal(fixture_apply(fixture, &command), ERROR_DENIED);
+    assert_int_equal(delete_tag(fixture, RECEIPTS, tag), ERROR_DENIED);
+    assert_int_equal(expire_tag(fixture, RECEIPTS, tag, &receipt, HOUR_MS), ERROR_DENIED);
+    assert_int_equal(put_virtual(fixture, "receipts", "apps,base", NULL, NULL), ERROR_CONFLICT);
+    assert_true(has(fixture, "A"));
+    quarantine(fixture, "H1", (struct hold){.digest = digest_of_text("A"), .blocks_pull = true});
+    assert_int_equal(undelete(fixture, RECEIPTS, tag, &receipt), ERROR_DENIED);
+    assert_false(shop_has_manifest(fixture, RECEIPTS, &receipt));
+}
+
+static void test_receipts__outlast_retention_and_caches(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    char tag[ATTACHMENT_TAG_SIZE];
+    const struct content_name name = {text_of(RECEIPTS), make_receipt(fixture, tag)};
+    const struct retention_rule strict = {.newest = 1};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct catalog_txn txn;
+
+    command_cache_put(&command, &id, text_of("admin"), text_of("receipts/**"), 1u << 30);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    catalog_read(fixture->catalog, &txn);
+    assert_true(catalog_is_cache(&txn, text_of("receipts/other")));
+    assert_false(catalog_is_cache(&txn, text_of(RECEIPTS)));
+    catalog_read_end(&txn);
+    fixture->time_ms += HOUR_MS;
+    (void)promote(fixture, "B");
+    (void)lead(fixture);
+    assert_int_equal(put_rule_of(fixture, "all", "receipts/**", "*", NULL, &strict), OK);
+    assert_int_equal(put_rule_of(fixture, "prod", "receipts/**", "*", "prod", &strict), OK);
+    fixture->time_ms += 1000 * HOUR_MS;
+    assert_int_equal(sweep_all(fixture), 0);
+    command = fixture_command();
+    id = fixture_id(fixture);
+    command_manifest_expire(&command, &id, text_of("caisson"), UINT64_MAX, &name, 1);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_true(has(fixture, "A") && has(fixture, "B"));
 }
 
 static void test_receipts__need_their_level(void **state)
@@ -409,6 +480,8 @@ int main(void)
         SHOP_TEST(test_receipts__go_when_the_image_is_collected),
         SHOP_TEST(test_receipts__follow_the_setting),
         SHOP_TEST(test_receipts__have_a_repository_of_their_own),
+        SHOP_TEST(test_receipts__are_changed_by_nobody_else),
+        SHOP_TEST(test_receipts__outlast_retention_and_caches),
         cmocka_unit_test(test_receipts__need_their_level),
     };
 

@@ -133,10 +133,13 @@ static void choose_newest(const struct mirror_settings *settings, const json_t *
 
 /* --- the choice of tags ----------------------------------------------------------------------- */
 
-static bool has_only_attachments(const json_t *list)
+static bool has_only_attestations(const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (!tag_is_valid(item_at(list, i)) || !attachment_tag_is(item_at(list, i))) {
+        struct bytes tag = item_at(list, i);
+
+        if (!tag_is_valid(tag) || !attachment_tag_is(tag) ||
+            !bytes_ends_with(tag, BYTES_LITERAL(".att"))) {
             return false;
         }
     }
@@ -147,7 +150,7 @@ void choose_tags(const struct mirror_settings *settings, const json_t *list, str
 {
     out->n = 0;
     out->is_cut = false;
-    if (has_only_attachments(list)) {
+    if (has_only_attestations(list)) {
         for (size_t i = 0; i < json_array_size(list); i++) {
             take(out, item_at(list, i));
         }
@@ -173,11 +176,12 @@ enum error choice_check(const struct mirror_settings *settings, struct bytes rep
 {
     size_t n_matching = 0;
 
-    if (choice->is_cut && has_only_attachments(list)) {
-        return fail(why, ERROR_TOO_LARGE,
-                    "only %u of its %zu attachments are mirrored: the others come with their first "
-                    "pull",
-                    MIRROR_TAGS_MAX, json_array_size(list));
+    if (choice->is_cut && has_only_attestations(list)) {
+        return fail(
+            why, ERROR_TOO_LARGE,
+            "only %u of its %zu attestations are mirrored: the others come with their first "
+            "pull",
+            MIRROR_TAGS_MAX, json_array_size(list));
     }
     if (choice->is_cut) {
         return fail(why, ERROR_TOO_LARGE, "more than %u match: say which in `tags`",

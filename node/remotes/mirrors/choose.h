@@ -23,8 +23,7 @@ struct tag_choice {
 };
 /* list: an array of names. With settings->newest, the highest releases come first. With that or
  * settings->from, tags that are not versions are left out. Attachments of the tag schemes come
- * with their images; if there are only such tags, as for the receipts of a stage, all are chosen.
- */
+ * with their images; if all tags are ".att", as for the receipts of a stage, all are chosen. */
 void choose_tags(const struct mirror_settings *settings, const json_t *list,
                  struct tag_choice *out);
 /* Fails if the choice is cut, or is empty in a repository that is named itself. Among those that a
