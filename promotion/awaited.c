@@ -31,6 +31,10 @@ bool awaited_is_due(struct catalog_txn *txn, const struct promotion *promotion,
     if (evaluation->verdict != VERDICT_APPROVAL || catalog_level(txn) < LEVEL_GUARANTEES) {
         return false;
     }
+    /* An upgrade is no news about a promotion, and there is no webhook yet to hear any. */
+    if (promotion->updated_ms < catalog_level_since(txn, LEVEL_GUARANTEES)) {
+        return false;
+    }
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *gate = &evaluation->gates[i];
 
