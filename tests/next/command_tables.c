@@ -7,6 +7,7 @@
  * member. */
 
 #include "node/core/control/command_tables.h"
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -81,18 +82,17 @@ size_t command_tables(const struct command_row **rows, size_t rows_max)
 {
     size_t n = 0, i;
 
-    for (i = 0; i < catalog_commands_n && n < rows_max; i++) {
+    PRE(rows_max > catalog_commands_n + promotion_commands_n);
+    for (i = 0; i < catalog_commands_n; i++) {
         rows[n++] = &catalog_commands[i];
     }
-    for (i = 0; i < promotion_commands_n && n < rows_max; i++) {
+    for (i = 0; i < promotion_commands_n; i++) {
         rows[n++] = &promotion_commands[i];
     }
     if (early_level() > 0) {
         return keep_early(rows, n);
     }
-    if (n < rows_max) {
-        rows[n++] = &note_row;
-    }
+    rows[n++] = &note_row;
     return n;
 }
 

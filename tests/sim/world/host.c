@@ -29,7 +29,7 @@
 #include <unistd.h>
 
 #define MEMBERS_TICK_MS 250u
-#define ROWS_MAX        128u
+#define ROWS_MAX        256u
 #define START_AFTER_US  2500000u
 #define ANNOUNCE_MS     5000u
 
