@@ -132,6 +132,11 @@ bool event_matches(const struct event *event, const struct event_filter *filter)
            (wants_type(filter, event->type) && wants_any_repository(filter, event));
 }
 
+bool event_pattern_takes_tags(struct bytes pattern)
+{
+    return type_matches(pattern, EVENT_TAGGED) || type_matches(pattern, EVENT_UNTAGGED);
+}
+
 enum error event_pattern_check(struct bytes pattern, struct reason *why)
 {
     static const char *const own[] = {EVENT_TAGGED, EVENT_UNTAGGED, EVENT_DROPPED, NULL};

@@ -58,6 +58,8 @@ struct event_filter {
 bool event_matches(const struct event *event, const struct event_filter *filter);
 /* OK if the pattern matches a type that exists; otherwise ERROR_INVALID, with a near one. */
 enum error event_pattern_check(struct bytes pattern, struct reason *why) MUST_USE;
+/* Does the pattern match an event of a tag? */
+bool event_pattern_takes_tags(struct bytes pattern);
 
 /* A walk holds no resources, and may continue in another transaction. */
 struct event_walk {

@@ -70,6 +70,8 @@ def test_the_verbs(node):
 
 def test_mistakes_are_named(node):
     assert "image.tagged" in run(node, f"webhook create wrong --url {URL} --events image.taged", code=64)
+    assert "send nothing" in run(node, f"webhook create wrong --url {URL} --format docker-registry --events member.*",
+                                 code=64)
     assert "teams" in run(node, f"webhook create wrong --url {URL} --format discord", code=64)
     assert "address such as" in run(node, "webhook create wrong --url hooks.example/s3cret", code=64)
     assert "--url-secret" in run(node, "webhook create wrong", code=64)

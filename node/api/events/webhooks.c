@@ -212,13 +212,21 @@ static enum error take_values(const json_t *body, struct webhook_record *record,
 }
 
 /* Not a rule of the log: members of other versions know other types. */
-static enum error check_events(struct bytes patterns, struct reason *why)
+static enum error check_events(const struct webhook_record *record, struct reason *why)
 {
+    bool has_patterns = false, takes_tags = false;
     enum error error = OK;
     struct bytes pattern;
 
-    NAME_FOR_EACH (pattern, patterns) {
+    NAME_FOR_EACH (pattern, record->events) {
         error = error != OK ? error : event_pattern_check(pattern, why);
+        has_patterns = true;
+        takes_tags |= event_pattern_takes_tags(pattern);
+    }
+    if (error == OK && record->format == WEBHOOK_DOCKER_REGISTRY && has_patterns && !takes_tags) {
+        return fail(why, ERROR_INVALID,
+                    "it would send nothing: the format docker-registry has only image.tagged and "
+                    "image.untagged");
     }
     return error;
 }
@@ -250,7 +258,7 @@ static enum error body_read(struct catalog_txn *txn, struct bytes name, const js
         record->url.size -= strlen(WEBHOOK_URL_REST);
     }
     error = error != OK ? error : webhook_check(record, why);
-    return error != OK ? error : check_events(record->events, why);
+    return error != OK ? error : check_events(record, why);
 }
 
 static void body_release(struct put_body *body)
