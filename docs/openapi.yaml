@@ -3191,7 +3191,7 @@ paths:
                 repositories: {type: array, items: {type: string}, description: 'Patterns of repositories; none: all'}
                 registry: {type: string, description: The name that clients pull from}
                 secret: {type: string, description: A file in webhook_secrets that signs the requests}
-                secret_header: {type: string, description: Also send it in this header; its file is then NAME.header}
+                secret_header: {type: string, description: A header in which that secret is also sent}
                 paused: {type: boolean, default: false}
       responses:
         '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}

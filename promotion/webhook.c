@@ -11,6 +11,7 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/webhook.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
@@ -98,6 +99,41 @@ const struct webhook_settings *webhook_settings_of(const struct stage *stage, st
     return NULL;
 }
 
+static bool gates_have_secret(const struct gate *gates, size_t n, struct bytes secret)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct webhook_settings *settings =
+            gates[i].kind == &gate_kind_webhook ? gates[i].settings : NULL;
+
+        if ((settings != NULL && bytes_equal_string(secret, settings->secret)) ||
+            gates_have_secret(gates[i].parts, gates[i].n_parts, secret)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret)
+{
+    struct policy_record policy;
+    bool is_of_gate = false;
+
+    POLICY_FOR_EACH (policy, txn) {
+        struct pipeline *pipeline;
+        struct reason why;
+
+        if (policy_load(txn, policy.name, &pipeline, &why) != OK) {
+            continue;
+        }
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            is_of_gate |=
+                gates_have_secret(pipeline->stages[i].gates, pipeline->stages[i].n_gates, secret);
+        }
+        pipeline_release(pipeline);
+    }
+    return is_of_gate;
+}
+
 void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, const char *gate,
                 char out[WEBHOOK_ID_SIZE + 1])
 {
@@ -149,7 +185,7 @@ struct bytes webhook_text_fit(struct catalog *catalog, struct bytes text,
 
 void command_webhook_answer(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes promotion, struct bytes gate,
-                            const struct digest *plan_hash, enum webhook_state state,
+                            const struct digest *plan_hash, enum webhook_answer_state state,
                             struct bytes text)
 {
     command_begin(out, COMMAND_WEBHOOK_ANSWER, id, actor);
@@ -161,12 +197,12 @@ void command_webhook_answer(struct buffer *out, const struct command_id *id, str
     pack_string(out, text);
 }
 
-static bool is_decision(enum webhook_state state)
+static bool is_decision(enum webhook_answer_state state)
 {
     return state == WEBHOOK_APPROVED || state == WEBHOOK_REJECTED;
 }
 
-static uint64_t end_of(const struct webhook_settings *settings, enum webhook_state state,
+static uint64_t end_of(const struct webhook_settings *settings, enum webhook_answer_state state,
                        uint64_t now_ms)
 {
     switch (state) {
@@ -285,7 +321,7 @@ void apply_webhook_answer(const struct command_context *context, struct unpacker
         (void)outcome_fail(outcome, ERROR_INVALID, "webhook.answer does not decode");
         return;
     }
-    answering.answer.state = (enum webhook_state)state;
+    answering.answer.state = (enum webhook_answer_state)state;
     if (apply_load_open(context, id, &promotion, outcome)) {
         answer_open(&answering);
         promotion_release(&promotion);

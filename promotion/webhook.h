@@ -26,6 +26,8 @@ bool webhook_wanted(struct catalog_txn *txn, const struct stage *stage,
                     void *data);
 /* The webhook gate with this id, even as a part of another; NULL if there is none. */
 const struct webhook_settings *webhook_settings_of(const struct stage *stage, struct bytes gate);
+/* True if a gate of any pipeline signs with the secret of this name. Loads every pipeline. */
+bool webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret);
 
 /* The id of one request: the same at every node and after a change of leader, but new for another
  * plan and after an answer has expired. */
@@ -37,7 +39,7 @@ void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, cons
  * answer already. */
 void command_webhook_answer(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes promotion, struct bytes gate,
-                            const struct digest *plan_hash, enum webhook_state state,
+                            const struct digest *plan_hash, enum webhook_answer_state state,
                             struct bytes text);
 /* The text for that command: itself, or in memory as much of it as the cluster takes. */
 struct bytes webhook_text_fit(struct catalog *catalog, struct bytes text,

@@ -260,8 +260,7 @@ static bool is_name(const char *text)
     "  --repositories PATTERN          only events about these; repeatable\n"                      \
     "  --registry HOST                 the name that clients pull from, for bodies\n"              \
     "  --secret NAME                   a file in webhook_secrets that signs requests\n"            \
-    "  --secret-header HEADER          also send that secret in this header; its\n"                \
-    "                                  file must then be called NAME.header\n"                     \
+    "  --secret-header HEADER          also send that secret in this header\n"                     \
     "  --paused yes|no                 yes: events wait, and are sent after no\n"
 
 static const struct cli_option create_options[] = {OPTIONS, {0}};

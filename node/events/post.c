@@ -19,8 +19,7 @@
 
 #include <stdio.h>
 
-#define TIMEOUT_MS  10000u
-#define SENT_SUFFIX ".header"
+#define TIMEOUT_MS 10000u
 
 static void post_release(struct post *post)
 {
@@ -133,19 +132,15 @@ static enum error read_url(struct post *post, const struct webhook_record *webho
     return error;
 }
 
-/* Whoever may write a webhook can have the secret of its header sent anywhere. So that comes from a
- * file which the nodes' operator has named for it, with a dot, as no other secret can be. */
 static enum error read_secret(const struct post *post, const struct webhook_record *webhook,
                               struct webhook_secret *out, struct reason *why)
 {
-    const bool is_sent = webhook->secret_header.size > 0;
-    char name[WEBHOOK_NAME_MAX + sizeof SENT_SUFFIX];
+    char name[WEBHOOK_NAME_MAX + 1];
     enum error error;
 
-    snprintf(name, sizeof name, BYTES_FMT "%s", BYTES_ARG(webhook->secret),
-             is_sent ? SENT_SUFFIX : "");
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(webhook->secret));
     error = webhook_secret_read(post->worker->self->config->webhook_secrets, name, out, why);
-    if (error == OK && is_sent && !is_one_line(buffer_view(&out->text))) {
+    if (error == OK && webhook->secret_header.size > 0 && !is_one_line(buffer_view(&out->text))) {
         error = fail(why, ERROR_INVALID, "secret %s must be one line to be sent in a header", name);
     }
     return error;

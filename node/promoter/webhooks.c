@@ -171,7 +171,8 @@ static void proposed_cb(struct control_propose *request, enum error error,
     delivery_end(delivery);
 }
 
-static void delivery_propose(struct delivery *delivery, enum webhook_state state, struct bytes text)
+static void delivery_propose(struct delivery *delivery, enum webhook_answer_state state,
+                             struct bytes text)
 {
     char memory[WEBHOOK_TEXT_MAX + 1];
     struct command_id id;
@@ -208,7 +209,8 @@ static void delivery_retry(struct delivery *delivery, const char *why)
 }
 
 /* Read {"decision": "approve" or "reject", "reason"}; reason is borrowed from body. */
-static bool read_decision(const json_t *body, enum webhook_state *state, struct bytes *reason)
+static bool read_decision(const json_t *body, enum webhook_answer_state *state,
+                          struct bytes *reason)
 {
     const char *decision = json_is_object(body) ? json_member_string(body, "decision") : NULL;
 
@@ -224,7 +226,7 @@ static void answered_cb(struct outbound_request *request, enum error error,
                         const struct reason *why)
 {
     struct delivery *delivery = request->data;
-    enum webhook_state state = WEBHOOK_ASKED;
+    enum webhook_answer_state state = WEBHOOK_ASKED;
     struct bytes reason = BYTES_LITERAL("");
     struct reason refusal, ignored;
     json_t *body = NULL;

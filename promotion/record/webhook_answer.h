@@ -9,7 +9,7 @@
 
 struct catalog_txn;
 
-enum webhook_state {
+enum webhook_answer_state {
     WEBHOOK_APPROVED = 1,
     WEBHOOK_REJECTED,
     WEBHOOK_ASKED,  /* The system got the request and will call back. */
@@ -20,7 +20,7 @@ enum webhook_state {
 #define WEBHOOK_TEXT_BEFORE 256 /* The limit below LEVEL_GUARANTEES. */
 
 struct webhook_answer {
-    enum webhook_state state;
+    enum webhook_answer_state state;
     struct digest plan_hash;
     uint64_t until_ms; /* 0: as long as the plan. */
     /* Time of the latest decision about this plan, this one included; 0: none yet. */

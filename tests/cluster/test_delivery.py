@@ -76,7 +76,7 @@ class Hook:
 def _node(tmp_path_factory, binary):  # pylint: disable=unused-argument
     secrets = tmp_path_factory.mktemp("secrets")
     (secrets / "ci-hook").write_bytes(SECRET + b"\n")
-    (secrets / "shown.header").write_bytes(SECRET + b"\n")
+    (secrets / "shown").write_bytes(SECRET + b"\n")
     with contextlib.closing(caisson.Cluster(nodes=1, extra=f"{LOOPBACK}webhook_secrets: {secrets}\n")) as node:
         node.secrets = secrets
         yield node
@@ -135,18 +135,17 @@ def test_files_of_secrets_are_read_for_each_attempt(node, new_hook):
     hook.wait_tags("1")
     assert "webhook-signature" not in hook.receiver.requests[0].headers
 
-    (node.secrets / f"{name}-lines.header").write_text("one\r\nX-Other: two\n")
+    (node.secrets / f"{name}-lines").write_text("one\r\nX-Other: two\n")
     hook.change(secret=f"{name}-lines", secret_header="Authorization")
     assert "must be one line" in hook.test()["error"]
     assert_no_secret(node, refused)
 
 
-def test_only_a_file_named_for_it_is_sent_in_a_header(node, new_hook):
-    hook = new_hook(secret="ci-hook", secret_header="Authorization")
-    assert "ci-hook.header" in hook.test()["error"] and not hook.receiver.requests
-    for field in ("secret", "url_secret"):
-        url = {"url": hook.receiver.url} if field == "secret" else {}
-        assert node.call(1, hook.path, "PUT", {**url, field: "shown.header"}).status == 400
+def test_the_secret_of_a_gate_is_not_sent_in_a_header(node, new_hook):
+    hook = new_hook(secret="ci-hook")
+    new_pipeline(node, hook.receiver.url)
+    refused = node.call(1, hook.path, "PUT", {"url": hook.receiver.url, "secret": "ci-hook", "secret_header": "X-Key"})
+    assert refused.status == 400 and "a gate signs" in refused.error()[1]
 
 
 def test_the_events_of_a_promotion_wait_for_its_receipts_but_not_for_ever(node, new_hook):

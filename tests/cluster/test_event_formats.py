@@ -20,7 +20,7 @@ LOUD = (r"@channel <!here> <@U1> &#64;all x-@here <https://a.example|b> [c](http
 @pytest.fixture(scope="module")
 def hooked(tmp_path_factory, binary):
     secrets = tmp_path_factory.mktemp("secrets")
-    (secrets / "hook.header").write_text(SECRET + "\n")
+    (secrets / "hook").write_text(SECRET + "\n")
     cluster = caisson.Cluster(extra=f"webhook_secrets: {secrets}\nwebhook_networks: [127.0.0.0/8]\n")
     yield cluster
     cluster.close()

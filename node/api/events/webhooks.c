@@ -11,6 +11,7 @@
 #include "node/events/event.h"
 #include "node/http/exchange.h"
 #include "promotion/view.h"
+#include "promotion/webhook.h"
 #include "store/catalog/audit/changes/webhook_records.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhook_states.h"
@@ -281,6 +282,14 @@ enum error webhook_put(struct api_call *call)
     struct put_body body;
     enum error error = body_read(call->txn, call->name, call->body, &body, call->why);
 
+    /* Whoever has a gate's secret can answer in place of its service. */
+    if (error == OK && body.record.secret_header.size > 0 &&
+        webhook_secret_is_of_gate(call->txn, body.record.secret)) {
+        error = fail(call->why, ERROR_INVALID,
+                     "a gate signs with the secret " BYTES_FMT
+                     ", and secret_header would reveal it: give the webhook a secret of its own",
+                     BYTES_ARG(body.record.secret));
+    }
     if (error == OK) {
         command_webhook_put(call->command, call->id, call->actor, &body.record);
     }

@@ -232,7 +232,7 @@ static const struct form_field webhook[] = {
     {"repositories", FORM_TEXTS, "Only events about these repositories: prod/**", NO_ITEMS},
     {"registry", FORM_TEXT, "The name that clients pull from: registry.example"},
     {"secret", FORM_TEXT, "A file in the nodes' webhook_secrets that signs the requests"},
-    {"secret_header", FORM_TEXT, "Also send it in this header; its file is then NAME.header"},
+    {"secret_header", FORM_TEXT, "A header in which that secret is also sent"},
     {"paused", FORM_BOOL, "Events wait; if omitted, it stays as it is", .usual = "false"},
     {"state", FORM_SHOWN},
     {0},

@@ -71,7 +71,7 @@ static bool is_asked(struct exchange *exchange, struct catalog_txn *txn,
     return is_good;
 }
 
-static enum error read_answer(struct api_call *call, enum webhook_state *state,
+static enum error read_answer(struct api_call *call, enum webhook_answer_state *state,
                               struct bytes *reason)
 {
     static const char *const allowed[] = {"decision", "reason", NULL};
@@ -95,7 +95,7 @@ static enum error webhook_post(struct api_call *call)
     char gate[PIPELINE_NAME_MAX + 1], memory[WEBHOOK_TEXT_MAX + 1];
     struct bytes reason = BYTES_NONE;
     struct promotion promotion;
-    enum webhook_state state;
+    enum webhook_answer_state state;
     bool is_awaited = false;
     enum error error = read_answer(call, &state, &reason);
 
