@@ -142,6 +142,9 @@ struct unpacker;
     X(COMMAND_WEBHOOK_DELETE, 201, "webhook.delete")                                               \
     X(COMMAND_WEBHOOK_PROGRESS, 202, "webhook.progress")                                           \
     X(COMMAND_WEBHOOK_RESEND, 203, "webhook.resend")                                               \
+    X(COMMAND_SCANNER_PUT, 210, "scanner.put")                                                     \
+    X(COMMAND_SCAN_RECORD, 211, "scan.record")                                                     \
+    X(COMMAND_SCAN_SAME, 212, "scan.same")                                                         \
     X(COMMAND_PIPELINE_PUT, 100, "pipeline.put")                                                   \
     X(COMMAND_PIPELINE_DELETE, 101, "pipeline.delete")                                             \
     X(COMMAND_PROMOTION_CREATE, 110, "promotion.create")                                           \

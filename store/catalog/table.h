@@ -123,7 +123,8 @@ struct unpacker;
     X(TABLE_WEBHOOKS, "webhooks")                                                                  \
     X(TABLE_WEBHOOK_STATES, "webhook-states")                                                      \
     X(TABLE_AWAITED, "awaited-approvals")                                                          \
-    X(TABLE_STAGE_RECEIPTS, "stage-receipts")
+    X(TABLE_STAGE_RECEIPTS, "stage-receipts")                                                      \
+    X(TABLE_SCANS, "scans")
 
 enum table {
 #define X(id, name) id,
