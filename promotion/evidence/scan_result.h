@@ -1,0 +1,91 @@
+#ifndef PROMOTION_EVIDENCE_SCAN_RESULT_H
+#define PROMOTION_EVIDENCE_SCAN_RESULT_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/evidence/signature.h"
+
+#include <jansson.h>
+
+/* What a scan worker hands in, and how a node reads it: in-toto statements in DSSE envelopes,
+ * signed with the scanner's Ed25519 key. Worker and node reduce a report with the same code, so the
+ * worker can tell whether the findings have changed. Any thread. */
+
+#define SCAN_RESULT_TYPE "https://cosign.sigstore.dev/attestation/vuln/v1"
+#define SCAN_SAME_TYPE   "urn:caisson:scan:same:v1"
+
+#define SCAN_STATEMENT_MAX ((size_t)12 * 1024 * 1024) /* Bytes. */
+#define SCAN_ENVELOPE_MAX  (SCAN_STATEMENT_MAX / 3 * 4 + 1024)
+#define SCAN_PACKAGES_MAX  ((size_t)16 * 1024 * 1024) /* A package list, as gzip. */
+#define SCAN_UNCHANGED_MAX 1000                       /* Images in one statement. */
+#define SCAN_LABEL_MAX     64                         /* Of a tool's version, and of a system. */
+
+/* --- a result --------------------------------------------------------------------------------- */
+
+/* One run of a scanner. Everything is borrowed. */
+struct scan_run {
+    struct digest subject; /* The image of one platform. */
+    const char *tool;      /* "trivy", "grype". */
+    const char *tool_version;
+    uint64_t finished_ms, database_ms;
+    const char *system;     /* "debian 12"; "": none. */
+    uint64_t n_packages;    /* 0: the result is about nothing. */
+    const char *nothing;    /* Another reason why the result proves nothing; NULL: none. */
+    struct digest packages; /* SHA-256 of the package list, as gzip; algorithm 0: none. */
+    const json_t *report;   /* The tool's own JSON. */
+};
+
+/* The statement about a run; the caller's. It holds only those parts of the report that are read.
+ * NULL: one of the texts is not UTF-8. */
+json_t *scan_result_statement(const struct scan_run *run);
+
+/* A statement, reduced. */
+struct scan_result {
+    char tool[SCAN_LABEL_MAX + 1], tool_version[SCAN_LABEL_MAX + 1], system[SCAN_LABEL_MAX + 1];
+    uint64_t finished_ms, database_ms, n_packages;
+    struct digest packages; /* Algorithm 0: none. */
+    json_t *details;        /* As in facts (report.c). The caller's (json_decref). */
+    struct digest findings; /* scan_fingerprint() of the details. */
+};
+
+/* ERROR_DENIED: the statement is about another image. ERROR_INVALID: it is no result, or its report
+ * is not that of the tool. After an error, out->details is NULL. */
+enum error scan_result_read(const json_t *statement, const struct digest *subject,
+                            struct scan_result *out, struct reason *why) MUST_USE;
+
+/* A SHA-256 that is equal for details with the same findings, whatever their order and times. */
+void scan_fingerprint(const json_t *details, struct digest *out);
+
+/* --- "the same": a newer database changed nothing for these images ---------------------------- */
+
+struct scan_unchanged {
+    struct digest subject, findings;
+};
+
+struct scan_same {
+    char tool_version[SCAN_LABEL_MAX + 1];
+    uint64_t database_ms;
+    struct scan_unchanged *images; /* 1 to SCAN_UNCHANGED_MAX. */
+    size_t n_images;
+};
+
+/* The caller's. NULL: the version is not UTF-8. */
+json_t *scan_same_statement(const struct scan_same *same);
+/* The caller frees out->images, which is NULL after an error. ERROR_INVALID. */
+enum error scan_same_read(const json_t *statement, struct scan_same *out,
+                          struct reason *why) MUST_USE;
+
+/* --- envelopes -------------------------------------------------------------------------------- */
+
+/* Append the signed envelope of a statement to out, as JSON: at most SCAN_ENVELOPE_MAX bytes.
+ * ERROR_TOO_LARGE. */
+enum error scan_envelope_sign(const json_t *statement,
+                              const uint8_t private_key[SIGNATURE_KEY_SIZE], struct buffer *out,
+                              struct reason *why) MUST_USE;
+/* The statement in an envelope; the caller's. public_key: raw. ERROR_DENIED: it was not signed with
+ * that key. ERROR_INVALID, ERROR_TOO_LARGE. */
+enum error scan_envelope_open(struct bytes envelope, struct bytes public_key, json_t **out,
+                              struct reason *why) MUST_USE;
+
+#endif
