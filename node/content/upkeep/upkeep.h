@@ -11,6 +11,7 @@ struct prover;
 struct recheck;
 struct releaser;
 struct retainer;
+struct scan_queue;
 struct scrub;
 struct sweep;
 
@@ -24,6 +25,7 @@ struct upkeep {
     struct recheck *recheck;     /* People of directories: node/content/upkeep/recheck.h. */
     struct prover *prover;       /* Signs proofs of copies: node/content/upkeep/prover.h. */
     struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
+    struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
 };
 
 #endif

@@ -8,7 +8,7 @@
 struct exchange;
 
 /* True: another member leads and gets the request, or there is no leader and an error was
- * answered. */
+ * answered. Call it before reading the body, which goes along. */
 bool goes_to_leader(struct exchange *exchange);
 
 #endif

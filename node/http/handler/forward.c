@@ -195,29 +195,11 @@ static struct proxy *proxy_open_same(struct exchange *exchange, uint64_t member)
     return proxy;
 }
 
-void proxy_to_member(struct exchange *exchange, uint64_t member)
-{
-    struct proxy *proxy = proxy_open_same(exchange, member);
-
-    peer_request_start(exchange_worker(exchange)->peers, &proxy->request);
-}
-
-static struct proxy *proxy_open_upload(struct exchange *exchange, uint64_t owner)
-{
-    struct bytes range = exchange_header(exchange, "Content-Range");
-    struct proxy *proxy = proxy_open_same(exchange, owner);
-
-    proxy->has_session = exchange_method(exchange) != HTTP_POST_;
-    if (range.size > 0) {
-        peer_request_header(&proxy->request, "Content-Range", range);
-    }
-    return proxy;
-}
-
-static void proxy_upload(struct exchange *exchange, uint64_t owner)
+/* Send the request, and its body as it arrives. */
+static void proxy_start(struct proxy *proxy)
 {
     static const struct exchange_sink sink = {.piece = proxy_body_piece, .end = proxy_body_end};
-    struct proxy *proxy = proxy_open_upload(exchange, owner);
+    struct exchange *exchange = proxy->exchange;
     unsigned with_body = HTTP_POST_ | HTTP_PATCH_ | HTTP_PUT_;
     bool has_body = exchange_has_body(exchange) && (exchange_method(exchange) & with_body) != 0;
 
@@ -230,6 +212,23 @@ static void proxy_upload(struct exchange *exchange, uint64_t owner)
     } else if (has_body) {
         exchange_stream_body(exchange, &sink);
     }
+}
+
+void proxy_to_member(struct exchange *exchange, uint64_t member)
+{
+    proxy_start(proxy_open_same(exchange, member));
+}
+
+static void proxy_upload(struct exchange *exchange, uint64_t owner)
+{
+    struct bytes range = exchange_header(exchange, "Content-Range");
+    struct proxy *proxy = proxy_open_same(exchange, owner);
+
+    proxy->has_session = exchange_method(exchange) != HTTP_POST_;
+    if (range.size > 0) {
+        peer_request_header(&proxy->request, "Content-Range", range);
+    }
+    proxy_start(proxy);
 }
 
 void proxy_to_owner(struct exchange *exchange, uint64_t owner)

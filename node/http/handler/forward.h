@@ -13,10 +13,10 @@
 
 struct exchange;
 
-#define PROXY_ANSWER_MAX (64u * 1024)
+#define PROXY_ANSWER_MAX (1024u * 1024)
 
 void proxy_to_owner(struct exchange *exchange, uint64_t owner);
-/* The same for a request without a body that is not an upload. Does not wait for a restarting
+/* The same for a request that is not an upload. Does not wait for a restarting
  * member: if it was the leader, another one takes over. */
 void proxy_to_member(struct exchange *exchange, uint64_t member);
 /* The same for a request without a body, with another target between members. header is sent unless
