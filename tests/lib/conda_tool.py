@@ -12,6 +12,8 @@ HELM = ("kubernetes-helm", "4.2.0", "helm")
 COSIGN = ("cosign", "3.0.4", "cosign")
 COSIGN_2 = ("cosign", "2.6.0", "cosign")
 KYVERNO = ("kyverno-cli", "1.17.1", "kyverno")
+TRIVY = ("trivy", "0.70.0", "trivy")
+GRYPE = ("grype", "0.110.0", "grype")
 
 
 class CannotRun(Exception):
@@ -43,7 +45,7 @@ def install(package, version, program):
 
 
 if __name__ == "__main__":
-    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO):
+    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE):
         try:
             print(install(*tool))
         except CannotRun as why:

@@ -1,0 +1,29 @@
+#ifndef CLI_SCANS_DATABASE_H
+#define CLI_SCANS_DATABASE_H
+
+#include "base/digest.h"
+#include "base/error.h"
+#include "cli/scans/tool.h"
+
+/* A scanner's database, from an artifact in the registry whose one layer is the archive that the
+ * tool's makers publish. It is unpacked in $TMPDIR or /var/tmp, and goes with this program. */
+
+struct reader;
+
+/* All zeros at first. */
+struct database {
+    struct tool_database loaded; /* time_ms is 0 until one is loaded. */
+    /* Private. */
+    struct digest digest, refused; /* Of the manifests. */
+    struct reason refusal;
+};
+
+/* Load the database that name, REPOSITORY:TAG, stands for now. If it is the loaded one, or the one
+ * that was last refused, this costs one HEAD. A new one must not be older than the loaded one, and
+ * must find packages bad that are known to be: of Debian 12, and of each system that the loaded one
+ * was seen to know. After any error the loaded one stays in use. Blocks; main thread only. */
+enum error database_refresh(struct database *database, const struct tool *tool,
+                            struct reader *reader, const char *name, struct reason *why) MUST_USE;
+void database_release(struct database *database);
+
+#endif

@@ -1,0 +1,50 @@
+#ifndef CLI_SCANS_SANDBOX_H
+#define CLI_SCANS_SANDBOX_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Runs a program that reads hostile bytes, under bubblewrap. It has no network, no privileges and
+ * none of our variables or descriptors. It sees /usr, its own file, the given mounts, and an empty
+ * /tmp in memory. No process of it outlives the call, or this program. */
+
+#define SANDBOX_TIME_MS (8u * 60 * 1000) /* Less than a claim lasts. */
+#define SANDBOX_OUTPUT  ((uint64_t)64 << 20)
+#define SANDBOX_DISK    ((uint64_t)2 << 30)
+#define SANDBOX_MEMORY  ((uint64_t)4 << 30)
+
+/* Zeros: the defaults above. */
+struct sandbox_limits {
+    uint64_t time_ms;
+    uint64_t output;           /* Bytes on stdout, and as many on stderr. */
+    uint64_t disk;             /* Bytes in /tmp. */
+    uint64_t memory;           /* Bytes of data, for each process. */
+    bool (*is_canceled)(void); /* Asked ten times a second. May be NULL. */
+};
+
+struct sandbox_mount {
+    const char *from, *to; /* A file or folder here, and its path inside. */
+    bool is_writable;
+};
+
+#define SANDBOX_MOUNTS_MAX 2
+
+struct sandbox_call {
+    const char *name;                                /* For messages: "trivy". */
+    const char *program;                             /* Its path here. */
+    const char *const *arguments;                    /* Without the program; NULL at the end. */
+    const char *const *environment;                  /* "NAME=value"; NULL at the end. */
+    struct sandbox_mount mounts[SANDBOX_MOUNTS_MAX]; /* Those without `from` are left out. */
+    struct sandbox_limits limits;
+};
+
+/* Run it to its end. Initializes output, which gets its stdout; the caller releases that in any
+ * case. ERROR_TIMEOUT, ERROR_TOO_LARGE, ERROR_CANCELED: it was killed. ERROR_IO: it failed, and why
+ * has its last line, which is text from outside. ERROR_UNSUPPORTED: no sandbox can be made here. */
+enum error sandbox_run(const struct sandbox_call *call, struct buffer *output,
+                       struct reason *why) MUST_USE;
+
+#endif

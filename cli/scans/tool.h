@@ -1,0 +1,64 @@
+#ifndef CLI_SCANS_TOOL_H
+#define CLI_SCANS_TOOL_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/scans/sandbox.h"
+
+#include <jansson.h>
+#include <limits.h>
+#include <stdint.h>
+
+/* Trivy and Grype, in the sandbox. A scan has two steps: list the packages in the layers, and match
+ * that list with a database. A later scan repeats only the second step, so the same database gives
+ * the same findings either way. All calls block; use them on the main thread. Errors are those of
+ * sandbox_run(), and ERROR_INVALID for output that is not understood; why is the cause to report.
+ */
+
+#define TOOL_VERSION_MAX 64
+#define TOOL_SYSTEM_MAX  64
+
+struct tool {
+    const char *name; /* "trivy". */
+    const char *uri;  /* For statements: "pkg:github/aquasecurity/trivy". */
+    char version[TOOL_VERSION_MAX];
+    /* Private. */
+    const struct tool_driver *driver;
+    char program[PATH_MAX];
+    struct sandbox_limits limits;
+};
+
+/* A database that is ready for use; database.h loads it. All zeros: none. */
+struct tool_database {
+    uint64_t time_ms; /* When its makers built it. */
+    /* Private. */
+    char directory[PATH_MAX];
+    json_t *systems; /* By name: the probe that it has passed, or false. */
+};
+
+struct tool_result {
+    json_t *report;               /* The tool's own JSON. */
+    struct buffer packages;       /* The package list, in gzip. Only of tool_scan_image(). */
+    char system[TOOL_SYSTEM_MAX]; /* "debian 12.1"; "": none. */
+    uint64_t n_packages;
+    const char *nothing; /* Why the report proves nothing although there are packages; or NULL. */
+};
+
+/* Find the program, and ask it for its version, which also shows that the sandbox works. name:
+ * "trivy" or "grype". program: a path, or NULL to look for name in PATH. limits.time_ms is for a
+ * whole scan. There is nothing to close. ERROR_NOT_FOUND: it is not installed. */
+enum error tool_open(struct tool *tool, const char *name, const char *program,
+                     const struct sandbox_limits *limits, struct reason *why) MUST_USE;
+
+/* Scan the one image of an OCI layout: a folder with oci-layout, index.json and blobs/. The caller
+ * releases result in any case. */
+enum error tool_scan_image(const struct tool *tool, struct tool_database *database,
+                           const char *layout, struct tool_result *result,
+                           struct reason *why) MUST_USE;
+/* The same for the `packages` of an earlier result of this tool. */
+enum error tool_scan_packages(const struct tool *tool, struct tool_database *database,
+                              struct bytes packages, struct tool_result *result,
+                              struct reason *why) MUST_USE;
+void tool_result_release(struct tool_result *result);
+
+#endif
