@@ -81,6 +81,26 @@ static void scrub_end(struct scrubber *scrubber)
     uv_sem_destroy(&scrubber->done);
 }
 
+/* Push content that the log, but not the disk, has on the scrubbing node. That node is down
+ * meanwhile: a file that is removed instead may come back with a copy that was still on its way. */
+static void push_but_lose(struct bytes content, struct digest *digest)
+{
+    struct test_node *node = &cluster.nodes[SCRUBBED];
+    struct buffer command;
+    struct command_id id;
+
+    node_stop(node);
+    push_blob(0, "lost", content);
+    wait_for_holders(content, 2);
+    digest_of(DIGEST_SHA256, content, digest);
+    command_id_make(&id);
+    buffer_init(&command, COMMAND_SIZE_MAX);
+    command_blob_holders(&command, &id, node->id, digest, 1, true, 0);
+    cluster_command(&command);
+    assert_int_equal(count_holders(content), 3);
+    node_start(node, "127.0.0.1:0");
+}
+
 /* As on a node whose catalog is rebuilt: the entry that took the copy away comes later. */
 static void test_missing__a_copy_that_was_taken_away_is_none(void **state)
 {
@@ -91,13 +111,10 @@ static void test_missing__a_copy_that_was_taken_away_is_none(void **state)
     struct digest digest;
 
     (void)state;
-    push_blob(0, "away", content);
-    wait_for_holders(content, 3);
-    digest_of(DIGEST_SHA256, content, &digest);
+    push_but_lose(content, &digest);
     command_id_make(&id);
     buffer_init(&cluster.late, COMMAND_SIZE_MAX);
     command_blob_holders(&cluster.late, &id, cluster.nodes[SCRUBBED].id, &digest, 1, false, 0);
-    remove_copy(SCRUBBED, content);
     scrub_begin(&scrubber);
     pass = scrub_wait_for(&scrubber, UINT64_MAX);
     scrub_end(&scrubber);
@@ -110,11 +127,10 @@ static void test_missing__a_lost_copy_is_told_with_a_quorum(void **state)
     struct bytes content = BYTES_LITERAL("lost by the disk");
     struct scrubber scrubber;
     struct scrub_pass before, after;
+    struct digest digest;
 
     (void)state;
-    push_blob(0, "lost", content);
-    wait_for_holders(content, 3);
-    remove_copy(SCRUBBED, content);
+    push_but_lose(content, &digest);
     set_quorum(false);
     scrub_begin(&scrubber);
     before = scrub_wait_for(&scrubber, 1);
