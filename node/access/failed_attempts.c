@@ -38,7 +38,8 @@ struct record {
     uint8_t person[8];
     uint64_t used; /* The person's last event; 0: the record is free. */
     struct attempt attempts[PLACES];
-    uint8_t right[2][8]; /* The last passwords that worked; 0: none. */
+    uint8_t right[2][8];    /* The last passwords that worked; 0: none. */
+    uint64_t ended[PLACES]; /* Votes that a login ended while this node waited for their answer. */
 };
 
 struct failed_attempts {
@@ -169,6 +170,17 @@ static struct attempt *find_attempt(struct record *record, uint64_t vote)
     return NULL;
 }
 
+/* News of a refusal and of the login that ended it come from two nodes, in any order. */
+static bool has_ended(const struct record *record, uint64_t vote)
+{
+    for (size_t i = 0; vote != 0 && i < PLACES; i++) {
+        if (record->ended[i] == vote) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum guess_verdict failed_attempts_judge(const struct failed_attempts *failed_attempts,
                                          const struct guess *guess, unsigned most, uint64_t now_ms,
                                          uint64_t *retry_ms)
@@ -240,6 +252,9 @@ void failed_attempts_add(struct failed_attempts *failed_attempts, const struct g
     if (is_wrong && right != NULL) {
         memset(right, 0, sizeof guess->password);
     }
+    if (has_ended(record, vote)) {
+        return;
+    }
     attempt = find_attempt(record, name_of(guess, vote));
     for (size_t i = 0; attempt == NULL && i < PLACES; i++) {
         attempt = record->attempts[i].time_ms == 0 ? &record->attempts[i] : NULL;
@@ -269,6 +284,10 @@ void failed_attempts_worked(struct failed_attempts *failed_attempts, const struc
     struct record *record = record_of(failed_attempts, guess);
     struct attempt *attempt = find_attempt(record, name_of(guess, vote));
 
+    if (attempt != NULL && !attempt->is_refused && !has_password(attempt, guess)) {
+        memmove(record->ended + 1, record->ended, sizeof record->ended - sizeof vote);
+        record->ended[0] = vote;
+    }
     if (attempt != NULL) {
         attempt->time_ms = 0;
     }

@@ -37,6 +37,10 @@
 
 #define PAUSE_MS  50u   /* Delay before asking the others again after GUESS_WAIT. */
 #define SILENT_MS 2000u /* A member that is silent for longer counts as absent. */
+/* A round collects its tally over time. If the person logs in meanwhile, it has attempts from
+ * before and after, which never counted together. So a password that worked gets this many more
+ * rounds. */
+#define RECOUNTS_MAX 3u
 
 /* Statuses of the answer to another node. 403 would be ambiguous: members refuse requests of nodes
  * they do not know yet with it. */
@@ -256,12 +260,14 @@ static void pause_cb(uv_timer_t *timer)
 static void refuse(struct guess_vote *vote, enum guess_verdict verdict, uint64_t retry_ms)
 {
     uv_loop_t *loop = &vote->worker->loop;
+    bool is_recounted = verdict == GUESS_TOO_MANY && vote->tally.has_worked &&
+                        vote->n_recounts++ < RECOUNTS_MAX;
 
     PRE(verdict != GUESS_NEW);
     if (vote->is_counted) {
         lockout_guard_settle(vote, GOSSIP_GUESS_LOST);
     }
-    if (verdict == GUESS_WAIT && clock_monotonic_ms() < vote->until_ms) {
+    if ((verdict == GUESS_WAIT || is_recounted) && clock_monotonic_ms() < vote->until_ms) {
         vote->pause.data = vote;
         CHECK(uv_timer_init(loop, &vote->pause) == 0);
         uv_update_time(loop);
@@ -392,6 +398,7 @@ void lockout_guard_ask(struct lockout_guard *guard, struct worker *worker, struc
     vote->guard = guard;
     vote->worker = worker;
     vote->cb = cb;
+    vote->n_recounts = 0;
     vote->origin = log_origin();
     begin(vote);
 }

@@ -53,7 +53,8 @@ struct guess_vote {
     uint64_t self, members[PEERS_MAX]; /* Those that are not silent. */
     size_t n_members, n_listed;        /* In the cluster; in members. */
     size_t at, n_failed;               /* The next one to ask; those that gave no verdict. */
-    bool is_counted;                   /* A member may count this round. */
+    unsigned n_recounts;
+    bool is_counted; /* A member may count this round. */
     struct peer_request request;
     uv_timer_t pause;
     struct log_origin origin;

@@ -89,6 +89,22 @@ static void test_failed_attempts__news_of_one_vote_leaves_the_others(void **stat
     failed_attempts_close(failed_attempts);
 }
 
+static void test_failed_attempts__news_of_a_refusal_after_the_login_counts_nothing(void **state)
+{
+    struct failed_attempts *failed_attempts = failed_attempts_open();
+    struct guess wrong = guess_of(1, 1), right = guess_of(1, 9);
+
+    (void)state;
+    failed_attempts_add(failed_attempts, &wrong, 71, false, 1000);
+    failed_attempts_worked(failed_attempts, &right, 71);
+    for (uint8_t i = 2; i <= FAILED_ATTEMPTS_MAX + 1; i++) {
+        add(failed_attempts, i, true, 1000);
+    }
+    failed_attempts_add(failed_attempts, &wrong, 71, true, 1000);
+    assert_int_equal(judge(failed_attempts, 9, 2000), GUESS_NEW);
+    failed_attempts_close(failed_attempts);
+}
+
 static void test_failed_attempts__one_without_an_answer_may_have_arrived_late(void **state)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
@@ -274,6 +290,7 @@ int main(void)
         cmocka_unit_test(test_failed_attempts__no_more_than_a_few_reach_the_directory),
         cmocka_unit_test(test_failed_attempts__the_answer_about_one_decides_about_others),
         cmocka_unit_test(test_failed_attempts__news_of_one_vote_leaves_the_others),
+        cmocka_unit_test(test_failed_attempts__news_of_a_refusal_after_the_login_counts_nothing),
         cmocka_unit_test(test_failed_attempts__one_without_an_answer_may_have_arrived_late),
         cmocka_unit_test(test_failed_attempts__slow_ones_count_together),
         cmocka_unit_test(test_failed_attempts__strangers_do_not_lock_anybody_out),

@@ -160,7 +160,9 @@ static void test_lockout_guard__people_come_in_while_strangers_try(void **state)
     struct login strangers[NODES][AT_ONCE], people[NODES];
 
     (void)state;
-    assert_int_equal(try(0, 1, RIGHT), GUESS_NEW);
+    for (unsigned node = 0; node < NODES; node++) { /* News of a login may come late. */
+        pass(node, 1, RIGHT);
+    }
     for (unsigned i = 0; i < AT_ONCE; i++) {
         for (unsigned node = 0; node < NODES; node++) {
             start(&strangers[node][i], node, 1, (uint8_t)(1 + node * AT_ONCE + i));
