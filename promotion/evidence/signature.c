@@ -1,6 +1,7 @@
 #include "promotion/evidence/signature.h"
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "base/bytes.h"
 
 #include <openssl/evp.h>
@@ -54,4 +55,13 @@ bool signature_is_valid(struct bytes public_key, struct bytes message, struct by
     EVP_MD_CTX_free(context);
     EVP_PKEY_free(key);
     return is_valid;
+}
+
+void signature_key_pem(struct bytes public_key, struct buffer *out)
+{
+    /* The DER encoding (RFC 8410) up to the key itself is 12 bytes, so it ends with a group of
+     * base64. */
+    buffer_append_string(out, "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA");
+    base64_encode(public_key, out);
+    buffer_append_string(out, "\n-----END PUBLIC KEY-----\n");
 }

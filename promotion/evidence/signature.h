@@ -15,5 +15,7 @@ void signature_sign(const uint8_t private_key[SIGNATURE_KEY_SIZE], struct bytes 
                     uint8_t out[SIGNATURE_SIZE]);
 /* False, too, for keys and signatures of other sizes. */
 bool signature_is_valid(struct bytes public_key, struct bytes message, struct bytes signature);
+/* Append a public key as PEM. */
+void signature_key_pem(struct bytes public_key, struct buffer *out);
 
 #endif

@@ -1,6 +1,5 @@
 #include "node/api/exports/signing_keys.h"
 
-#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hex.h"
@@ -17,29 +16,19 @@
 #include "store/catalog/access/known_keys.h"
 #include "store/catalog/table.h"
 
-/* The DER encoding of an Ed25519 public key (RFC 8410) up to the key itself. */
-static const uint8_t key_head[] = {0x30, 0x2a, 0x30, 0x05, 0x06, 0x03,
-                                   0x2b, 0x65, 0x70, 0x03, 0x21, 0x00};
-
 /* --- this cluster's key ----------------------------------------------------------------------- */
 
 static json_t *key_json(const struct signing_key *key, const char *cluster)
 {
     char hex[2 * SIGNATURE_KEY_SIZE + 1];
-    struct buffer der, pem;
+    struct buffer pem;
     json_t *object;
 
-    buffer_init(&der, 64);
     buffer_init(&pem, 256);
-    buffer_append(&der, bytes_of(key_head, sizeof key_head));
-    buffer_append(&der, key->public_key);
-    buffer_append_string(&pem, "-----BEGIN PUBLIC KEY-----\n");
-    base64_encode(buffer_view(&der), &pem);
-    buffer_append_string(&pem, "\n-----END PUBLIC KEY-----\n");
+    signature_key_pem(key->public_key, &pem);
     hex_format(key->public_key, hex);
     object = json_pack("{s:s, s:o, s:s}", "key", hex, "pem", view_text(buffer_view(&pem)),
                        "cluster", cluster);
-    buffer_release(&der);
     buffer_release(&pem);
     return object;
 }
