@@ -3,9 +3,11 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "node/access/access.h"
 #include "node/access/decision.h"
+#include "node/access/image_key.h"
 #include "node/access/logins.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
@@ -83,6 +85,54 @@ void caller_take_token(struct exchange *exchange)
     exchange->credential.ends_ms = token->ends_ms;
     memcpy(exchange->credential.key, token->key, sizeof token->key);
     exchange->identity.key = token->is_limited ? token->key : NULL;
+}
+
+/* --- the route's right ------------------------------------------------------------------------ */
+
+bool exchange_has_image_key(const struct exchange *exchange)
+{
+    return image_key_is(exchange->identity.scope);
+}
+
+static bool is_opened_by_key(const struct exchange *exchange, const struct identity *identity)
+{
+    const struct route *route = exchange->match.route;
+    bool is_manifest = strcmp(route->pattern, "/v2/{name}/manifests/{reference}") == 0;
+    struct catalog_txn own, *txn = identity->txn;
+    struct digest digest;
+    bool is_open;
+
+    if (route->access != ACCESS_PULL ||
+        (!is_manifest && strcmp(route->pattern, "/v2/{name}/blobs/{digest}") != 0) ||
+        digest_parse(exchange_parameter(exchange, is_manifest ? "reference" : "digest"), &digest) !=
+            OK) {
+        return false;
+    }
+    if (txn == NULL) {
+        txn = &own;
+        catalog_read(exchange->worker->catalog, txn);
+    }
+    is_open = image_key_opens(txn, identity->scope, exchange_actor(exchange),
+                              exchange->match.repository, is_manifest, &digest);
+    if (txn == &own) {
+        catalog_read_end(txn);
+    }
+    return is_open;
+}
+
+enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
+                         struct reason *why)
+{
+    enum access access = exchange->match.route->access;
+
+    if (exchange->match.repository.size > 0 && exchange_has_image_key(exchange)) {
+        if (!is_opened_by_key(exchange, identity)) {
+            return fail(why, ERROR_DENIED,
+                        "this key only reads the image of one scan job, by its digest");
+        }
+        access = ACCESS_LOGIN;
+    }
+    return access_decide(exchange->worker, identity, access, exchange->match.repository, why);
 }
 
 /* --- the auth context ------------------------------------------------------------------------- */
@@ -181,8 +231,7 @@ static enum error check_again(struct exchange *exchange, struct reason *why)
         error = fail(why, ERROR_UNAUTHORIZED, "your certificate no longer counts");
     }
     if (error == OK) {
-        error = access_decide(exchange->worker, &identity, exchange->match.route->access,
-                              exchange->match.repository, NULL);
+        error = caller_decide(exchange, &identity, NULL);
         if (error != OK) { /* The decision's own text may name the owner of a virtual name. */
             (void)fail(why, error, "the right to do this was taken away meanwhile");
         }

@@ -13,6 +13,7 @@
  * exchange_confirm(). */
 
 struct exchange;
+struct identity;
 struct login_check;
 
 /* In requests that a member forwards, beside X-Caisson-Actor: the caller's credential. */
@@ -23,6 +24,9 @@ struct login_check;
 uint64_t exchange_login_revision(const struct exchange *exchange);
 /* The hash of the client's key, or empty. Nothing created with such a login may outlast the key. */
 struct bytes exchange_login_key(const struct exchange *exchange);
+/* Did the caller come with the key of a scan job (node/access/image_key.h)? A handler then only
+ * gets requests for that image. */
+bool exchange_has_image_key(const struct exchange *exchange);
 /* For a request that creates a login for later. ERROR_UNAVAILABLE: the caller's directory is
  * silent, and only a cached answer identifies the caller. */
 enum error exchange_check_online(const struct exchange *exchange, struct reason *why) MUST_USE;
@@ -46,6 +50,9 @@ void exchange_write_credential(const struct exchange *exchange, struct buffer *o
 
 /* --- for node/http/login.c -------------------------------------------------------------------- */
 
+/* access_decide() for the request's route. identity: the exchange's, or a copy with a view. */
+enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
+                         struct reason *why) MUST_USE;
 /* Take the credential from a check that succeeded, after exchange_log_in_as(). */
 void caller_take_check(struct exchange *exchange, const struct login_check *check);
 /* Take it from the exchange's token, with the limits of the key behind that. */

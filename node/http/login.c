@@ -106,8 +106,7 @@ static enum error decide(struct exchange *exchange, struct reason *why)
     if (exchange->identity.key != NULL && !exchange_is_v2(exchange)) {
         return fail(why, ERROR_DENIED, "this key was made for images only: log in with another");
     }
-    return access_decide(exchange->worker, &exchange->identity, exchange->match.route->access,
-                         exchange->match.repository, why);
+    return caller_decide(exchange, &exchange->identity, why);
 }
 
 /* Call the handler only if access was granted. refusal: the reason why an anonymous caller is not

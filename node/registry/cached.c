@@ -11,6 +11,7 @@
 #include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/pull_rule.h"
 #include "node/http/remote_name.h"
@@ -88,7 +89,7 @@ static bool is_open(struct exchange *exchange, struct bytes reference)
     struct worker *worker = exchange_worker(exchange);
     struct bytes name = name_of(exchange);
 
-    if (exchange_remote(exchange) != REMOTE_CLOSED) {
+    if (exchange_remote(exchange) != REMOTE_CLOSED || exchange_has_image_key(exchange)) {
         return true;
     }
     if (reference.size > 0) {

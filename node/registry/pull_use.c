@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/peers/blocking.h"
+#include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
@@ -27,7 +28,8 @@ static bool needs_votes(struct catalog_txn *txn, struct bytes repository)
 
 bool pull_is_use(const struct exchange *exchange, struct catalog_txn *txn)
 {
-    if (bytes_starts_with(exchange_header(exchange, "User-Agent"), BYTES_LITERAL(COMMAND_AGENT))) {
+    if (exchange_has_image_key(exchange) ||
+        bytes_starts_with(exchange_header(exchange, "User-Agent"), BYTES_LITERAL(COMMAND_AGENT))) {
         return false;
     }
     return !catalog_is_scanner(txn, exchange_actor(exchange)) ||
