@@ -128,7 +128,7 @@ json_t *scan_result_statement(const struct scan_run *run)
         run->nothing);
 }
 
-json_t *scan_same_statement(const struct scan_same *same)
+json_t *scan_same_statement(const struct scan_unchanged_list *same)
 {
     json_t *subjects = json_array();
 
@@ -228,7 +228,8 @@ static enum error read_scanner(const json_t *scanner, char version[SCAN_LABEL_MA
     return OK;
 }
 
-static enum error read_metadata(const json_t *metadata, struct scan_result *out, struct reason *why)
+static enum error read_metadata(const json_t *metadata, struct scan_reduced *out,
+                                struct reason *why)
 {
     int64_t n_packages = json_member_int(metadata, "packages", -1);
 
@@ -250,7 +251,7 @@ static enum error read_metadata(const json_t *metadata, struct scan_result *out,
 
 /* The worker knows more than the report says: how many packages there were, and whether its
  * database knows their system. */
-static void note_nothing(const json_t *metadata, struct scan_result *result)
+static void note_nothing(const json_t *metadata, struct scan_reduced *result)
 {
     char text[NOTHING_MAX + 1];
 
@@ -263,7 +264,7 @@ static void note_nothing(const json_t *metadata, struct scan_result *result)
     }
 }
 
-static enum error read_report(const json_t *predicate, struct scan_result *out, struct reason *why)
+static enum error read_report(const json_t *predicate, struct scan_reduced *out, struct reason *why)
 {
     const json_t *scanner = json_object_get(predicate, "scanner");
     const json_t *report = json_object_get(scanner, "result");
@@ -293,12 +294,12 @@ static enum error read_report(const json_t *predicate, struct scan_result *out, 
 }
 
 enum error scan_result_read(const json_t *statement, const struct digest *subject,
-                            struct scan_result *out, struct reason *why)
+                            struct scan_reduced *out, struct reason *why)
 {
     struct statement read;
     struct refusal refusal;
 
-    *out = (struct scan_result){.details = NULL};
+    *out = (struct scan_reduced){.details = NULL};
     if (statement_read(statement, subject, &read, &refusal) != OK) {
         return fail(why,
                     strcmp(refusal.code, "SUBJECT_MISMATCH") == 0 ? ERROR_DENIED : ERROR_INVALID,
@@ -329,12 +330,13 @@ static bool read_unchanged(const json_t *subject, struct scan_unchanged *out)
                         &out->findings) == OK;
 }
 
-enum error scan_same_read(const json_t *statement, struct scan_same *out, struct reason *why)
+enum error scan_same_read(const json_t *statement, struct scan_unchanged_list *out,
+                          struct reason *why)
 {
     const json_t *subjects = json_object_get(statement, "subject");
     size_t n = json_array_size(subjects);
 
-    *out = (struct scan_same){.images = NULL};
+    *out = (struct scan_unchanged_list){.images = NULL};
     if (!bytes_equal_string(json_member_bytes(statement, "predicateType"), SCAN_SAME_TYPE)) {
         return fail(why, ERROR_INVALID, "predicateType must be " SCAN_SAME_TYPE);
     }

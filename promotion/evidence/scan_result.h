@@ -17,9 +17,9 @@
 
 #define SCAN_STATEMENT_MAX ((size_t)12 * 1024 * 1024) /* Bytes. */
 #define SCAN_ENVELOPE_MAX  (SCAN_STATEMENT_MAX / 3 * 4 + 1024)
-#define SCAN_PACKAGES_MAX  ((size_t)16 * 1024 * 1024) /* A package list, as gzip. */
-#define SCAN_UNCHANGED_MAX 1000                       /* Images in one statement. */
-#define SCAN_LABEL_MAX     64                         /* Of a tool's version, and of a system. */
+#define SCAN_PACKAGES_MAX  ((size_t)4 * 1024 * 1024) /* A package list, as gzip. */
+#define SCAN_UNCHANGED_MAX 1000                      /* Images in one statement. */
+#define SCAN_LABEL_MAX     64                        /* Of a tool's version, and of a system. */
 
 /* --- a result --------------------------------------------------------------------------------- */
 
@@ -41,7 +41,7 @@ struct scan_run {
 json_t *scan_result_statement(const struct scan_run *run);
 
 /* A statement, reduced. */
-struct scan_result {
+struct scan_reduced {
     char tool[SCAN_LABEL_MAX + 1], tool_version[SCAN_LABEL_MAX + 1], system[SCAN_LABEL_MAX + 1];
     uint64_t finished_ms, database_ms, n_packages;
     struct digest packages; /* Algorithm 0: none. */
@@ -52,9 +52,10 @@ struct scan_result {
 /* ERROR_DENIED: the statement is about another image. ERROR_INVALID: it is no result, or its report
  * is not that of the tool. After an error, out->details is NULL. */
 enum error scan_result_read(const json_t *statement, const struct digest *subject,
-                            struct scan_result *out, struct reason *why) MUST_USE;
+                            struct scan_reduced *out, struct reason *why) MUST_USE;
 
-/* A SHA-256 that is equal for details with the same findings, whatever their order and times. */
+/* A SHA-256 that is equal for details with the same findings, whatever their order and times. Rows
+ * and jobs have it as text. */
 void scan_fingerprint(const json_t *details, struct digest *out);
 
 /* --- "the same": a newer database changed nothing for these images ---------------------------- */
@@ -63,7 +64,7 @@ struct scan_unchanged {
     struct digest subject, findings;
 };
 
-struct scan_same {
+struct scan_unchanged_list {
     char tool_version[SCAN_LABEL_MAX + 1];
     uint64_t database_ms;
     struct scan_unchanged *images; /* 1 to SCAN_UNCHANGED_MAX. */
@@ -71,9 +72,9 @@ struct scan_same {
 };
 
 /* The caller's. NULL: the version is not UTF-8. */
-json_t *scan_same_statement(const struct scan_same *same);
+json_t *scan_same_statement(const struct scan_unchanged_list *same);
 /* The caller frees out->images, which is NULL after an error. ERROR_INVALID. */
-enum error scan_same_read(const json_t *statement, struct scan_same *out,
+enum error scan_same_read(const json_t *statement, struct scan_unchanged_list *out,
                           struct reason *why) MUST_USE;
 
 /* --- envelopes -------------------------------------------------------------------------------- */
