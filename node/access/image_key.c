@@ -7,7 +7,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/retention/scanners.h"
+#include "store/catalog/scans/scanners.h"
 
 #define TYPE "image"
 

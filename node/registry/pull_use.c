@@ -8,7 +8,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/retention/scanners.h"
+#include "store/catalog/scans/scanners.h"
 
 /* Where rules wait for a vote, one administrator must not sharpen them by calling the account that
  * runs the images a scanner. */

@@ -10,7 +10,7 @@ struct catalog_txn;
 struct exchange;
 
 /* False for this program's commands, such as export and import, and for scanners
- * (store/catalog/retention/scanners.h). */
+ * (store/catalog/scans/scanners.h). */
 bool pull_is_use(const struct exchange *exchange, struct catalog_txn *txn);
 
 #endif

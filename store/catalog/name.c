@@ -175,3 +175,34 @@ bool repository_glob_reaches(struct bytes glob, struct bytes first)
     }
     return false;
 }
+
+static bool is_pattern(struct bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (bytes_find(BYTES_LITERAL("abcdefghijklmnopqrstuvwxyz0123456789._-/*"), text.data[i]) <
+            0) {
+            return false;
+        }
+    }
+    return text.size > 0 && text.data[0] != '/' && text.data[text.size - 1] != '/';
+}
+
+enum error patterns_check(struct bytes patterns, unsigned max, const char *key, const char *example,
+                          struct reason *why)
+{
+    struct unpacker in;
+    size_t n;
+
+    unpack_start(&in, patterns);
+    n = unpack_array(&in);
+    if (n > max) {
+        return fail(why, ERROR_INVALID, "%s has at most %u patterns", key, max);
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (!is_pattern(unpack_string(&in, NAME_MAX_SIZE))) {
+            return fail(why, ERROR_INVALID, "%s: entry %zu is no pattern such as '%s'", key, i + 1,
+                        example);
+        }
+    }
+    return unpack_end(&in) == OK ? OK : fail(why, ERROR_INVALID, "%s is no list of patterns", key);
+}

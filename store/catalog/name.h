@@ -2,6 +2,7 @@
 #define STORE_CATALOG_NAME_H
 
 #include "base/bytes.h"
+#include "base/error.h"
 #include "base/pack.h"
 
 /* The grammar of repository names and tags, and globs of repository names. */
@@ -22,5 +23,9 @@ bool tag_is_valid(struct bytes tag);
 /* The names or globs of a packed array; name is a struct bytes, borrowed from it. */
 #define NAME_FOR_EACH(name, packed) PACKED_FOR_EACH (name, packed, name_next)
 bool name_next(struct unpacker *in, struct bytes *out);
+/* Is it a packed array of at most max globs? ERROR_INVALID, with a sentence that names the key and
+ * the example. */
+enum error patterns_check(struct bytes patterns, unsigned max, const char *key, const char *example,
+                          struct reason *why) MUST_USE;
 
 #endif

@@ -5,17 +5,17 @@
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "promotion/view.h"
-#include "store/catalog/retention/scanners.h"
+#include "store/catalog/scans/scanners.h"
 
 #define PLACE "the scanner"
 
 json_t *scanners_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
-    struct bytes account;
+    struct scanner_record scanner;
 
-    SCANNER_FOR_EACH (account, txn) {
-        json_array_append_new(list, json_pack("{s:o}", "name", view_text(account)));
+    SCANNER_FOR_EACH (scanner, txn) {
+        json_array_append_new(list, json_pack("{s:o}", "name", view_text(scanner.name)));
     }
     return list;
 }

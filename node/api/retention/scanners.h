@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* /api/v1/scanners: accounts whose pulls do not count as use (store/catalog/retention/scanners.h).
+/* /api/v1/scanners: accounts whose pulls do not count as use (store/catalog/scans/scanners.h).
  */
 extern const struct route routes_scanners[];
 

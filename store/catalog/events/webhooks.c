@@ -214,29 +214,6 @@ static enum error check_url(const struct webhook_record *record, struct reason *
                            WEBHOOK_URL_MAX);
 }
 
-static enum error check_patterns(struct bytes patterns, const char *key, const char *example,
-                                 struct reason *why)
-{
-    struct unpacker in;
-    size_t n;
-
-    unpack_start(&in, patterns);
-    n = unpack_array(&in);
-    if (n > WEBHOOK_PATTERNS_MAX) {
-        return fail(why, ERROR_INVALID, "%s has at most %u patterns", key, WEBHOOK_PATTERNS_MAX);
-    }
-    for (size_t i = 0; i < n; i++) {
-        struct bytes pattern = unpack_string(&in, NAME_MAX_SIZE);
-
-        if (!is_made_of(pattern, LOWER_AND_DIGITS "._-/*") || pattern.data[0] == '/' ||
-            pattern.data[pattern.size - 1] == '/') {
-            return fail(why, ERROR_INVALID, "%s: entry %zu is no pattern such as '%s'", key, i + 1,
-                        example);
-        }
-    }
-    return unpack_end(&in) == OK ? OK : fail(why, ERROR_INVALID, "%s is no list of patterns", key);
-}
-
 /* Does HTTP, or each delivery, need this header for something else? */
 static bool header_is_taken(struct bytes header)
 {
@@ -287,9 +264,12 @@ enum error webhook_check(const struct webhook_record *record, struct reason *why
     enum error error = check_name("a webhook's name", record->name, why);
 
     error = error != OK ? error : check_url(record, why);
-    error = error != OK ? error : check_patterns(record->events, "events", "promotion.*", why);
     error = error != OK ? error
-                        : check_patterns(record->repositories, "repositories", "prod/**", why);
+                        : patterns_check(record->events, WEBHOOK_PATTERNS_MAX, "events",
+                                         "promotion.*", why);
+    error = error != OK ? error
+                        : patterns_check(record->repositories, WEBHOOK_PATTERNS_MAX, "repositories",
+                                         "prod/**", why);
     if (error == OK && record->format >= WEBHOOK_FORMAT_N) {
         error = fail(why, ERROR_INVALID, "the format is unknown");
     }

@@ -40,6 +40,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/repositories/resolution.h"
+#include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
 #include "store/catalog/undo.h"
@@ -423,11 +424,13 @@ static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
     if (outcome->error == OK) {
         audit_changes(&context, envelope->kind);
         settings_see_change(&context, envelope->kind);
-        undo_keep(&txn->catalog->undo);
     } else {
         undo_revert(&txn->catalog->undo, txn);
+        undo_begin(&txn->catalog->undo);
         evict_after_refusal(&context, outcome);
     }
+    scans_see_removals(txn);
+    undo_keep(&txn->catalog->undo);
     LOG_DEBUG("entry %llu: %s by " BYTES_FMT ": %s", (unsigned long long)entry->index,
               row_of(txn, envelope->kind)->name, BYTES_ARG(envelope->actor),
               outcome->error == OK ? "done" : outcome->why.text);

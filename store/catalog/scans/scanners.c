@@ -1,0 +1,315 @@
+/* The settings of scanners: scanner.put and scanner.set.
+ *
+ *   TABLE_SCANNERS: account -> [settings, revision], or nothing for a scanner without a tool
+ *   settings: [tool, key, repositories, database, database_max_age_ms] */
+
+#include "store/catalog/scans/scanners.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/access/account_name.h"
+#include "store/catalog/access/users.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/caches.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/name.h"
+#include "store/catalog/scans/scans.h"
+#include "store/catalog/table.h"
+
+#define RECORD_MAX          (SCANNER_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 1024u)
+#define DATABASE_AGE_MIN_MS 1000u
+#define DATABASE_AGE_MAX_MS (3650ull * 24 * 3600 * 1000)
+
+const char *const scanner_tool_names[SCANNER_TOOL_N + 1] = {
+    [SCANNER_NO_TOOL] = "", [SCANNER_TRIVY] = "trivy", [SCANNER_GRYPE] = "grype"};
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static void settings_pack(struct buffer *out, const struct scanner_record *record)
+{
+    pack_array(out, 5);
+    pack_uint(out, record->tool);
+    pack_string(out, record->key);
+    if (record->repositories.size > 0) {
+        buffer_append(out, record->repositories);
+    } else {
+        pack_array(out, 0);
+    }
+    pack_string(out, record->database);
+    pack_uint(out, record->database_max_age_ms);
+}
+
+/* Lengths are left to scanner_check(), which can say what is wrong. */
+static void settings_unpack(struct unpacker *in, struct scanner_record *out)
+{
+    uint64_t tool;
+
+    unpack_array_of(in, 5);
+    tool = unpack_uint(in);
+    out->tool = tool < SCANNER_TOOL_N ? (enum scanner_tool)tool : SCANNER_TOOL_N;
+    out->key = unpack_string(in, SIZE_MAX);
+    out->repositories = unpack_raw(in);
+    out->database = unpack_string(in, SIZE_MAX);
+    out->database_max_age_ms = unpack_uint(in);
+}
+
+void scanner_unpack(struct bytes name, struct bytes value, struct scanner_record *out)
+{
+    struct unpacker in;
+
+    *out = (struct scanner_record){.name = name};
+    if (value.size == 0) {
+        return;
+    }
+    unpack_start(&in, value);
+    unpack_array_of(&in, 2);
+    settings_unpack(&in, out);
+    out->revision = unpack_uint(&in);
+    record_check(&in, TABLE_SCANNERS);
+    CHECK(out->tool < SCANNER_TOOL_N);
+}
+
+enum error catalog_scanner(struct catalog_txn *txn, struct bytes name, struct scanner_record *out)
+{
+    struct bytes value;
+
+    if (name.size == 0 || name.size > TABLE_KEY_MAX ||
+        table_get(txn, TABLE_SCANNERS, name, &value) != OK) {
+        return ERROR_NOT_FOUND;
+    }
+    scanner_unpack(name, value, out);
+    return OK;
+}
+
+bool catalog_is_scanner(struct catalog_txn *txn, struct bytes account)
+{
+    struct scanner_record record;
+
+    return catalog_scanner(txn, account, &record) == OK;
+}
+
+bool scanner_next(struct table_cursor *cursor, struct scanner_record *out)
+{
+    if (!table_cursor_next(cursor)) {
+        return false;
+    }
+    scanner_unpack(cursor->key, cursor->value, out);
+    return true;
+}
+
+static void scanner_store(struct catalog_txn *txn, const struct scanner_record *record)
+{
+    struct buffer value;
+
+    buffer_init(&value, RECORD_MAX);
+    if (record->tool != SCANNER_NO_TOOL) {
+        pack_array(&value, 2);
+        settings_pack(&value, record);
+        pack_uint(&value, record->revision);
+    }
+    CHECK(buffer_status(&value) == OK);
+    table_put(txn, TABLE_SCANNERS, record->name, buffer_view(&value));
+    buffer_release(&value);
+}
+
+bool scanner_covers(struct catalog_txn *txn, const struct scanner_record *scanner,
+                    struct bytes repository)
+{
+    struct write_rule rule;
+    struct bytes pattern;
+
+    if (scanner->tool == SCANNER_NO_TOOL) {
+        return false;
+    }
+    NAME_FOR_EACH (pattern, scanner->repositories) {
+        if (repository_glob_match(pattern, repository)) {
+            catalog_write_rule(txn, repository, &rule);
+            return !write_rule_is_of_receipts(&rule, repository, NULL) &&
+                   !catalog_is_cache(txn, repository);
+        }
+    }
+    return false;
+}
+
+bool scanner_database(const struct scanner_record *scanner, struct bytes *repository,
+                      struct bytes *tag)
+{
+    ptrdiff_t colon = bytes_find(scanner->database, ':');
+
+    if (colon < 0) {
+        return false;
+    }
+    *repository = bytes_slice(scanner->database, 0, (size_t)colon);
+    *tag = bytes_slice(scanner->database, (size_t)colon + 1, scanner->database.size);
+    return true;
+}
+
+/* --- rules ------------------------------------------------------------------------------------ */
+
+static enum error check_without_tool(const struct scanner_record *record, struct reason *why)
+{
+    struct unpacker in;
+
+    unpack_start(&in, record->repositories);
+    return record->key.size + record->database.size == 0 && record->database_max_age_ms == 0 &&
+                   unpack_array(&in) == 0
+               ? OK
+               : fail(why, ERROR_INVALID,
+                      "key, repositories, database and database_max_age are for a scanner with a "
+                      "tool: trivy or grype");
+}
+
+static enum error check_repositories(struct bytes patterns, struct reason *why)
+{
+    struct unpacker in;
+
+    unpack_start(&in, patterns);
+    return unpack_array(&in) == 0
+               ? fail(why, ERROR_INVALID, "repositories needs a pattern, such as '**'")
+               : patterns_check(patterns, SCANNER_PATTERNS_MAX, "repositories", "prod/**", why);
+}
+
+enum error scanner_check(const struct scanner_record *record, struct reason *why)
+{
+    struct bytes repository, tag;
+
+    if (!account_name_is_valid(record->name)) {
+        return fail(why, ERROR_INVALID,
+                    "not a name: 1 to %d printable bytes without ':', '/' and space",
+                    ACCOUNT_NAME_MAX);
+    }
+    if (record->tool == SCANNER_NO_TOOL) {
+        return check_without_tool(record, why);
+    }
+    if (record->tool >= SCANNER_TOOL_N) {
+        return fail(why, ERROR_INVALID, "the tool is trivy or grype");
+    }
+    if (!scanner_database(record, &repository, &tag) || !repository_name_is_valid(repository) ||
+        !tag_is_valid(tag)) {
+        return fail(why, ERROR_INVALID,
+                    "a scanner with a tool needs a database: REPOSITORY:TAG in this registry, "
+                    "such as ghcr/aquasecurity/trivy-db:2");
+    }
+    if (record->key.size == 0 || record->key.size > SCANNER_KEY_MAX) {
+        return fail(why, ERROR_INVALID,
+                    "a scanner with a tool needs a key: the public Ed25519 key of its workers, as "
+                    "PEM");
+    }
+    if (record->database_max_age_ms < DATABASE_AGE_MIN_MS ||
+        record->database_max_age_ms > DATABASE_AGE_MAX_MS) {
+        return fail(why, ERROR_INVALID, "database_max_age is from a second to ten years");
+    }
+    return check_repositories(record->repositories, why);
+}
+
+static size_t count_with_tool(struct catalog_txn *txn)
+{
+    struct scanner_record record;
+    size_t n = 0;
+
+    SCANNER_FOR_EACH (record, txn) {
+        n += record.tool != SCANNER_NO_TOOL;
+    }
+    return n;
+}
+
+/* Add the scanner or replace its settings, if there is room. */
+static void scanner_replace(const struct command_context *context, struct scanner_record *record,
+                            struct outcome *outcome)
+{
+    struct scanner_record old = {.tool = SCANNER_NO_TOOL};
+    struct catalog_txn *txn = context->txn;
+    bool is_new = catalog_scanner(txn, record->name, &old) != OK;
+
+    if (is_new && table_count(txn, TABLE_SCANNERS) >= SCANNERS_MAX) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u scanners",
+                           SCANNERS_MAX);
+        return;
+    }
+    if (old.tool == SCANNER_NO_TOOL && record->tool != SCANNER_NO_TOOL &&
+        count_with_tool(txn) >= SCANNERS_WITH_TOOL_MAX) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u scanners with a tool",
+                           SCANNERS_WITH_TOOL_MAX);
+        return;
+    }
+    /* A tool can match only its own package lists. */
+    if (old.tool != SCANNER_NO_TOOL && old.tool != record->tool) {
+        scans_end_of_scanner(txn, record->name);
+    }
+    record->revision = old.revision < context->index ? context->index : old.revision + 1;
+    scanner_store(txn, record);
+}
+
+/* --- scanner.put: [account, settings] --------------------------------------------------------- */
+
+void command_scanner_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                         const struct scanner_record *record)
+{
+    command_begin(out, COMMAND_SCANNER_PUT, id, actor);
+    pack_array(out, 2);
+    pack_string(out, record->name);
+    settings_pack(out, record);
+}
+
+void apply_scanner_put(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    struct scanner_record record = {.revision = 0};
+    struct reason why;
+
+    unpack_array_of(body, 2);
+    record.name = unpack_string(body, SIZE_MAX);
+    settings_unpack(body, &record);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    if (scanner_check(&record, &why) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "%s", why.text);
+        return;
+    }
+    scanner_replace(context, &record, outcome);
+}
+
+/* --- scanner.set: [account, is scanner] ------------------------------------------------------- */
+
+void command_scanner_set(struct buffer *out, const struct command_id *id, struct bytes actor,
+                         struct bytes account, bool is_scanner)
+{
+    command_begin(out, COMMAND_SCANNER_SET, id, actor);
+    pack_array(out, 2);
+    pack_string(out, account);
+    pack_bool(out, is_scanner);
+}
+
+void apply_scanner_set(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    struct scanner_record record = {.tool = SCANNER_NO_TOOL};
+    struct catalog_txn *txn = context->txn;
+    struct bytes account;
+    bool is_scanner;
+
+    unpack_array_of(body, 2);
+    account = unpack_string(body, SIZE_MAX);
+    is_scanner = unpack_bool(body);
+    if (!body_check(body, outcome) || !subject_name_check(account, outcome)) {
+        return;
+    }
+    if (catalog_scanner(txn, account, &record) != OK) {
+        record.name = account;
+        if (is_scanner) {
+            scanner_replace(context, &record, outcome);
+        } else {
+            (void)outcome_fail(outcome, ERROR_NOT_FOUND, BYTES_FMT " is not a scanner",
+                               BYTES_ARG(account));
+        }
+    } else if (!is_scanner) {
+        if (record.tool != SCANNER_NO_TOOL) {
+            scans_end_of_scanner(txn, account);
+        }
+        CHECK(table_delete(txn, TABLE_SCANNERS, account) == OK);
+    }
+}
