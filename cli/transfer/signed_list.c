@@ -13,58 +13,19 @@
 #define SUBJECTS_MAX     100000u
 #define PREDICATE_EXPORT "urn:caisson:export:v1"
 
-/* The part of an Ed25519 public key in DER (RFC 8410) before the key itself. */
-static const uint8_t key_head[] = {0x30, 0x2a, 0x30, 0x05, 0x06, 0x03,
-                                   0x2b, 0x65, 0x70, 0x03, 0x21, 0x00};
-
 /* --- keys ------------------------------------------------------------------------------------- */
-
-/* Decode the base64 between the two lines of PEM. */
-static enum error read_pem(const char *text, struct buffer *der)
-{
-    const char *at = strstr(text, "-----BEGIN PUBLIC KEY-----");
-    const char *end = at == NULL ? NULL : strstr(at, "-----END PUBLIC KEY-----");
-    struct buffer letters;
-    enum error error;
-
-    if (end == NULL) {
-        return ERROR_INVALID;
-    }
-    buffer_init(&letters, KEY_FILE_MAX);
-    for (at += strlen("-----BEGIN PUBLIC KEY-----"); at < end; at++) {
-        if (strchr(" \t\r\n", *at) == NULL) {
-            buffer_append_byte(&letters, (uint8_t)*at);
-        }
-    }
-    error = base64_decode(buffer_view(&letters), BASE64_STANDARD, der);
-    buffer_release(&letters);
-    return error;
-}
 
 enum error signed_key_parse(struct bytes text, struct signed_key *out, struct reason *why)
 {
     struct bytes line = text;
-    struct buffer der, copy;
-    enum error error;
 
-    if (plain_text_line(&line, NULL) == OK && hex_parse(line, out->bytes, sizeof out->bytes)) {
+    if ((plain_text_line(&line, NULL) == OK && hex_parse(line, out->bytes, sizeof out->bytes)) ||
+        signature_key_of_pem(text, out->bytes)) {
         return OK;
     }
-    buffer_init(&der, KEY_FILE_MAX);
-    buffer_init(&copy, KEY_FILE_MAX);
-    buffer_append(&copy, text);
-    error = read_pem(buffer_string(&copy), &der);
-    if (error == OK && der.size == sizeof key_head + sizeof out->bytes &&
-        memcmp(der.data, key_head, sizeof key_head) == 0) {
-        memcpy(out->bytes, der.data + sizeof key_head, sizeof out->bytes);
-    } else {
-        error = fail(
-            why, ERROR_INVALID,
-            "it has no Ed25519 public key: `caisson signing-key show` prints that of a cluster");
-    }
-    buffer_release(&copy);
-    buffer_release(&der);
-    return error;
+    return fail(
+        why, ERROR_INVALID,
+        "it has no Ed25519 public key: `caisson signing-key show` prints that of a cluster");
 }
 
 enum error signed_key_read(const char *path, struct signed_key *out, struct reason *why)

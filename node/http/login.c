@@ -17,7 +17,6 @@
 #include "base/memory.h"
 #include "node/access/access.h"
 #include "node/access/credentials.h"
-#include "node/access/decision.h"
 #include "node/access/known_login.h"
 #include "node/access/logins.h"
 #include "node/access/session.h"

@@ -5,6 +5,9 @@
 #include "base/bytes.h"
 
 #include <openssl/evp.h>
+#include <string.h>
+
+#define PEM_MAX (16u * 1024)
 
 void signature_make_key(uint8_t private_key[SIGNATURE_KEY_SIZE],
                         uint8_t public_key[SIGNATURE_KEY_SIZE])
@@ -64,4 +67,48 @@ void signature_key_pem(struct bytes public_key, struct buffer *out)
     buffer_append_string(out, "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA");
     base64_encode(public_key, out);
     buffer_append_string(out, "\n-----END PUBLIC KEY-----\n");
+}
+
+/* Decode the base64 between the two lines of PEM. */
+static enum error read_pem(const char *text, struct buffer *der)
+{
+    const char *at = strstr(text, "-----BEGIN PUBLIC KEY-----");
+    const char *end = at == NULL ? NULL : strstr(at, "-----END PUBLIC KEY-----");
+    struct buffer letters;
+    enum error error;
+
+    if (end == NULL) {
+        return ERROR_INVALID;
+    }
+    buffer_init(&letters, PEM_MAX);
+    for (at += strlen("-----BEGIN PUBLIC KEY-----"); at < end; at++) {
+        if (strchr(" \t\r\n", *at) == NULL) {
+            buffer_append_byte(&letters, (uint8_t)*at);
+        }
+    }
+    error = base64_decode(buffer_view(&letters), BASE64_STANDARD, der);
+    buffer_release(&letters);
+    return error;
+}
+
+bool signature_key_of_pem(struct bytes pem, uint8_t out[SIGNATURE_KEY_SIZE])
+{
+    /* The DER encoding up to the key itself. */
+    static const uint8_t head[] = {0x30, 0x2a, 0x30, 0x05, 0x06, 0x03,
+                                   0x2b, 0x65, 0x70, 0x03, 0x21, 0x00};
+    struct buffer der, copy;
+    bool is_key;
+
+    buffer_init(&der, PEM_MAX);
+    buffer_init(&copy, PEM_MAX);
+    buffer_append(&copy, pem);
+    is_key = read_pem(buffer_string(&copy), &der) == OK &&
+             der.size == sizeof head + SIGNATURE_KEY_SIZE &&
+             memcmp(der.data, head, sizeof head) == 0;
+    if (is_key) {
+        memcpy(out, der.data + sizeof head, SIGNATURE_KEY_SIZE);
+    }
+    buffer_release(&copy);
+    buffer_release(&der);
+    return is_key;
 }
