@@ -16,10 +16,11 @@ struct database {
     /* Private. */
     struct digest digest, refused; /* Of the manifests. */
     struct reason refusal;
+    uint64_t refused_until_ms;
 };
 
 /* Load the database that name, REPOSITORY:TAG, stands for now. If it is the loaded one, or the one
- * that was last refused, this costs one HEAD. A new one must not be older than the loaded one, and
+ * that was just refused, this costs one HEAD. A new one must not be older than the loaded one, and
  * must find packages bad that are known to be: of Debian 12, and of each system that the loaded one
  * was seen to know. After any error the loaded one stays in use. Blocks; main thread only. */
 enum error database_refresh(struct database *database, const struct tool *tool,

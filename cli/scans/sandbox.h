@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,10 +20,9 @@
 /* Zeros: the defaults above. */
 struct sandbox_limits {
     uint64_t time_ms;
-    uint64_t output;           /* Bytes on stdout, and as many on stderr. */
-    uint64_t disk;             /* Bytes in /tmp. */
-    uint64_t memory;           /* Bytes of data, for each process. */
-    bool (*is_canceled)(void); /* Asked ten times a second. May be NULL. */
+    uint64_t output; /* Bytes on stdout, and as many on stderr. */
+    uint64_t disk;   /* Bytes in /tmp. */
+    uint64_t memory; /* Bytes of data, for each process. */
 };
 
 struct sandbox_mount {
@@ -31,6 +31,7 @@ struct sandbox_mount {
 };
 
 #define SANDBOX_MOUNTS_MAX 2
+#define SANDBOX_INPUT      "/input"
 
 struct sandbox_call {
     const char *name;                                /* For messages: "trivy". */
@@ -38,11 +39,16 @@ struct sandbox_call {
     const char *const *arguments;                    /* Without the program; NULL at the end. */
     const char *const *environment;                  /* "NAME=value"; NULL at the end. */
     struct sandbox_mount mounts[SANDBOX_MOUNTS_MAX]; /* Those without `from` are left out. */
+    struct bytes input; /* If there is any, the content of the file SANDBOX_INPUT. */
     struct sandbox_limits limits;
+    uint64_t start_ms; /* The monotonic time from which limits.time_ms counts; 0: now. */
 };
 
+/* Find a program by its path, or by its name in PATH. */
+bool sandbox_find(const char *program, char path[PATH_MAX]);
+
 /* Run it to its end. Initializes output, which gets its stdout; the caller releases that in any
- * case. ERROR_TIMEOUT, ERROR_TOO_LARGE, ERROR_CANCELED: it was killed. ERROR_IO: it failed, and why
+ * case. ERROR_TIMEOUT, ERROR_TOO_LARGE: it was killed. ERROR_IO: it failed, and why
  * has its last line, which is text from outside. ERROR_UNSUPPORTED: no sandbox can be made here. */
 enum error sandbox_run(const struct sandbox_call *call, struct buffer *output,
                        struct reason *why) MUST_USE;

@@ -33,7 +33,7 @@ struct tool_database {
     uint64_t time_ms; /* When its makers built it. */
     /* Private. */
     char directory[PATH_MAX];
-    json_t *systems; /* By name: the probe that it has passed, or false. */
+    json_t *probes; /* By the text of each probe so far: did it find anything? */
 };
 
 struct tool_result {
@@ -49,6 +49,14 @@ struct tool_result {
  * whole scan. There is nothing to close. ERROR_NOT_FOUND: it is not installed. */
 enum error tool_open(struct tool *tool, const char *name, const char *program,
                      const struct sandbox_limits *limits, struct reason *why) MUST_USE;
+
+/* For database.h: the files that the archive of a database must have, NULL at the end, and the
+ * folder in database->directory where they go. */
+const char *const *tool_database_files(const struct tool *tool, const char **folder);
+/* Then make them ready for use, and read their time. ERROR_INVALID if they lack advisories for
+ * Debian 12, or for a system that the earlier database was seen to know. */
+enum error tool_database_open(const struct tool *tool, struct tool_database *database,
+                              const struct tool_database *earlier, struct reason *why) MUST_USE;
 
 /* Scan the one image of an OCI layout: a folder with oci-layout, index.json and blobs/. The caller
  * releases result in any case. */

@@ -1,0 +1,207 @@
+#include "cli/scans/package_list.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/controls.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/text/package_url.h"
+
+#include <stdio.h>
+#include <zlib.h>
+
+#define VALUES_MAX  4000000u
+#define PIECE_SIZE  ((size_t)64 << 10)
+#define GZIP_WINDOW (MAX_WBITS + 16) /* zlib's way to ask for the frame of gzip. */
+#define ANCIENT     "0.0.1-r0"       /* A version for dpkg, rpm and apk alike. */
+
+static bool has(const json_t *object, const char *key, const char *text)
+{
+    return bytes_equal_string(json_member_bytes(object, key), text);
+}
+
+enum error package_list_read(struct bytes text, json_t **out, struct reason *why)
+{
+    json_t *list = NULL, *kept, *component;
+    enum error error = json_parse_foreign(text, PACKAGE_LIST_MAX, VALUES_MAX, &list, why);
+    size_t i;
+
+    *out = NULL;
+    if (error != OK) {
+        return error;
+    }
+    if (!has(list, "bomFormat", "CycloneDX")) {
+        json_decref(list);
+        return fail(why, ERROR_INVALID, "it is not CycloneDX");
+    }
+    kept = json_array();
+    json_array_foreach(json_object_get(list, "components"), i, component)
+    {
+        if (!has(component, "type", "file")) {
+            json_array_append(kept, component);
+        }
+    }
+    json_object_set_new(list, "components", kept);
+    json_object_del(list, "vulnerabilities");
+    *out = list;
+    return OK;
+}
+
+/* --- gzip ------------------------------------------------------------------------------------- */
+
+/* Run deflate() or inflate() over all of input. */
+static enum error convert(z_stream *stream, int (*step)(z_stream *stream, int flush), int flush,
+                          struct bytes input, struct buffer *out, struct reason *why)
+{
+    uint8_t piece[PIECE_SIZE];
+    int state = input.size <= PACKAGE_LIST_MAX ? Z_OK : Z_DATA_ERROR;
+
+    stream->next_in = (Bytef *)(uintptr_t)input.data;
+    stream->avail_in = (uInt)input.size;
+    while (state == Z_OK && buffer_status(out) == OK) {
+        stream->next_out = piece;
+        stream->avail_out = (uInt)sizeof piece;
+        state = step(stream, flush);
+        buffer_append(out, bytes_of(piece, sizeof piece - stream->avail_out));
+    }
+    stream->next_out = NULL;
+    if (buffer_status(out) != OK) {
+        return fail(why, ERROR_TOO_LARGE, "the package list is too large");
+    }
+    return state == Z_STREAM_END && stream->avail_in == 0
+               ? OK
+               : fail(why, ERROR_CORRUPT, "the package list is damaged");
+}
+
+enum error package_list_pack(struct bytes text, struct buffer *out, struct reason *why)
+{
+    z_stream stream = {.next_in = NULL};
+    int state = deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MAX_MEM_LEVEL,
+                             Z_DEFAULT_STRATEGY);
+    enum error error;
+
+    CHECK(state == Z_OK);
+    error = convert(&stream, deflate, Z_FINISH, text, out, why);
+    (void)deflateEnd(&stream);
+    return error;
+}
+
+enum error package_list_unpack(struct bytes packed, struct buffer *out, struct reason *why)
+{
+    z_stream stream = {.next_in = NULL};
+    int state = inflateInit2(&stream, GZIP_WINDOW);
+    enum error error;
+
+    CHECK(state == Z_OK);
+    error = convert(&stream, inflate, Z_NO_FLUSH, packed, out, why);
+    (void)inflateEnd(&stream);
+    return error;
+}
+
+/* --- the system ------------------------------------------------------------------------------- */
+
+static json_t *find(const json_t *list, bool (*is_wanted)(const json_t *component))
+{
+    json_t *component;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "components"), i, component)
+    {
+        if (is_wanted(component)) {
+            return component;
+        }
+    }
+    return NULL;
+}
+
+static bool is_system(const json_t *component)
+{
+    return has(component, "type", "operating-system");
+}
+
+static bool is_of_system(const json_t *component)
+{
+    const char *text = json_member_string(component, "purl");
+    struct package_url url;
+
+    return text != NULL && package_url_read(text, &url) &&
+           (strcmp(url.type, "deb") == 0 || strcmp(url.type, "rpm") == 0 ||
+            strcmp(url.type, "apk") == 0 || strcmp(url.type, "alpm") == 0);
+}
+
+static bool is_unmatchable(const json_t *component)
+{
+    return has(component, "type", "library") && json_member_string(component, "purl") == NULL;
+}
+
+void package_list_summarize(const json_t *list, struct package_summary *out)
+{
+    const json_t *system = find(list, is_system), *component;
+    const char *name = json_member_string(system, "name");
+    const char *version = json_member_string(system, "version");
+    size_t i;
+
+    *out = (struct package_summary){.n_packages = 0};
+    json_array_foreach(json_object_get(list, "components"), i, component)
+    {
+        out->n_packages += json_member_string(component, "purl") != NULL;
+    }
+    /* "none" is Trivy's name for a system that it does not know. */
+    if (name != NULL && strcmp(name, "none") != 0) {
+        snprintf(out->system, sizeof out->system, "%.31s%s%.31s", name, version != NULL ? " " : "",
+                 version != NULL ? version : "");
+        controls_hide(out->system);
+    }
+    out->is_system_unknown = find(list, is_of_system) != NULL
+                                 ? system == NULL
+                                 : system != NULL && find(list, is_unmatchable) != NULL;
+}
+
+/* --- probes ----------------------------------------------------------------------------------- */
+
+/* Takes over system. sample: the URL of one of its packages. The text depends on nothing that
+ * differs between images of one system and architecture. */
+static void write_probe(json_t *system, const char *sample, struct buffer *out)
+{
+    static const char *const names[] = {"openssl", "curl", "glibc", "expat", "busybox"};
+    char arch[PACKAGE_URL_MAX], distro[PACKAGE_URL_MAX];
+    bool has_arch = package_url_arch(sample, arch);
+    bool has_distro = package_url_qualifier(sample, "distro", distro);
+    json_t *components = json_array(), *probe;
+    size_t start = strcspn(sample, "@?"); /* Then of the name, after "pkg:deb/debian/". */
+
+    while (start > 0 && sample[start - 1] != '/') {
+        start--;
+    }
+    json_object_set_new(system, "bom-ref", json_string("system"));
+    json_array_append_new(components, system);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        json_t *url = json_sprintf("%.*s%s@" ANCIENT "?arch=%s&distro=%s", (int)start, sample,
+                                   names[i], has_arch ? arch : "", has_distro ? distro : "");
+
+        json_array_append_new(components,
+                              json_pack("{ss ss ss ss so*}", "bom-ref", names[i], "type", "library",
+                                        "name", names[i], "version", ANCIENT, "purl", url));
+    }
+    probe = json_pack("{ss ss si so}", "bomFormat", "CycloneDX", "specVersion", "1.6", "version", 1,
+                      "components", components);
+    json_write(out, probe);
+    json_decref(probe);
+}
+
+void package_list_probe(const json_t *list, struct buffer *out)
+{
+    json_t *system = find(list, is_system);
+    const char *sample = json_member_string(find(list, is_of_system), "purl");
+
+    if (system != NULL && sample != NULL) {
+        write_probe(json_copy(system), sample, out);
+    }
+}
+
+void package_list_probe_debian(struct buffer *out)
+{
+    write_probe(
+        json_pack("{ss ss ss}", "type", "operating-system", "name", "debian", "version", "12"),
+        "pkg:deb/debian/bash?arch=amd64&distro=debian-12", out);
+}

@@ -1,0 +1,42 @@
+#ifndef CLI_SCANS_PACKAGE_LIST_H
+#define CLI_SCANS_PACKAGE_LIST_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The packages of an image, as a scanner lists them: CycloneDX, with properties of its own. So only
+ * that scanner may match the list. */
+
+#define PACKAGE_LIST_MAX   ((size_t)64 << 20) /* Bytes, without gzip. */
+#define PACKAGE_SYSTEM_MAX 64
+
+/* Parse a list, and drop what no match reads: files, and findings. *out is the caller's.
+ * ERROR_INVALID, ERROR_TOO_LARGE. */
+enum error package_list_read(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+
+/* Append text to out, in gzip. ERROR_TOO_LARGE: over the limit of out. */
+enum error package_list_pack(struct bytes text, struct buffer *out, struct reason *why) MUST_USE;
+/* The reverse. Also ERROR_CORRUPT. */
+enum error package_list_unpack(struct bytes packed, struct buffer *out,
+                               struct reason *why) MUST_USE;
+
+struct package_summary {
+    char system[PACKAGE_SYSTEM_MAX]; /* "debian 12.1", without control characters; "": none. */
+    uint64_t n_packages;             /* Those with a package URL; others cannot be matched. */
+    bool is_system_unknown;          /* It has packages, and the scanner cannot match them. */
+};
+
+void package_list_summarize(const json_t *list, struct package_summary *out);
+
+/* A scanner finds nothing, and does not say why, if its database lacks a system. A probe shows
+ * that: a list with the system of another list, and ancient versions of packages that have
+ * advisories in every system. Appends the probe; nothing if list has no packages of a system. */
+void package_list_probe(const json_t *list, struct buffer *out);
+/* The same for Debian 12, which every database has. */
+void package_list_probe_debian(struct buffer *out);
+
+#endif

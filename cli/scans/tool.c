@@ -1,0 +1,432 @@
+#include "cli/scans/tool.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/controls.h"
+#include "base/durable.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "cli/scans/package_list.h"
+#include "cli/scans/sandbox.h"
+#include "promotion/evidence/scan_result.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DATABASE   "/database" /* In the sandbox. */
+#define VALUES_MAX 4000000u    /* Of a report. */
+#define PROBE_MAX  4096u       /* Bytes of a probe whose outcome is remembered. */
+#define PROBES_MAX 256u        /* So many are remembered; images can name any system. */
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* --- the drivers ------------------------------------------------------------------------------ */
+
+struct tool_driver {
+    const char *name, *uri;
+    const char *const *environment;
+    /* Arguments. version, status, list and match print JSON. */
+    const char *const *version, *const *status, *const *list, *const *match;
+    /* The members that lead to the version, and to the database's time in the status. */
+    const char *const *version_at, *const *time_at;
+    const char *const *files; /* Those that a database's archive must have. */
+    const char *folder;       /* Where they go. */
+    /* Make a database of the unpacked files. */
+    enum error (*install)(const struct tool *tool, const char *directory, struct reason *why);
+    /* -1: it is no report of this tool. */
+    int (*has_findings)(const json_t *report);
+};
+
+/* No cache outlives a run: a hostile image could poison it for a layer that others share. */
+#define TRIVY_OFFLINE                                                                              \
+    "--quiet", "--timeout=24h", "--cache-backend=memory", "--offline-scan", "--skip-db-update",    \
+        "--skip-java-db-update", "--skip-version-check", "--disable-telemetry"
+
+/* Trivy fails at the first jar unless it has its index of Java archives, although it never asks
+ * that index offline. An empty one will do. */
+static enum error install_trivy(const struct tool *tool, const char *directory, struct reason *why)
+{
+    char java[PATH_MAX + sizeof "/java-db"];
+    enum error error;
+
+    (void)tool;
+    snprintf(java, sizeof java, "%s/java-db", directory);
+    error = durable_make_directory(java, why);
+    if (error == OK) {
+        error = durable_write(java, "metadata.json", 0600, BYTES_LITERAL("{\"Version\":1}"), why);
+    }
+    return error == OK ? durable_write(java, "trivy-java.db", 0600, BYTES_NONE, why) : error;
+}
+
+static int trivy_has_findings(const json_t *report)
+{
+    const json_t *target;
+    size_t i;
+
+    json_array_foreach(json_object_get(report, "Results"), i, target)
+    {
+        if (json_array_size(json_object_get(target, "Vulnerabilities")) > 0) {
+            return 1;
+        }
+    }
+    return json_object_get(report, "SchemaVersion") != NULL ? 0 : -1;
+}
+
+/* Grype copies the file, and adds the indexes that its archives leave out. */
+static enum error install_grype(const struct tool *tool, const char *directory, struct reason *why)
+{
+    char path[PATH_MAX + sizeof "/new/vulnerability.db"];
+    struct buffer output;
+    enum error error = sandbox_run(
+        &(struct sandbox_call){.name = tool->name,
+                               .program = tool->program,
+                               .arguments = WORDS("db", "import", DATABASE "/new/vulnerability.db"),
+                               .environment = tool->driver->environment,
+                               .mounts = {{directory, DATABASE, true}}},
+        &output, why);
+
+    buffer_release(&output);
+    snprintf(path, sizeof path, "%s/new/vulnerability.db", directory);
+    (void)unlink(path);
+    return error;
+}
+
+static int grype_has_findings(const json_t *report)
+{
+    const json_t *matches = json_object_get(report, "matches");
+
+    return json_is_array(matches) ? json_array_size(matches) > 0 : -1;
+}
+
+static const struct tool_driver drivers[] = {
+    {.name = "trivy",
+     .uri = "pkg:github/aquasecurity/trivy",
+     .environment = WORDS("HOME=/tmp", "TRIVY_CACHE_DIR=" DATABASE),
+     .version = WORDS("version", "--format=json"),
+     .status = WORDS("version", "--format=json"),
+     .list = WORDS("image", TRIVY_OFFLINE, "--format=cyclonedx", "--input", SANDBOX_INPUT),
+     .match = WORDS("sbom", TRIVY_OFFLINE, "--scanners=vuln", "--list-all-pkgs=false",
+                    "--format=json", SANDBOX_INPUT),
+     .version_at = WORDS("Version"),
+     .time_at = WORDS("VulnerabilityDB", "UpdatedAt"),
+     .files = WORDS("trivy.db", "metadata.json"),
+     .folder = "db",
+     .install = install_trivy,
+     .has_findings = trivy_has_findings},
+    /* The registry judges the database's age, and its digest was checked when it was loaded. */
+    {.name = "grype",
+     .uri = "pkg:github/anchore/grype",
+     .environment = WORDS("HOME=/tmp", "GRYPE_DB_CACHE_DIR=" DATABASE, "GRYPE_DB_AUTO_UPDATE=false",
+                          "GRYPE_CHECK_FOR_APP_UPDATE=false", "GRYPE_DB_VALIDATE_AGE=false",
+                          "GRYPE_DB_VALIDATE_BY_HASH_ON_START=false"),
+     .version = WORDS("version", "--output=json"),
+     .status = WORDS("db", "status", "--output=json"),
+     .list = WORDS("--output=cyclonedx-json", "oci-dir:" SANDBOX_INPUT),
+     .match = WORDS("--output=json", "--by-cve", "sbom:" SANDBOX_INPUT),
+     .version_at = WORDS("version"),
+     .time_at = WORDS("built"),
+     .files = WORDS("vulnerability.db"),
+     .folder = "new",
+     .install = install_grype,
+     .has_findings = grype_has_findings},
+};
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+/* database may be NULL. */
+static struct sandbox_call call_of(const struct tool *tool, const struct tool_database *database,
+                                   const char *const *arguments)
+{
+    return (struct sandbox_call){
+        .name = tool->name,
+        .program = tool->program,
+        .arguments = arguments,
+        .environment = tool->driver->environment,
+        .mounts = {{database != NULL ? database->directory : NULL, DATABASE, false}},
+        .limits = tool->limits};
+}
+
+static enum error read_json(struct bytes text, json_t **out, struct reason *why)
+{
+    return json_parse_foreign(text, SANDBOX_OUTPUT, VALUES_MAX, out, why);
+}
+
+/* Run the tool, and parse what it prints. */
+static enum error ask(const struct sandbox_call *call,
+                      enum error (*parse)(struct bytes text, json_t **out, struct reason *why),
+                      json_t **out, struct reason *why)
+{
+    struct buffer output;
+    enum error error = sandbox_run(call, &output, why);
+
+    *out = NULL;
+    if (error == OK && output.size == 0) {
+        error = fail(why, ERROR_INVALID, "%s printed nothing", call->name);
+    } else if (error == OK && parse(buffer_view(&output), out, why) != OK) {
+        reason_prefix(why, "cannot read what %s printed", call->name);
+        error = ERROR_INVALID;
+    }
+    buffer_release(&output);
+    return error;
+}
+
+/* Copy one text from what the tool prints; "" if it is not there. The limits of a scan are for
+ * images, so they do not apply. */
+static enum error ask_text(struct sandbox_call call, const char *const *members,
+                           char text[TOOL_VERSION_MAX], struct reason *why)
+{
+    const json_t *value;
+    json_t *answer;
+    enum error error;
+
+    call.limits = (struct sandbox_limits){.time_ms = 0};
+    error = ask(&call, read_json, &answer, why);
+    for (value = answer; *members != NULL; members++) {
+        value = json_object_get(value, *members);
+    }
+    snprintf(text, TOOL_VERSION_MAX, "%s", json_is_string(value) ? json_string_value(value) : "");
+    controls_hide(text);
+    json_decref(answer);
+    return error;
+}
+
+static enum error match(const struct tool *tool, const struct tool_database *database,
+                        struct bytes list, uint64_t start_ms, json_t **report, struct reason *why)
+{
+    struct sandbox_call call = call_of(tool, database, tool->driver->match);
+    enum error error;
+
+    call.input = list;
+    call.start_ms = start_ms;
+    error = ask(&call, read_json, report, why);
+    return error == OK && tool->driver->has_findings(*report) < 0
+               ? fail(why, ERROR_INVALID, "what %s printed is not its report", tool->name)
+               : error;
+}
+
+/* Does the database find anything in a probe (package_list.h)? */
+static enum error knows(const struct tool *tool, struct tool_database *database, const char *probe,
+                        bool *is_known, struct reason *why)
+{
+    const json_t *remembered = json_object_get(database->probes, probe);
+    json_t *report;
+    enum error error;
+
+    *is_known = json_is_true(remembered);
+    if (remembered != NULL) {
+        return OK;
+    }
+    error = match(tool, database, bytes_of_string(probe), 0, &report, why);
+    *is_known = error == OK && tool->driver->has_findings(report) > 0;
+    if (error == OK && strlen(probe) <= PROBE_MAX &&
+        json_object_size(database->probes) < PROBES_MAX) {
+        json_object_set_new(database->probes, probe, json_boolean(*is_known));
+    }
+    json_decref(report);
+    return error;
+}
+
+/* --- the program ------------------------------------------------------------------------------ */
+
+static enum error read_version(struct tool *tool, struct reason *why)
+{
+    enum error error = ask_text(call_of(tool, NULL, tool->driver->version),
+                                tool->driver->version_at, tool->version, why);
+    struct stat status;
+
+    if (error == OK && tool->version[0] == '\0') {
+        return fail(why, ERROR_INVALID, "%.300s names no version: is it %s?", tool->program,
+                    tool->name);
+    }
+    /* Builds of others than its makers are all "dev", but layers must be read anew after an
+     * upgrade. The size tells them apart. */
+    if (strcmp(tool->version, "dev") == 0 && stat(tool->program, &status) == 0) {
+        snprintf(tool->version, sizeof tool->version, "dev-%lld", (long long)status.st_size);
+    }
+    return error;
+}
+
+enum error tool_open(struct tool *tool, const char *name, const char *program,
+                     const struct sandbox_limits *limits, struct reason *why)
+{
+    *tool = (struct tool){.limits = *limits};
+    for (size_t i = 0; i < sizeof drivers / sizeof drivers[0]; i++) {
+        if (strcmp(name, drivers[i].name) == 0) {
+            tool->driver = &drivers[i];
+        }
+    }
+    if (tool->driver == NULL) {
+        return fail(why, ERROR_UNSUPPORTED, "this version runs trivy and grype, not %.64s", name);
+    }
+    tool->name = tool->driver->name;
+    tool->uri = tool->driver->uri;
+    if (!sandbox_find(program != NULL ? program : name, tool->program)) {
+        return program != NULL
+                   ? fail(why, ERROR_NOT_FOUND, "there is no program %.300s", program)
+                   : fail(why, ERROR_NOT_FOUND,
+                          "%s is not in PATH: install it, or set `program` in the worker's file",
+                          name);
+    }
+    return read_version(tool, why);
+}
+
+/* --- databases -------------------------------------------------------------------------------- */
+
+const char *const *tool_database_files(const struct tool *tool, const char **folder)
+{
+    *folder = tool->driver->folder;
+    return tool->driver->files;
+}
+
+static enum error must_know(const struct tool *tool, struct tool_database *database,
+                            const char *probe, struct reason *why)
+{
+    struct package_summary summary;
+    bool is_known;
+    json_t *list = NULL;
+    enum error error = knows(tool, database, probe, &is_known, why);
+
+    if (error == OK && !is_known) {
+        error = package_list_read(bytes_of_string(probe), &list, why);
+    }
+    if (list == NULL) {
+        return error;
+    }
+    package_list_summarize(list, &summary);
+    json_decref(list);
+    return fail(why, ERROR_INVALID, "it finds nothing in packages of %s that are known to be bad",
+                summary.system);
+}
+
+static enum error check_systems(const struct tool *tool, struct tool_database *database,
+                                const struct tool_database *earlier, struct reason *why)
+{
+    const json_t *was_known;
+    struct buffer debian;
+    const char *probe;
+    enum error error;
+
+    buffer_init(&debian, PROBE_MAX);
+    package_list_probe_debian(&debian);
+    error = must_know(tool, database, buffer_string(&debian), why);
+    buffer_release(&debian);
+    json_object_foreach(earlier->probes, probe, was_known)
+    {
+        if (error == OK && json_is_true(was_known)) {
+            error = must_know(tool, database, probe, why);
+        }
+    }
+    return error;
+}
+
+enum error tool_database_open(const struct tool *tool, struct tool_database *database,
+                              const struct tool_database *earlier, struct reason *why)
+{
+    char time[TOOL_VERSION_MAX];
+    enum error error = tool->driver->install(tool, database->directory, why);
+
+    database->probes = json_object();
+    if (error == OK) {
+        error = ask_text(call_of(tool, database, tool->driver->status), tool->driver->time_at, time,
+                         why);
+    }
+    if (error == OK &&
+        (clock_parse(bytes_of_string(time), &database->time_ms) != OK || database->time_ms == 0)) {
+        error = fail(why, ERROR_INVALID, "it does not say when it was built");
+    }
+    return error == OK ? check_systems(tool, database, earlier, why) : error;
+}
+
+/* --- scans ------------------------------------------------------------------------------------ */
+
+/* Fill in what was looked at, and whether the report proves anything. */
+static enum error judge(const struct tool *tool, struct tool_database *database, const json_t *list,
+                        struct tool_result *result, struct reason *why)
+{
+    struct package_summary summary;
+    struct buffer probe;
+    bool is_known = true;
+    enum error error = OK;
+
+    package_list_summarize(list, &summary);
+    snprintf(result->system, sizeof result->system, "%s", summary.system);
+    result->n_packages = summary.n_packages;
+    buffer_init(&probe, PACKAGE_LIST_MAX);
+    package_list_probe(list, &probe);
+    if (probe.size > 0) {
+        error = knows(tool, database, buffer_string(&probe), &is_known, why);
+    }
+    buffer_release(&probe);
+    result->nothing = summary.is_system_unknown ? "the scanner does not know the image's system"
+                      : !is_known ? "the database has no advisories for the image's system"
+                                  : NULL;
+    return error;
+}
+
+static void begin(struct tool_result *result)
+{
+    *result = (struct tool_result){.report = NULL};
+    buffer_init(&result->packages, SCAN_PACKAGES_MAX);
+}
+
+enum error tool_scan_image(const struct tool *tool, struct tool_database *database,
+                           const char *layout, struct tool_result *result, struct reason *why)
+{
+    struct sandbox_call call = call_of(tool, database, tool->driver->list);
+    struct buffer text;
+    json_t *list;
+    enum error error;
+
+    begin(result);
+    call.mounts[1] = (struct sandbox_mount){layout, SANDBOX_INPUT, false};
+    call.start_ms = clock_monotonic_ms();
+    error = ask(&call, package_list_read, &list, why);
+    if (error != OK) {
+        return error;
+    }
+    buffer_init(&text, PACKAGE_LIST_MAX);
+    json_write(&text, list);
+    error = buffer_status(&text) == OK
+                ? package_list_pack(buffer_view(&text), &result->packages, why)
+                : fail(why, ERROR_TOO_LARGE, "the package list is too large");
+    if (error == OK) {
+        error = match(tool, database, buffer_view(&text), call.start_ms, &result->report, why);
+    }
+    if (error == OK) {
+        error = judge(tool, database, list, result, why);
+    }
+    buffer_release(&text);
+    json_decref(list);
+    return error;
+}
+
+enum error tool_scan_packages(const struct tool *tool, struct tool_database *database,
+                              struct bytes packages, struct tool_result *result, struct reason *why)
+{
+    struct buffer text;
+    json_t *list = NULL;
+    enum error error;
+
+    begin(result);
+    buffer_init(&text, PACKAGE_LIST_MAX);
+    error = package_list_unpack(packages, &text, why);
+    if (error == OK && (error = package_list_read(buffer_view(&text), &list, why)) != OK) {
+        reason_prefix(why, "cannot read the package list");
+    }
+    if (error == OK) {
+        error = match(tool, database, buffer_view(&text), 0, &result->report, why);
+    }
+    if (error == OK) {
+        error = judge(tool, database, list, result, why);
+    }
+    buffer_release(&text);
+    json_decref(list);
+    return error;
+}
+
+void tool_result_release(struct tool_result *result)
+{
+    json_decref(result->report);
+    result->report = NULL;
+    buffer_release(&result->packages);
+}
