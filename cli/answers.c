@@ -151,6 +151,7 @@ static const struct answer_form forms[] = {
     ONE("scrub", "pass"),
     ONE("scrub/*", "pass"),
     LIST("scanners", "scanners"),
+    ONE("scanners/*", "name"),
     LIST("search", "tags"),
     ONE("settings", "copies"),
     ONE("signing-key", "key"),

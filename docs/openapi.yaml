@@ -1223,7 +1223,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/scanners:
     get:
-      summary: List the accounts whose pulls do not count as use
+      summary: List the scanners
       operationId: getScanners
       tags: [Retention]
       x-caisson-right: admin
@@ -1236,12 +1236,25 @@ paths:
                 type: object
                 required: [scanners]
                 properties:
-                  scanners: {type: array, items: {type: object, required: [name], properties: {name: {type: string}}}}
+                  scanners: {type: array, items: {$ref: '#/components/schemas/Scanner'}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/scanners/{account}:
     parameters: [{name: account, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: Show a scanner, to administrators and to its own account
+      operationId: getScanner
+      tags: [Retention]
+      x-caisson-right: login
+      responses:
+        '200':
+          description: The scanner
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Scanner'}
+        default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Stop counting an account's pulls as use, for retention rules and evictions
+      summary: Make an account a scanner, or replace its settings
+      description: Its pulls do not count as use, for retention rules and evictions. Its results go if the tool changes.
       operationId: putScanner
       tags: [Retention]
       x-caisson-right: admin
@@ -1249,12 +1262,12 @@ paths:
         required: true
         content:
           application/json:
-            schema: {type: object, properties: {name: {type: string, description: That of the address}}}
+            schema: {$ref: '#/components/schemas/Scanner'}
       responses:
         '204': {description: It is a scanner}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Count an account's pulls again
+      summary: Delete a scanner and its results; the account's pulls count again
       operationId: deleteScanner
       tags: [Retention]
       x-caisson-right: admin
@@ -4509,6 +4522,16 @@ components:
         scanners: {type: array, items: {type: object}, description: 'As PUT /api/v1/scanners/{account}, with name'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
+    Scanner:
+      type: object
+      description: Without a tool it has only a name, and gets no jobs. With one, it needs key and database.
+      properties:
+        name: {type: string, description: Its account}
+        tool: {type: string, enum: [trivy, grype]}
+        key: {type: string, description: 'Verifies its results: public, Ed25519, as PEM'}
+        repositories: {type: array, items: {type: string}, description: 'Patterns; by default **'}
+        database: {type: string, description: 'REPOSITORY:TAG in this registry'}
+        database_max_age: {type: string, description: An older database raises an alert; by default 3d}
     Webhook:
       type: object
       required: [name, format, events, repositories, paused, state]

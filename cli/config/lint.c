@@ -11,6 +11,7 @@
 #include "node/api/forms/form.h"
 #include "node/api/promotion/zone_rules.h"
 #include "node/api/retention/rule_body.h"
+#include "node/api/scans/scanners.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipeline_parse.h"
@@ -164,6 +165,12 @@ static enum error lint_webhook(const json_t *webhook, json_t *warnings, struct r
     return webhook_lint(webhook, why);
 }
 
+static enum error lint_scanner(const json_t *scanner, json_t *warnings, struct reason *why)
+{
+    (void)warnings;
+    return scanner_lint(scanner, why);
+}
+
 static int lint_kind(const struct config_files *files, const char *noun,
                      enum error (*lint)(const json_t *object, json_t *warnings, struct reason *why),
                      json_t *warnings)
@@ -198,6 +205,10 @@ int config_lint(const struct config_files *files, json_t *warnings)
     int pipelines = lint_kind(files, "pipeline", config_lint_pipeline, warnings);
     int rules = lint_kind(files, "retention", lint_rule, warnings);
     int webhooks = lint_kind(files, "webhook", lint_webhook, warnings);
+    int scanners = lint_kind(files, "scanner", lint_scanner, warnings);
 
-    return pipelines != CLI_OK ? pipelines : rules != CLI_OK ? rules : webhooks;
+    return pipelines != CLI_OK  ? pipelines
+           : rules != CLI_OK    ? rules
+           : webhooks != CLI_OK ? webhooks
+                                : scanners;
 }

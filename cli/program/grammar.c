@@ -51,7 +51,7 @@ const struct cli_word cli_nouns[] = {
     {"Access", "issuer", "a service whose tokens or certificates are accepted"},
     {"Access", "trust", "a rule that lets jobs log in with their own tokens"},
     {"Storage", "retention", "a rule for the tags to keep"},
-    {"Storage", "scanner", "a client whose pulls do not count as use"},
+    {"Storage", "scanner", "an account that scans images; its pulls are no use"},
     {"Storage", "quota", "limits the size and the tags of repositories"},
     {"Storage", "cache", "repositories that drop what was unused longest"},
     {"Storage", "replication", "how many nodes store each blob"},

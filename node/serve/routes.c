@@ -31,7 +31,7 @@
 #include "node/api/repositories/caches.h"
 #include "node/api/repositories/repositories.h"
 #include "node/api/retention/retention.h"
-#include "node/api/retention/scanners.h"
+#include "node/api/scans/scanners.h"
 #include "node/api/service/service.h"
 #include "node/api/virtuals/virtuals.h"
 #include "node/core/control/command_tables.h"

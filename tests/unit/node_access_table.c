@@ -189,6 +189,7 @@ static const struct expected {
     {GET | PUT | DELETE, "/api/v1/retention/{retention}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/retention-preview", ACCESS_ADMIN},
     {GET, "/api/v1/scanners", ACCESS_ADMIN},
+    {GET, "/api/v1/scanners/{account}", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/scanners/{account}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/retention-runs", ACCESS_ADMIN},
     {GET, "/api/v1/retention-why", ACCESS_LOGIN}, /* These check rights on the repository. */

@@ -18,7 +18,7 @@
 #include "node/api/remotes/remotes.h"
 #include "node/api/repositories/caches.h"
 #include "node/api/retention/retention.h"
-#include "node/api/retention/scanners.h"
+#include "node/api/scans/scanners.h"
 #include "node/api/virtuals/virtuals.h"
 #include "store/catalog/cached/remote_commands.h"
 #include "store/catalog/name.h"

@@ -218,7 +218,16 @@ static const struct form_field retention[] = {
     {0},
 };
 
-static const struct form_field scanner[] = {NAME, {0}};
+static const struct form_field scanner[] = {
+    NAME,
+    {"tool", FORM_TEXT, "What its workers run; without one it gets no jobs",
+     .words = "trivy grype"},
+    {"database", FORM_TEXT, "The tool's database in this registry: ghcr/aquasecurity/trivy-db:2"},
+    {"database_max_age", FORM_DURATION, "An older database raises an alert", .usual = "\"3d\""},
+    {"repositories", FORM_TEXTS, "Scan only these: prod/**", .usual = "[\"**\"]"},
+    {"key", FORM_TEXT, "The public Ed25519 key of its workers, as PEM"},
+    {0},
+};
 
 /* --- events ----------------------------------------------------------------------------------- */
 
@@ -267,7 +276,7 @@ const struct form_kind form_kinds[] = {
     {"cache", "caches", "Repositories for content that builds can make again", cache},
     {"mirror", "mirrors", "A schedule for fetching images of another registry", mirror},
     {"retention", "retention", "A rule for the tags to keep", retention},
-    {"scanner", "scanners", "An account whose pulls do not count as use", scanner},
+    {"scanner", "scanners", "An account that scans images; its pulls are no use", scanner},
     {"signing-key", "signing-keys", "Another cluster whose exports are trusted", signing_key},
     {"webhook", "webhooks", "A receiver that is told of events", webhook},
     {0},

@@ -23,6 +23,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/changes/remote_records.h"
 #include "store/catalog/audit/changes/retention_records.h"
+#include "store/catalog/audit/changes/scanner_records.h"
 #include "store/catalog/audit/changes/webhook_records.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/content/quota.h"
@@ -526,7 +527,7 @@ static void show_alias(struct shown *out, struct bytes key, struct bytes value, 
                             time_of(alias.until_ms));
 }
 
-/* For scanners, and for caches, whose size is stored as a quota. */
+/* For caches, whose size is stored as a quota. */
 static void show_key_only(struct shown *out, struct bytes key, struct bytes value,
                           struct bytes other)
 {
@@ -579,7 +580,7 @@ const struct audited audited_tables[TABLE_N] = {
     [TABLE_TAG_ENDS] = {show_tag_expiry, "tag-end.set", "tag-end.set", NULL},
     [TABLE_BLOCKED] = {show_blocked, "remote-digest.barred", NULL, "remote-digest.allowed"},
     [TABLE_CACHES] = {show_key_only, "cache.added", NULL, "cache.removed"},
-    [TABLE_SCANNERS] = {show_key_only, "scanner.added", NULL, "scanner.removed"},
+    [TABLE_SCANNERS] = {show_scanner, "scanner.added", "scanner.changed", "scanner.removed"},
     [TABLE_ALIASES] = {show_alias, NULL, NULL, "alias.removed"},
     [TABLE_KNOWN_KEYS] = {show_known_key, "known-key.added", "known-key.changed",
                           "known-key.removed"},

@@ -1,13 +1,12 @@
-#ifndef NODE_API_RETENTION_SCANNERS_H
-#define NODE_API_RETENTION_SCANNERS_H
+#ifndef NODE_API_SCANS_SCANNERS_H
+#define NODE_API_SCANS_SCANNERS_H
 
 #include "base/error.h"
 #include "node/core/route.h"
 
 #include <jansson.h>
 
-/* /api/v1/scanners: accounts whose pulls do not count as use (store/catalog/scans/scanners.h).
- */
+/* /api/v1/scanners: the settings of scanners (store/catalog/scans/scanners.h). */
 extern const struct route routes_scanners[];
 
 struct api_call;
@@ -17,5 +16,7 @@ struct catalog_txn;
 json_t *scanners_export(struct catalog_txn *txn);
 enum error scanner_put(struct api_call *call) MUST_USE;
 enum error scanner_delete(struct api_call *call) MUST_USE;
+/* For `caisson config lint`: the errors of scanner_put(), without a cluster. */
+enum error scanner_lint(const json_t *object, struct reason *why) MUST_USE;
 
 #endif

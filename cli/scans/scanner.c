@@ -1,0 +1,299 @@
+/* `caisson scanner`: accounts whose pulls do not count as use, and the tools that scan as them. */
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/input.h"
+#include "cli/options.h"
+#include "cli/report.h"
+#include "cli/scans/scanner_robot.h"
+#include "cli/scans/worker_file.h"
+#include "cli/table.h"
+#include "store/catalog/scans/scanners.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define PATH "/api/v1/scanners"
+
+static struct {
+    const char *tool, *database, *max_age, *key_file, *worker_file, *person, *life;
+    struct edit_list repositories;
+    bool is_undone;
+} given;
+
+/* What the steps of one command share. */
+static struct {
+    struct worker_file file;
+    struct scanner_robot robot;
+} made;
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static void print_scanner(const json_t *scanner)
+{
+    static const struct cli_column fields[] = {
+        {"Scanner", "name"},
+        {"Tool", "tool", .absent = "none: it gets no jobs"},
+        {"Repositories", "repositories", cli_cell_list},
+        {"Database", "database"},
+        {"Database max age", "database_max_age"},
+        {0},
+    };
+
+    cli_fields_print(fields, scanner);
+}
+
+static void print_scanners(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"SCANNER", "name"},
+        {"TOOL", "tool", .absent = "-"},
+        {"REPOSITORIES", "repositories", cli_cell_words, .absent = "-"},
+        {"DATABASE", "database", .absent = "-"},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "scanners"));
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_get(args->client, PATH, print_scanners);
+}
+
+/* --- the setting ------------------------------------------------------------------------------ */
+
+static int read_key(const struct setting_call *call, json_t *body)
+{
+    struct buffer pem;
+    struct reason why;
+
+    if (given.worker_file == NULL) {
+        return given.key_file == NULL || cli_add_pem(body, "key", given.key_file) ? CLI_OK
+                                                                                  : CLI_USAGE;
+    }
+    if (!call->args->is_dry_run && worker_file_prepare(given.worker_file, &why) != OK) {
+        return cli_fail(CLI_FAILED, "%s", why.text);
+    }
+    buffer_init(&pem, SCANNER_KEY_MAX);
+    worker_file_make(&made.file, call->name, call->args->client, &pem);
+    json_object_set_new(body, "key", json_stringn((const char *)pem.data, pem.size));
+    buffer_release(&pem);
+    return CLI_OK;
+}
+
+static int check_options(const json_t *body)
+{
+    bool has_tool = json_object_get(body, "tool") != NULL;
+
+    if (has_tool && json_object_get(body, "database") == NULL) {
+        return cli_fail(CLI_USAGE, "--database is needed: REPOSITORY:TAG in this registry");
+    }
+    if (has_tool && json_object_get(body, "key") == NULL) {
+        return cli_fail(CLI_USAGE, "--worker-file is needed, or --key-file with a key of your own");
+    }
+    if (!has_tool && json_object_size(body) > (json_object_get(body, "name") != NULL ? 1u : 0u)) {
+        return cli_fail(CLI_USAGE, "--tool is needed: trivy or grype");
+    }
+    return CLI_OK;
+}
+
+static void warn_of_results(struct setting_call *call)
+{
+    edit_warn(call, "All results of %s go. Gates that rely on them do not pass without new ones.",
+              call->name);
+}
+
+static int prepare(struct setting_call *call)
+{
+    static const struct edit_member members[] = {
+        {"tool", "tool", &given.tool, .is_fixed = true},
+        {"database", "database", &given.database, .is_fixed = true},
+        {"database-max-age", "database_max_age", &given.max_age},
+        {"repositories", "repositories", .list = &given.repositories},
+        {0},
+    };
+    const char *tool = cli_text(call->current, "tool");
+    json_t *body = call->change.call.body, *key;
+    int code;
+
+    if (given.tool == NULL && tool[0] == '\0' && call->verb != SETTING_UPDATE) {
+        call->change.question = NULL;
+        edit_done(call, "Pulls by %s %s as use.", call->name,
+                  call->verb == SETTING_DELETE ? "count" : "no longer count");
+    }
+    if (tool[0] != '\0' &&
+        (call->verb == SETTING_DELETE || (given.tool != NULL && strcmp(given.tool, tool) != 0))) {
+        warn_of_results(call);
+    }
+    if (call->verb == SETTING_DELETE) {
+        return CLI_OK;
+    }
+    if (tool[0] != '\0' && json_object_get(body, "key") != NULL) {
+        edit_warn(call, "Workers with the present key can hand in no more results.");
+    }
+    key = json_incref(json_object_get(body, "key"));
+    (void)edit_keep(call);
+    if (key != NULL) {
+        json_object_set_new(body, "key", key);
+    }
+    code = edit_apply(call, members);
+    code = code != CLI_OK ? code : check_options(body);
+    if (code != CLI_OK || (given.worker_file == NULL && given.database == NULL)) {
+        return code;
+    }
+    scanner_robot_release(&made.robot);
+    made.robot = (struct scanner_robot){.name = call->name,
+                                        .person = given.person,
+                                        .life = given.life,
+                                        .needs_key = given.worker_file != NULL,
+                                        .ends_keys = tool[0] != '\0'};
+    return scanner_robot_plan(&made.robot, call->args, cli_text(body, "database"));
+}
+
+static const struct cli_setting scanner = {"scanner", PATH, .read = read_key, .prepare = prepare,
+                                           .print = print_scanner};
+
+static int write_worker_file(const char *name, const json_t *key)
+{
+    struct reason why;
+
+    if (worker_file_write(&made.file, cli_text(key, "key"), given.worker_file, &why) != OK) {
+        return cli_fail(CLI_FAILED, "%s", why.text);
+    }
+    cli_note("Wrote %s. Its password, a key of the robot %s, ends on %.10s.", given.worker_file,
+             name, cli_text(key, "expires"));
+    cli_note("Start a worker with: caisson scan worker --config %s", given.worker_file);
+    return CLI_OK;
+}
+
+/* The scanner first: it is the change that may be refused, or that is asked about. */
+static int change_all(const struct cli_args *args, int (*change)(const struct cli_args *args))
+{
+    json_t *key = NULL;
+    int code;
+
+    if (given.worker_file != NULL && given.key_file != NULL) {
+        return cli_fail(CLI_USAGE, "give --worker-file or --key-file, not both");
+    }
+    if (given.worker_file == NULL && (given.person != NULL || given.life != NULL)) {
+        return cli_fail(CLI_USAGE, "--person and --for are for the robot of --worker-file");
+    }
+    code = change(args);
+    if (code == CLI_OK) {
+        code = scanner_robot_apply(&made.robot, args, &key);
+        code = code != CLI_OK || key == NULL ? code : write_worker_file(args->items[0], key);
+        if (code != CLI_OK && given.worker_file != NULL) {
+            cli_note("The scanner is set, but no file has its key. Make another with: caisson "
+                     "scanner update %s --worker-file FILE",
+                     args->items[0]);
+        }
+    }
+    json_decref(key);
+    scanner_robot_release(&made.robot);
+    worker_file_release(&made.file);
+    return code;
+}
+
+static int run_create(const struct cli_args *args)
+{
+    return change_all(args, cli_setting_create);
+}
+
+static int run_update(const struct cli_args *args)
+{
+    return change_all(args, cli_setting_update);
+}
+
+static int run_ignore(const struct cli_args *args)
+{
+    if (args->n == 0) {
+        return given.is_undone ? cli_usage(args) : run_list(args);
+    }
+    return given.is_undone ? cli_setting_delete(args) : cli_setting_put(args);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+#define ONE_ACCOUNT CLI_ONE_NAME("user or robot")
+
+static const char create_usage[] =
+    "Usage: caisson scanner create ACCOUNT [OPTIONS]\n"
+    "\n"
+    "  --tool NAME             trivy or grype\n"
+    "  --database IMAGE        the tool's database: REPOSITORY:TAG in this registry\n"
+    "  --database-max-age AGE  an older database raises an alert: 3d by default\n"
+    "  --repositories PATTERN  scan only these, not all; may be repeated\n"
+    "  --worker-file FILE      make a key pair, and the robot if there is none, and\n"
+    "                          write this file for `caisson scan worker`\n"
+    "  --person USER           responsible for a new robot: by default you\n"
+    "  --for DURATION          how long the robot's key is valid: 90d by default\n"
+    "  --key-file FILE         in place of --worker-file: a public Ed25519 key (PEM)\n"
+    "\n"
+    "The pulls of a scanner keep no image from retention rules, or in a cache. With\n"
+    "a tool, its workers also scan every image, and the registry keeps the results.\n"
+    "\n"
+    "Example:\n"
+    "  caisson scanner create trivy --tool trivy \\\n"
+    "    --database ghcr/aquasecurity/trivy-db:2 --worker-file trivy.yaml\n";
+
+static const char update_usage[] =
+    "Usage: caisson scanner update ACCOUNT [OPTIONS]\n"
+    "\n"
+    "  --tool NAME                    trivy or grype; the other's results go\n"
+    "  --database IMAGE               REPOSITORY:TAG; the robot may then pull it\n"
+    "  --database-max-age AGE         an older database raises an alert\n"
+    "  --add-repositories PATTERN     scan these, too\n"
+    "  --remove-repositories PATTERN  no longer scan these\n"
+    "  --unset OPTION                 database-max-age or repositories: the default\n"
+    "  --worker-file FILE             write a file with a new key pair and password;\n"
+    "                                 the former ones end at once\n"
+    "  --person USER                  responsible for a new robot: by default you\n"
+    "  --for DURATION                 how long the robot's key is valid\n"
+    "  --key-file FILE                another public Ed25519 key (PEM)\n"
+    "\n"
+    "Changes only what is named. Results stay when the key changes.\n"
+    "\n"
+    "Example:\n"
+    "  caisson scanner update trivy --database-max-age 7d\n";
+
+#define COMMON_OPTIONS                                                                             \
+    CLI_OPTION("--tool", given.tool), CLI_OPTION("--database", given.database),                    \
+        CLI_OPTION("--database-max-age", given.max_age),                                           \
+        CLI_OPTION("--worker-file", given.worker_file), CLI_OPTION("--person", given.person),      \
+        CLI_OPTION("--for", given.life), CLI_OPTION("--key-file", given.key_file)
+
+static const struct cli_option create_options[] = {
+    COMMON_OPTIONS, CLI_OPTION("--repositories", given.repositories.all), {0}};
+static const struct cli_option update_options[] = {
+    COMMON_OPTIONS, EDIT_LIST_OPTIONS("repositories", given.repositories), EDIT_UNSET_OPTION, {0}};
+static const struct cli_option ignore_options[] = {CLI_OPTION("--undo", given.is_undone), {0}};
+
+#define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &scanner)
+
+const struct cli_command cli_scanner_commands[] = {
+    {"scanner list", CLI_NEW, "list the scanners and their tools",
+     "Usage: caisson scanner list\n\nExample:\n  caisson scanner list\n", CLI_ACTION(run_list)},
+    {"scanner show", CLI_NEW, "show the settings of a scanner",
+     "Usage: caisson scanner show ACCOUNT\n\nExample:\n  caisson scanner show trivy\n",
+     CLI_SETTING_SHOW(scanner, ONE_ACCOUNT)},
+    {"scanner create", CLI_NEW, "have images scanned, or not count an account's pulls",
+     create_usage, CHANGE(run_create, ONE_ACCOUNT, create_options)},
+    {"scanner update", CLI_NEW, "change the tool, database or key of a scanner", update_usage,
+     CHANGE(run_update, ONE_ACCOUNT, update_options)},
+    {"scanner delete", CLI_NEW, "delete a scanner and its results",
+     "Usage: caisson scanner delete ACCOUNT\n"
+     "\n"
+     "The account stays, and its pulls count as use again.\n"
+     "\n"
+     "Example:\n  caisson scanner delete trivy\n",
+     CLI_SETTING(delete, scanner, ONE_ACCOUNT)},
+    CLI_OLD_SPELLING("retention ignore", "scanner create", "",
+                     CHANGE(run_ignore, {0, 1, "name one user or robot"}, ignore_options)),
+    {0},
+};
