@@ -3250,7 +3250,7 @@ paths:
         - {name: repository, in: query, description: Of the tags only those of this repository count, schema: {type: string}}
       responses:
         '200':
-          description: 'The data of an event: {"raft_index": 7, "changed": ["tags"]}, with promotions, tags, pipelines, holds, statuses, evidence, leases, members, quotas or access'
+          description: 'The data of an event: {"raft_index": 7, "changed": ["tags"]}, with promotions, tags, pipelines, holds, statuses, evidence, leases, members, quotas, access or scans'
           content: {text/event-stream: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories:
@@ -3702,8 +3702,8 @@ paths:
     get:
       summary: List the images in which a vulnerability or a package was found
       description: >-
-        From the scan reports that were verified with the keys of a pipeline. Reports without a trusted signature are
-        not read.
+        From the results of the registry's scanners, and the scan reports that were verified with the keys of a
+        pipeline. Reports without a trusted signature are not read. Pages go by digest; each is sorted by rank.
       operationId: listFindings
       tags: [Images]
       x-caisson-right: pull
@@ -4981,22 +4981,38 @@ components:
       type: object
       nullable: true
       description: >-
-        From the newest verified report of each scanner and signer, about the image and each of its platforms. Only on
-        request; null outside of pipelines with keys
+        From the results of the registry's scanners and the newest verified report of each scanner and signer, about the
+        image and each of its platforms. Only on request; null where neither a scanner nor a pipeline's keys apply
       required: [counts, reports, unscanned, unverified, is_cut]
       properties:
         counts: {$ref: '#/components/schemas/Severities'}
         reports:
           type: array
           description: 'Without any, the counts say nothing'
-          items: {type: object, required: [platform, scanner, signer, time, is_deleted]}
+          items:
+            type: object
+            required: [platform, scanner, signer, time, is_deleted]
+            properties:
+              signer: {type: string, description: 'A key of the pipeline, or a scanner of the registry'}
+              is_attached: {type: boolean, description: False for the result of a scanner of the registry}
+              counts: {$ref: '#/components/schemas/Severities'}
+              nothing: {type: string, nullable: true, description: Why the scanner had nothing to look at}
+              database_time: {type: string, format: date-time, nullable: true}
+              system: {type: string, nullable: true, description: 'Such as debian 12.1; not of attached reports'}
+              packages: {type: integer, description: Not of attached reports}
+        failures: {type: array, items: {type: object, required: [platform, signer, time, cause]}, description: Scans whose last tries failed}
+        waiting: {type: integer, description: Scans of its platforms that have no result or failure yet}
         unscanned: {type: array, items: {type: string}, description: Platforms without a report}
         unverified: {type: integer, description: 'Attachments that no gate has needed yet, which may be newer reports'}
         is_cut: {type: boolean, description: 'Some reports are too long, or too many, to read'}
         list:
           type: array
           description: The worst first. Long reports count more than they name
-          items: {type: object, required: [vulnerability, package, version, severity, is_fixable, fixed_in]}
+          items:
+            type: object
+            required: [vulnerability, package, version, severity, is_fixable, fixed_in]
+            properties:
+              platforms: {type: array, items: {type: string}, description: Those of an index in which it was found}
     BoardImage:
       type: object
       required: [name, cells]
@@ -5133,6 +5149,15 @@ components:
         pipeline: {type: string, nullable: true}
         stage: {type: string, nullable: true}
         runs_in: {type: array, items: {type: string}, description: The holders of leases on it}
+        found_by: {type: string, description: 'A scanner of the registry, or else the signer of a report'}
+        rank: {type: integer, description: 'The lower, the more urgent: first what is in a last stage or runs'}
+        mended_by:
+          type: object
+          nullable: true
+          description: >-
+            The first later release in which found_by did not find it, with a database at least as new. Among the 20
+            newest images of the repository, then of each earlier stage
+          required: [repository, tag, digest, stage]
     Quota:
       type: object
       required: [repositories, max_bytes, max_tags, bytes, tags]

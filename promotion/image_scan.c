@@ -1,6 +1,9 @@
 #include "promotion/image_scan.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
 #include "base/json.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/severity.h"
@@ -13,61 +16,55 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/view.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define COST_MAX      ((size_t)8 * 1024 * 1024) /* Of one image. */
 #define MANIFEST_COST 4096u
+#define WALK_COST     256u
+
+/* --- the reports about an image --------------------------------------------------------------- */
+
+struct report {
+    const struct image_manifest *manifest;
+    struct bytes signer;
+    const json_t *details;
+    const struct kept_result *result; /* NULL: the report is attached. */
+    bool is_deleted;
+};
 
 struct reading {
     const struct image_scan *scan;
+    void (*take)(struct reading *reading, const struct report *report);
     size_t cost, n_unverified;
-    bool is_cut, is_root_scanned;
-    size_t most[SEVERITIES];     /* In one report; long ones count more than they name. */
-    json_t *entries[SEVERITIES]; /* By id, package and version, which reports have in common. */
-    json_t *reports, *unscanned;
+    bool is_cut;
 };
 
-static void visit_entry(void *data, const struct scan_entry *entry)
+static bool has_keys(const struct image_scan *scan)
 {
-    const struct reading *reading = data;
-    json_t *entries = reading->entries[entry->severity];
-    char key[3 * (SCAN_QUERY_MAX + 1)];
-
-    snprintf(key, sizeof key, "%s %s %.*s", entry->id, entry->package, (int)SCAN_QUERY_MAX,
-             entry->version != NULL ? entry->version : "");
-    if (json_object_get(entries, key) == NULL) {
-        json_object_set_new(entries, key,
-                            reading->scan->has_list ? scan_entry_json(entry) : json_true());
-    }
+    return scan->pipeline != NULL && scan->pipeline->trust != NULL;
 }
 
-static void read_report(struct reading *reading, const struct evidence_case *one,
-                        const struct evidence_fact *fact, bool is_deleted)
+static void take_fact(struct reading *reading, const struct evidence_case *one,
+                      const struct evidence_fact *fact, struct report report)
 {
     json_t *details = fact_summary(one, fact);
 
+    report.signer = fact->signer;
+    report.details = details;
     /* Of a report that was too long to store, only the scanner is known. */
     reading->is_cut = reading->is_cut || json_object_get(details, "vulnerabilities") == NULL;
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        size_t n = scan_count(details, i);
-
-        reading->most[i] = n > reading->most[i] ? n : reading->most[i];
-    }
-    scan_each(details, visit_entry, reading);
-    json_array_append_new(
-        reading->reports,
-        json_pack("{s:s?, s:s?, s:o, s:s?, s:b}", "platform",
-                  one->platform[0] != '\0' ? one->platform : NULL, "scanner",
-                  json_member_string(details, "scanner"), "signer", view_text(fact->signer), "time",
-                  json_member_string(details, "time"), "is_deleted", (int)is_deleted));
+    reading->take(reading, &report);
     json_decref(details);
 }
 
-static void visit_manifest(void *data, const struct image_manifest *manifest)
+static void read_attached(struct reading *reading, const struct image_manifest *manifest)
 {
     static const struct evidence_rule rule = {.is_any_signer = true, .min = 1};
-    struct reading *reading = data;
     const struct image_scan *scan = reading->scan;
     /* All stages have the same keys. */
     const struct gate_input input = {
@@ -80,42 +77,197 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
                                 .parsed = &parsed};
     const struct findings *findings = &one.findings;
 
-    if (image_is_attestation(manifest)) {
-        return;
-    }
-    if (reading->cost > COST_MAX) {
-        reading->is_cut = true;
-        return;
-    }
     findings_load(scan->txn, scan->repository, manifest->digest, manifest->index,
                   &scan->pipeline->trust_revision, scan->now_ms, &one.findings);
     vulnerabilities_keep_reports(&one);
     for (size_t i = 0; i < findings->n_facts; i++) {
-        read_report(reading, &one, &findings->facts[i], false);
+        take_fact(reading, &one, &findings->facts[i], (struct report){.manifest = manifest});
     }
     for (size_t i = 0; i < findings->n_withdrawn; i++) {
-        read_report(reading, &one, &findings->withdrawn[i], true);
-    }
-    if (manifest->is_root) {
-        reading->is_root_scanned = findings->n_facts > 0;
-    } else if (!reading->is_root_scanned && !manifest->is_index && findings->n_facts == 0) {
-        json_array_append_new(reading->unscanned, view_text(bytes_of_string(manifest->platform)));
+        take_fact(reading, &one, &findings->withdrawn[i],
+                  (struct report){.manifest = manifest, .is_deleted = true});
     }
     reading->n_unverified += findings->n_unverified;
     reading->is_cut = reading->is_cut || findings->is_too_much;
-    reading->cost += MANIFEST_COST + findings->details;
+    reading->cost += findings->details;
     findings_release(&one.findings);
     parsed_facts_release(&parsed);
 }
 
+static void read_results(struct reading *reading, const struct image_manifest *manifest)
+{
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, reading->scan->txn, manifest->digest)
+    {
+        if (row.has_result) {
+            struct bytes text = row.result.details;
+            json_t *details = json_loadb((const char *)text.data, text.size, 0, NULL);
+
+            reading->is_cut = reading->is_cut ||
+                              json_object_get(details, "vulnerabilities") == NULL;
+            reading->take(reading,
+                          &(struct report){manifest, row.scanner, details, &row.result, false});
+            reading->cost += text.size;
+            json_decref(details);
+        }
+    }
+}
+
+/* Take each report about the manifest. False: it is no part to scan, or there is too much. */
+static bool read_reports(struct reading *reading, const struct image_manifest *manifest)
+{
+    if (image_is_attestation(manifest)) {
+        return false;
+    }
+    if (reading->cost > COST_MAX) {
+        reading->is_cut = true;
+        return false;
+    }
+    reading->cost += MANIFEST_COST;
+    read_results(reading, manifest);
+    if (has_keys(reading->scan)) {
+        read_attached(reading, manifest);
+    }
+    return true;
+}
+
+/* --- their sum -------------------------------------------------------------------------------- */
+
+struct sum {
+    struct reading reading;
+    bool is_scanned, is_root_scanned; /* is_scanned: the current manifest. */
+    const char *platform;             /* The current manifest's. */
+    size_t n_waiting;
+    size_t most[SEVERITIES];     /* In one report; long ones count more than they name. */
+    json_t *entries[SEVERITIES]; /* By id, package and version, which reports have in common. */
+    json_t *reports, *unscanned, *failures;
+};
+
+static json_t *text_or_null(struct bytes text)
+{
+    return text.size > 0 ? view_text(text) : json_null();
+}
+
+/* The reports about one platform follow each other. */
+static void add_platform(json_t *platforms, const char *platform)
+{
+    const char *last = json_string_value(json_array_get(platforms, json_array_size(platforms) - 1));
+
+    if (platform[0] != '\0' && (last == NULL || strcmp(last, platform) != 0)) {
+        json_array_append_new(platforms, json_string(platform));
+    }
+}
+
+static void sum_entry(void *data, const struct scan_entry *entry)
+{
+    const struct sum *sum = data;
+    json_t *entries = sum->entries[entry->severity], *known;
+    char key[3 * (SCAN_QUERY_MAX + 1)];
+
+    snprintf(key, sizeof key, "%s %s %.*s", entry->id, entry->package, (int)SCAN_QUERY_MAX,
+             entry->version != NULL ? entry->version : "");
+    if (!sum->reading.scan->has_list) {
+        json_object_set_new(entries, key, json_true());
+        return;
+    }
+    known = json_object_get(entries, key);
+    if (known == NULL) {
+        known = scan_entry_json(entry);
+        json_object_set_new(known, "platforms", json_array());
+        json_object_set_new(entries, key, known);
+    }
+    add_platform(json_object_get(known, "platforms"), sum->platform);
+}
+
+static json_t *report_json(const struct report *report, json_t *counts)
+{
+    const struct kept_result *result = report->result;
+    const json_t *details = report->details;
+    json_t *document = json_pack(
+        "{s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:o, s:b, s:b}", "platform",
+        text_or_null(bytes_of_string(report->manifest->platform)), "scanner",
+        json_member_string(details, "scanner"), "signer", view_text(report->signer), "time",
+        json_member_string(details, "time"), "database_time", json_member_string(details, "dbTime"),
+        "nothing", json_member_string(details, "nothing"), "counts", counts, "is_deleted",
+        (int)report->is_deleted, "is_attached", (int)(result == NULL));
+
+    if (result != NULL) {
+        json_object_set_new(document, "time", view_time(result->time_ms));
+        json_object_set_new(document, "database_time", view_time(result->database_ms));
+        json_object_set_new(document, "system", text_or_null(result->system));
+        json_object_set_new(document, "packages", json_integer((json_int_t)result->n_packages));
+    }
+    return document;
+}
+
+static void sum_report(struct reading *reading, const struct report *report)
+{
+    struct sum *sum = container_of(reading, struct sum, reading);
+    json_t *counts = json_object();
+
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        size_t n = scan_count(report->details, i);
+
+        sum->most[i] = n > sum->most[i] ? n : sum->most[i];
+        json_object_set_new(counts, severity_names[i], json_integer((json_int_t)n));
+    }
+    scan_each(report->details, sum_entry, sum);
+    json_array_append_new(sum->reports, report_json(report, counts));
+    sum->is_scanned = sum->is_scanned || !report->is_deleted;
+}
+
+/* The scans of a runnable manifest that failed, or have yet to happen. */
+static void sum_missing(struct sum *sum, const struct image_manifest *manifest)
+{
+    const struct image_scan *scan = sum->reading.scan;
+    struct scanner_record scanner;
+    struct scan_record row;
+
+    SCANNER_FOR_EACH (scanner, scan->txn) {
+        if (scanner.tool == SCANNER_NO_TOOL) {
+            continue;
+        }
+        if (catalog_scan(scan->txn, manifest->digest, scanner.name, &row) != OK) {
+            sum->n_waiting += scanner_covers(scan->txn, &scanner, scan->repository);
+        } else if (row.has_failure) {
+            json_array_append_new(sum->failures,
+                                  json_pack("{s:o, s:o, s:o, s:o}", "platform",
+                                            text_or_null(bytes_of_string(manifest->platform)),
+                                            "signer", view_text(row.scanner), "time",
+                                            view_time(row.failure.time_ms), "cause",
+                                            view_text(row.failure.cause)));
+        }
+    }
+}
+
+static void sum_manifest(void *data, const struct image_manifest *manifest)
+{
+    struct sum *sum = data;
+
+    sum->is_scanned = false;
+    sum->platform = manifest->platform;
+    if (!read_reports(&sum->reading, manifest)) {
+        return;
+    }
+    if (manifest_is_runnable(manifest->record)) {
+        sum_missing(sum, manifest);
+    }
+    if (manifest->is_root) {
+        sum->is_root_scanned = sum->is_scanned;
+    } else if (!sum->is_root_scanned && !manifest->is_index && !sum->is_scanned) {
+        json_array_append_new(sum->unscanned, view_text(bytes_of_string(manifest->platform)));
+    }
+}
+
 /* The worst first. */
-static json_t *list_json(const struct reading *reading)
+static json_t *list_json(const struct sum *sum)
 {
     json_t *list = json_array(), *entry;
     const char *key;
 
     for (size_t i = 0; i < SEVERITIES; i++) {
-        json_object_foreach(reading->entries[i], key, entry)
+        json_object_foreach(sum->entries[i], key, entry)
         {
             json_array_append(list, entry);
         }
@@ -123,33 +275,139 @@ static json_t *list_json(const struct reading *reading)
     return list;
 }
 
+static bool has_scanner(const struct image_scan *scan)
+{
+    struct scanner_record scanner;
+
+    SCANNER_FOR_EACH (scanner, scan->txn) {
+        if (scanner_covers(scan->txn, &scanner, scan->repository)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
 {
-    struct reading reading = {.scan = scan};
+    struct sum sum = {.reading = {.scan = scan, .take = sum_report}};
     json_t *counts, *document;
     bool is_whole;
 
-    if (scan->pipeline == NULL || scan->pipeline->trust == NULL) {
+    if (!has_keys(scan) && !has_scanner(scan)) {
         return json_null();
     }
-    reading.reports = json_array();
-    reading.unscanned = json_array();
+    sum.reports = json_array();
+    sum.unscanned = json_array();
+    sum.failures = json_array();
     for (size_t i = 0; i < SEVERITIES; i++) {
-        reading.entries[i] = json_object();
+        sum.entries[i] = json_object();
     }
-    is_whole = image_walk(scan->txn, scan->repository, root, visit_manifest, &reading);
-    scan->cost += reading.cost;
+    is_whole = image_walk_present(scan->txn, scan->repository, root, sum_manifest, &sum);
+    scan->cost += sum.reading.cost;
     counts = json_object();
     document = json_pack(
-        "{s:o, s:o, s:o, s:I, s:b, s:o*}", "counts", counts, "reports", reading.reports,
-        "unscanned", reading.unscanned, "unverified", (json_int_t)reading.n_unverified, "is_cut",
-        (int)(reading.is_cut || !is_whole), "list", scan->has_list ? list_json(&reading) : NULL);
+        "{s:o, s:o, s:o, s:o, s:I, s:I, s:b, s:o*}", "counts", counts, "reports", sum.reports,
+        "unscanned", sum.unscanned, "failures", sum.failures, "waiting", (json_int_t)sum.n_waiting,
+        "unverified", (json_int_t)sum.reading.n_unverified, "is_cut",
+        (int)(sum.reading.is_cut || !is_whole), "list", scan->has_list ? list_json(&sum) : NULL);
     for (size_t i = 0; i < SEVERITIES; i++) {
-        size_t n = json_object_size(reading.entries[i]);
+        size_t n = json_object_size(sum.entries[i]);
 
         json_object_set_new(counts, severity_names[i],
-                            json_integer((json_int_t)(n > reading.most[i] ? n : reading.most[i])));
-        json_decref(reading.entries[i]);
+                            json_integer((json_int_t)(n > sum.most[i] ? n : sum.most[i])));
+        json_decref(sum.entries[i]);
     }
     return document;
+}
+
+/* --- the absence of a vulnerability ----------------------------------------------------------- */
+
+struct absence {
+    struct reading reading;
+    struct scan_query query;
+    char entry[SCAN_QUERY_MAX + 3]; /* How its entries begin in the text of details. */
+    const struct scan_witness *witness;
+    bool is_witnessed, is_root_witnessed; /* is_witnessed: the current manifest. */
+    bool has_image, is_refuted;
+};
+
+uint64_t image_scan_known_ms(const json_t *details)
+{
+    uint64_t time_ms;
+
+    return clock_parse(json_member_bytes(details, "dbTime"), &time_ms) == OK ||
+                   clock_parse(json_member_bytes(details, "time"), &time_ms) == OK
+               ? time_ms
+               : 0;
+}
+
+static void check_report(struct reading *reading, const struct report *report)
+{
+    struct absence *absence = container_of(reading, struct absence, reading);
+    const json_t *details = report->details;
+    uint64_t known_ms = report->result != NULL ? report->result->database_ms
+                                               : image_scan_known_ms(details);
+    /* The longest reports only count some vulnerabilities. */
+    bool has_all_ids = json_object_get(details, "truncated") == NULL ||
+                       json_object_get(details, "unnamed") != NULL;
+    json_t *matches = json_array();
+
+    scan_query_match(&absence->query, details, matches);
+    if (json_array_size(matches) > 0) {
+        absence->is_refuted = true;
+    } else if (bytes_equal(report->signer, absence->witness->signer) &&
+               known_ms >= absence->witness->known_ms && has_all_ids && !report->is_deleted &&
+               json_object_get(details, "nothing") == NULL) {
+        absence->is_witnessed = true;
+    }
+    json_decref(matches);
+}
+
+/* When a vulnerability is new, every release has it. This spares parsing them all. */
+static bool is_plainly_there(const struct absence *absence, const struct digest *digest)
+{
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, absence->reading.scan->txn, digest)
+    {
+        if (row.has_result && memmem(row.result.details.data, row.result.details.size,
+                                     absence->entry, strlen(absence->entry)) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_manifest(void *data, const struct image_manifest *manifest)
+{
+    struct absence *absence = data;
+
+    absence->is_witnessed = false;
+    absence->is_refuted = absence->is_refuted || is_plainly_there(absence, manifest->digest);
+    if (absence->is_refuted || !read_reports(&absence->reading, manifest)) {
+        return;
+    }
+    if (manifest->is_root) {
+        absence->is_root_witnessed = absence->is_witnessed;
+    }
+    if (!manifest->is_index) {
+        absence->has_image = true;
+        absence->is_refuted = absence->is_refuted ||
+                              !(absence->is_witnessed || absence->is_root_witnessed);
+    }
+}
+
+bool image_scan_lacks(struct image_scan *scan, const struct digest *root, const char *id,
+                      const struct scan_witness *witness)
+{
+    struct absence absence = {.reading = {.scan = scan, .take = check_report}, .witness = witness};
+    bool is_whole;
+
+    if (!scan_query_read(bytes_of_string(id), BYTES_NONE, &absence.query)) {
+        return false;
+    }
+    snprintf(absence.entry, sizeof absence.entry, "\"%.*s ", (int)SCAN_QUERY_MAX, id);
+    is_whole = image_walk_present(scan->txn, scan->repository, root, check_manifest, &absence);
+    scan->cost += WALK_COST + absence.reading.cost;
+    return is_whole && absence.has_image && !absence.is_refuted && !absence.reading.is_cut;
 }

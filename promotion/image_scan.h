@@ -8,8 +8,9 @@
 #include <stdint.h>
 
 /* The vulnerabilities of an image, for people. They come from the reports that gates would read,
- * about the image and each of its platforms: the newest of each scanner and signer, even if it was
- * deleted. The exceptions of gates and OpenVEX are not subtracted, and nothing is verified here. */
+ * about the image and each of its platforms: the results of the registry's scanners, and of the
+ * attached reports the newest of each scanner and signer, even if it was deleted. The exceptions of
+ * gates and OpenVEX are not subtracted, and nothing is verified here. */
 
 struct catalog_txn;
 struct pipeline;
@@ -23,7 +24,21 @@ struct image_scan {
     size_t cost;   /* Grows with each call, by about the bytes that it read. */
 };
 
-/* The schema Vulnerabilities of docs/openapi.yaml; null if no keys apply. The caller owns it. */
+/* The schema Vulnerabilities of docs/openapi.yaml; null if neither keys nor scanners apply. The
+ * caller owns it. */
 json_t *image_scan_json(struct image_scan *scan, const struct digest *root);
+
+/* Who has found a vulnerability, and so can tell where it is not. */
+struct scan_witness {
+    struct bytes signer; /* A scanner of the registry, or a key of the pipeline. */
+    uint64_t known_ms;   /* The time of a database that has it. */
+};
+/* That time for an attached report: of its database, or else of the scan; 0: it has neither. */
+uint64_t image_scan_known_ms(const json_t *details);
+
+/* Is the image free of the vulnerability? No report may name it, and the witness must have scanned
+ * each platform with a database that is at least as new: an older one may not know it. */
+bool image_scan_lacks(struct image_scan *scan, const struct digest *root, const char *id,
+                      const struct scan_witness *witness);
 
 #endif

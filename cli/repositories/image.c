@@ -14,6 +14,7 @@
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
+#include "node/api/lists/findings.h"
 #include "store/catalog/content/deleted.h"
 
 #include <stdlib.h>
@@ -136,6 +137,7 @@ static void print_findings(const json_t *document)
         {"FIXED IN", "fixed_in", .blank = "-"},
         {"STAGE", "stage", .blank = "-"},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-"},
+        {"MENDED BY", "mended_by", name_cell, .absent = "-"},
         {0},
     };
 
@@ -163,6 +165,7 @@ static int list_findings(const struct cli_client *client, const char *repository
         }
     }
     if (code == CLI_OK) {
+        findings_sort(wanted);
         json_object_set(document, "findings", wanted);
         cli_list_print(document, print_findings);
     }
@@ -301,8 +304,11 @@ const struct cli_command cli_image_commands[] = {
      "  --cve ID         images with this vulnerability\n"
      "  --package NAME   images with a vulnerability in this package\n"
      "\n"
-     "The last two need no REPOSITORY. They read the scan reports that a pipeline has\n"
-     "verified, so an image without one is not listed.\n"
+     "The last two need no REPOSITORY. They read the results of the registry's\n"
+     "scanners and the reports that a pipeline has verified, so an image without any\n"
+     "is not listed. Images in a last stage and those that run come first. MENDED BY\n"
+     "is the first later release, there or in an earlier stage, that was scanned and\n"
+     "does not have the vulnerability.\n"
      "\n"
      "Examples:\n  caisson image list dev/web\n  caisson image list --cve CVE-2026-1111\n",
      CLI_ACTION(run_list, {0, 1, "name one repository, or give --cve or --package"}, list_options)},

@@ -10,6 +10,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
+#include "cli/repositories/vulnerabilities.h"
 #include "cli/table.h"
 
 #include <stdio.h>
@@ -160,50 +161,14 @@ static void size_cell(struct cli_table *table, const json_t *platforms)
     json_decref(sum);
 }
 
-static void counts_cell(struct cli_table *table, const json_t *scan)
-{
-    json_t *parts = json_array(), *n;
-    const char *severity;
-
-    json_object_foreach(json_object_get(scan, "counts"), severity, n)
-    {
-        if (json_integer_value(n) > 0) {
-            json_array_append_new(parts, json_sprintf("%" JSON_INTEGER_FORMAT " %s",
-                                                      json_integer_value(n), severity));
-        }
-    }
-    if (json_array_size(json_object_get(scan, "reports")) == 0) {
-        json_array_append_new(parts, json_string("no verified report"));
-    } else if (json_array_size(parts) == 0) {
-        json_array_append_new(parts, json_string("none reported"));
-    }
-    if (json_array_size(json_object_get(scan, "reports")) > 0 &&
-        (json_array_size(json_object_get(scan, "unscanned")) > 0 ||
-         json_is_true(json_object_get(scan, "is_cut")))) {
-        json_array_append_new(parts, json_string("but the reports do not cover all of it"));
-    }
-    cli_cell_list(table, parts);
-    json_decref(parts);
-}
-
 static void print_vulnerabilities(const json_t *list)
 {
-    static const struct cli_column columns[] = {
-        {"VULNERABILITY", "vulnerability"},     {"SEVERITY", "severity"},
-        {"PACKAGE", "package", .blank = "-"},   {"VERSION", "version", .blank = "-"},
-        {"FIXED IN", "fixed_in", .blank = "-"}, {0},
-    };
     size_t n = json_array_size(list);
-    struct cli_table table;
 
     cli_line("%s", "");
-    cli_table_open(&table, columns);
-    for (size_t i = 0; i < n && i < VULNERABILITIES_SHOWN; i++) {
-        cli_table_row(&table, columns, json_array_get(list, i));
-    }
-    cli_table_print(&table);
+    cli_vulnerabilities_print(list, VULNERABILITIES_SHOWN);
     if (n > VULNERABILITIES_SHOWN) {
-        cli_line("and %zu more, which -o json lists", n - VULNERABILITIES_SHOWN);
+        cli_line("and %zu more, which `caisson scan show` lists", n - VULNERABILITIES_SHOWN);
     }
 }
 
@@ -233,7 +198,7 @@ static void print_image(const json_t *image)
         {"SIZE", "platforms", size_cell, .absent = ""},
         {"BUILT", "created", cli_cell_time, .in = "config", .absent = ""},
         {"COMMIT", "commit"},
-        {"VULNERABILITIES", "vulnerabilities", counts_cell, .absent = ""},
+        {"VULNERABILITIES", "vulnerabilities", cli_cell_vulnerabilities, .absent = ""},
         {0},
     };
     const json_t *list = json_object_get(json_object_get(image, "vulnerabilities"), "list");

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 
 #define LEVELS_MAX       4
@@ -17,6 +18,7 @@ struct walk {
     image_visit visit;
     void *data;
     unsigned level;
+    bool skips_absent;
     size_t n, n_max, n_references;
 };
 
@@ -58,6 +60,14 @@ static bool measure(struct walk *walk, struct image_manifest *manifest)
     return true;
 }
 
+static bool is_skipped(const struct walk *walk, const struct digest *child)
+{
+    struct manifest_record record;
+
+    return walk->skips_absent &&
+           catalog_manifest(walk->txn, walk->repository, child, &record) != OK;
+}
+
 /* False: a part is missing, or a limit is exceeded. */
 static bool walk_manifest(struct walk *walk, const struct manifest_record *index,
                           const struct digest *digest, const char *platform)
@@ -78,7 +88,7 @@ static bool walk_manifest(struct walk *walk, const struct manifest_record *index
     walk->visit(walk->data, &manifest);
     walk->level++;
     REFERENCE_FOR_EACH (ref, &record) {
-        if (ref.kind == REFERENCE_MANIFEST &&
+        if (ref.kind == REFERENCE_MANIFEST && !is_skipped(walk, &ref.digest) &&
             !walk_manifest(walk, &record, &ref.digest, ref.platform)) {
             return false;
         }
@@ -93,6 +103,18 @@ bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct d
     struct walk walk = {.txn = txn, .repository = repository, .visit = visit, .data = data};
 
     walk.n_max = catalog_level(txn) >= LEVEL_GUARANTEES ? MANIFESTS_MAX : MANIFESTS_BEFORE;
+    return walk_manifest(&walk, NULL, root, "");
+}
+
+bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
+                        image_visit visit, void *data)
+{
+    struct walk walk = {
+        .txn = txn, .repository = repository, .visit = visit, .data = data, .n_max = MANIFESTS_MAX};
+    struct write_rule rule;
+
+    catalog_write_rule(txn, repository, &rule);
+    walk.skips_absent = rule.remote.size > 0;
     return walk_manifest(&walk, NULL, root, "");
 }
 

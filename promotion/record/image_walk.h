@@ -42,6 +42,10 @@ typedef void (*image_visit)(void *data, const struct image_manifest *manifest);
 bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
                 image_visit visit, void *data);
 
+/* The same, but in the repository of a remote it skips the children that nobody has fetched. */
+bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
+                        image_visit visit, void *data);
+
 /* True for a manifest of BuildKit's attestations, which an index lists like images. */
 bool image_is_attestation(const struct image_manifest *manifest);
 

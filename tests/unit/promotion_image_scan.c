@@ -87,12 +87,47 @@ static void test_image_scan__tells_what_it_could_not_read(void **state)
     expect(fixture, &image, "1 reports, 0 critical, 0 named, unverified, cut");
 }
 
+/* Is the image without CVE-1, for somebody who has seen it at second 2? */
+static bool lacks(struct catalog_fixture *fixture, const struct digest *image, const char *signer)
+{
+    struct pipeline *pipeline = NULL;
+    struct catalog_txn txn;
+    struct image_scan scan = {
+        .txn = &txn, .repository = text_of("dev/shop/web"), .now_ms = fixture->time_ms};
+    bool is_free;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, NULL), OK);
+    scan.pipeline = pipeline;
+    is_free =
+        image_scan_lacks(&scan, image, "cve-1", &(struct scan_witness){text_of(signer), 2000});
+    pipeline_release(pipeline);
+    catalog_read_end(&txn);
+    return is_free;
+}
+
+static void test_image_scan__only_who_knows_a_vulnerability_shows_its_absence(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture);
+
+    assert_false(lacks(fixture, &image, "scan"));
+    attach(fixture, "a", &image, "scan", VULNS, SCAN("1", "trivy", "[]"));
+    assert_false(lacks(fixture, &image, "scan"));
+    attach(fixture, "b", &image, "scan", VULNS, SCAN("2", "trivy", "[\"CVE-11 a\"]"));
+    assert_true(lacks(fixture, &image, "scan"));
+    assert_false(lacks(fixture, &image, "ci"));
+    attach(fixture, "d", &image, "ci", VULNS, SCAN("1", "grype", "[\"CVE-1 a\"]"));
+    assert_false(lacks(fixture, &image, "scan"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_image_scan__the_newest_report_of_each_scanner_counts),
         SHOP_TEST(test_image_scan__nobody_makes_an_image_look_clean),
         SHOP_TEST(test_image_scan__tells_what_it_could_not_read),
+        SHOP_TEST(test_image_scan__only_who_knows_a_vulnerability_shows_its_absence),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,12 +37,13 @@ enum about {
     ABOUT_MEMBERS,
     ABOUT_QUOTAS,
     ABOUT_ACCESS,
+    ABOUT_SCANS,
     ABOUTS
 };
 
 static const char *const kind_names[ABOUTS] = {"promotions", "tags",     "pipelines", "holds",
                                                "statuses",   "evidence", "leases",    "members",
-                                               "quotas",     "access"};
+                                               "quotas",     "access",   "scans"};
 
 /* The kind plus one; 0: changes are not reported. */
 static const unsigned char kinds[TABLE_N] = {[TABLE_PROMOTIONS] = 1 + ABOUT_PROMOTIONS,
@@ -53,6 +54,8 @@ static const unsigned char kinds[TABLE_N] = {[TABLE_PROMOTIONS] = 1 + ABOUT_PROM
                                              [TABLE_READ_ONLY] = 1 + ABOUT_HOLDS,
                                              [TABLE_STATUSES] = 1 + ABOUT_STATUSES,
                                              [TABLE_EVIDENCE] = 1 + ABOUT_EVIDENCE,
+                                             [TABLE_SCANS] = 1 + ABOUT_SCANS,
+                                             [TABLE_SCANNERS] = 1 + ABOUT_SCANS,
                                              [TABLE_PINS] = 1 + ABOUT_LEASES,
                                              [TABLE_MEMBERS] = 1 + ABOUT_MEMBERS,
                                              [TABLE_MEMBER_LEVELS] = 1 + ABOUT_MEMBERS,

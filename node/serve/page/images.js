@@ -90,7 +90,7 @@ function pullCommands(reference) {
 }
 
 const repository = {
-    follows: ['tags', 'pipelines', 'evidence', 'access'],
+    follows: ['tags', 'pipelines', 'evidence', 'scans', 'access'],
     about: ({rest}) => ({repository: rest}),
     async load({rest, query}) {
         const [list, about] = await Promise.all([
@@ -150,7 +150,7 @@ function nameBeside(name, reference) {
 /* --- one image ------------------------------------------------------------------------------------------------- */
 
 const image = {
-    follows: ['tags', 'promotions', 'holds', 'statuses', 'evidence', 'leases', 'access'],
+    follows: ['tags', 'promotions', 'holds', 'statuses', 'evidence', 'scans', 'leases', 'access'],
     async load({rest, query}) {
         const [name, reference] = splitReference(rest);
         const {platform, compare} = query;
@@ -346,9 +346,15 @@ const PACKAGE_MOST = 90; /* Bytes that reports keep of a name. */
 const search = {
     follows: ['tags', 'access'],
     async load({query: {q, last}}) {
+        const isShort = new Blob([q]).size <= PACKAGE_MOST;
         const [found, inPackage] = await Promise.all([get('search', {q, n: 50}),
-            new Blob([q]).size <= PACKAGE_MOST ? get('findings', {package: q, n: 50, last}) : {findings: []}]);
+            isShort ? allFindings({package: q, last}) : {findings: []}]);
+        /* A cut list may lack the most urgent ones. */
+        const byId = found.is_cut && isShort && await allFindings({cve: q});
 
+        if (byId && (byId.findings.length > 0 || found.vulnerabilities.length > 0)) {
+            return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage};
+        }
         return {...found, inPackage};
     },
     draw({repositories, tags, images: found, vulnerabilities, inPackage, is_cut: isCut}, place) {
@@ -370,7 +376,9 @@ const search = {
                 : h('p', {}, 'Nothing that you may see has this name, tag, digest, commit, CVE or vulnerable package.'),
             inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
                 last: inPackage.last}), 'Look for this package in further scan reports')),
-            isCut && h('p', {class: 'after soft'}, 'There is more: type a longer part.')
+            isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
+                ? ['There is more: ', code('caisson image list --cve'), ' lists it all.']
+                : 'There is more: type a longer part.')
         ];
     }
 };

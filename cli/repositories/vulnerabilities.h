@@ -1,0 +1,21 @@
+#ifndef CLI_REPOSITORIES_VULNERABILITIES_H
+#define CLI_REPOSITORIES_VULNERABILITIES_H
+
+#include <jansson.h>
+#include <stddef.h>
+
+/* The vulnerabilities of one image (the schema Vulnerabilities of docs/openapi.yaml), for `image
+ * show` and `scan show`. */
+
+struct cli_table;
+
+/* Why the image may have more than the reports name, in a few words; NULL: they cover it. */
+const char *cli_vulnerabilities_gap(const json_t *scan);
+/* "1 critical, 3 high", with that gap. An image that was not scanned never looks clean. */
+void cli_cell_vulnerabilities(struct cli_table *table, const json_t *scan);
+/* The same for one of its reports. */
+void cli_cell_report(struct cli_table *table, const json_t *report);
+/* Print a table of the first entries of its list. */
+void cli_vulnerabilities_print(const json_t *list, size_t most);
+
+#endif
