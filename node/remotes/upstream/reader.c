@@ -183,7 +183,7 @@ static enum error open_registry(struct reader *reader, const struct reader_optio
     remote_settings_default(&settings);
     settings.upstream = text = bytes_to_string(url);
     settings.preset = options->is_caisson ? "caisson" : "generic";
-    settings.credentials = options->user != NULL ? "given" : "";
+    settings.credentials = reader_has_login(reader) ? "given" : "";
     buffer_init(&json, 2 * url.size + 4096);
     remote_settings_write(&json, &settings);
     remote.settings = buffer_view(&json);
@@ -200,7 +200,7 @@ static enum error open_registry(struct reader *reader, const struct reader_optio
         reader->registry->origin = memory_string(text);
         reader->registry->root = memory_string(text);
         reader->registry->prefix[0] = '\0';
-        reader->registry->challenge.has_basic = options->user != NULL;
+        reader->registry->challenge.has_basic = reader_has_login(reader);
     }
     free(text);
     url = bytes_of_string(reader->registry->prefix);
@@ -220,11 +220,15 @@ enum error reader_open(const struct reader_options *options, struct reader **out
     reader->note = options->note;
     reader->ca_file = options->ca_file != NULL ? memory_string(options->ca_file) : NULL;
     buffer_init(&reader->login, LOGIN_MAX);
-    if (options->user != NULL) {
+    if (options->token != NULL) {
+        buffer_print(&reader->login, ":%s", options->token);
+    } else if (options->user != NULL) {
         buffer_print(&reader->login, "%s:%s", options->user, options->password);
     }
-    reader->command = (struct upstream_command){
-        .login = buffer_view(&reader->login), .waits = waits_cb, .data = reader};
+    reader->command = (struct upstream_command){.login = buffer_view(&reader->login),
+                                                .is_token = options->token != NULL,
+                                                .waits = waits_cb,
+                                                .data = reader};
     reader->stop.run = stop_cb;
     CHECK(uv_loop_init(&reader->loop) == 0);
     mailbox_init(&reader->mailbox, &reader->loop);

@@ -22,6 +22,7 @@ struct reader;
 struct reader_options {
     const char *url;             /* "https://host:5000", perhaps with a path. */
     const char *user, *password; /* NULL: none. */
+    const char *token;           /* Instead of both, for a Caisson; NULL: none. */
     const char *ca_file;         /* NULL: the system's CAs. */
     const char *ca_option;       /* The option that sets it, for messages: a literal, or NULL. */
     bool is_caisson;  /* It takes the login without a challenge, and all the URL is its own. */

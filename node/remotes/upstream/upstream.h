@@ -178,6 +178,7 @@ struct upstream_times {
  * that any token service which this names gets the login. */
 struct upstream_command {
     struct bytes login; /* "user:password"; empty: none. */
+    bool is_token;      /* The password is the registry's token, so no service is asked. */
     /* Requests wait for a while: for a limit to end, or else after a failure. */
     void (*waits)(void *data, bool is_limit, uint64_t wait_ms);
     void *data;

@@ -1,0 +1,337 @@
+/* `caisson scan worker`: asks the registry for images, and scans them. It keeps nothing that it
+ * cannot get again, so it may be killed at any time. */
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/durable.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/backup/scratch.h"
+#include "cli/cli.h"
+#include "cli/options.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+#include "cli/scans/jobs.h"
+#include "cli/transfer/endpoint.h"
+#include "cli/transfer/signed_list.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+#include <uv.h>
+
+#define NEXT_PATH    "/api/v1/scans/next"
+#define WAIT_S       30     /* For which the registry keeps a request without a job. */
+#define LOOK_MS      30000u /* Between looks at the settings, the tool and the database. */
+#define PAUSE_MS     1000u  /* After a round that did nothing; doubled after each error. */
+#define PAUSE_MAX_MS 30000u
+#define LEAVE_MS     3000u
+#define HOST_SIZE    48
+
+static struct {
+    const char *config;
+    bool is_once;
+} given;
+
+struct loop {
+    struct scan_worker worker;
+    char name[HOST_SIZE + 16];
+    char ca_file[PATH_MAX];
+    json_t *settings;    /* Of the scanner, as last read. */
+    uint64_t look_at_ms; /* Monotonic. */
+    /* Why the database is not the one that its name stands for; "": it is. */
+    struct reason database_trouble;
+    sigset_t stops;
+};
+
+/* --- settings, tool and database -------------------------------------------------------------- */
+
+/* Otherwise each result would be refused, and each image be recorded as failed. */
+static bool has_key(const struct worker_file *file, const json_t *settings)
+{
+    struct bytes message = BYTES_LITERAL("a worker's key");
+    uint8_t signature[SIGNATURE_SIZE];
+    struct signed_key key;
+
+    signature_sign(file->private_key, message, signature);
+    return signed_key_parse(json_member_bytes(settings, "key"), &key, NULL) == OK &&
+           signature_is_valid(bytes_of(key.bytes, sizeof key.bytes), message,
+                              bytes_of(signature, sizeof signature));
+}
+
+static enum error read_settings(struct loop *loop, struct reason *why)
+{
+    const char *scanner = loop->worker.file.scanner;
+    json_t *settings;
+    enum error error = jobs_ask(&loop->worker, CLI_PATH("/api/v1/scanners/%s", scanner), NULL,
+                                "the scanner's settings", &settings, why);
+
+    if (error != OK) {
+        return error;
+    }
+    if (strcmp(cli_text(settings, "tool"), cli_text(loop->settings, "tool")) != 0 ||
+        strcmp(cli_text(settings, "database"), cli_text(loop->settings, "database")) != 0) {
+        database_release(&loop->worker.database);
+        loop->worker.database = (struct database){0};
+    }
+    json_decref(loop->settings);
+    loop->settings = settings;
+    if (cli_text(settings, "tool")[0] == '\0') {
+        return fail(why, ERROR_DENIED, "the scanner %s has no tool, so it gets no jobs", scanner);
+    }
+    return has_key(&loop->worker.file, settings)
+               ? OK
+               : fail(why, ERROR_DENIED,
+                      "the key in %s is not that of the scanner %s: use its newest worker file",
+                      given.config, scanner);
+}
+
+/* A database that cannot be loaded stops nothing: the registry shows why. */
+static void load_database(struct loop *loop)
+{
+    struct scan_worker *worker = &loop->worker;
+    const char *name = cli_text(loop->settings, "database");
+    uint64_t before_ms = worker->database.loaded.time_ms;
+    struct reason why = {""};
+
+    if (database_refresh(&worker->database, &worker->tool, endpoint_reader(worker->endpoint), name,
+                         &why) == OK) {
+        why.text[0] = '\0';
+    } else if (strcmp(why.text, loop->database_trouble.text) != 0) {
+        cli_note("%s", why.text);
+    }
+    loop->database_trouble = why;
+    if (worker->database.loaded.time_ms != before_ms) {
+        cli_line("%s %s, with the database of %s from %s", worker->tool.name, worker->tool.version,
+                 CLI_TIME(worker->database.loaded.time_ms), name);
+    }
+}
+
+/* All three may change while the worker runs: results must name the version that made them. */
+static enum error look(struct loop *loop, struct reason *why)
+{
+    const struct worker_file *file = &loop->worker.file;
+    const struct sandbox_limits limits = {
+        .time_ms = file->timeout_ms, .disk = file->max_scratch, .memory = file->max_memory};
+    enum error error = read_settings(loop, why);
+
+    if (error == OK && tool_open(&loop->worker.tool, cli_text(loop->settings, "tool"),
+                                 file->program, &limits, why) != OK) {
+        error = ERROR_UNSUPPORTED;
+    }
+    if (error == OK) {
+        load_database(loop);
+        loop->look_at_ms = clock_monotonic_ms() + LOOK_MS;
+    }
+    return error;
+}
+
+/* --- the loop --------------------------------------------------------------------------------- */
+
+static json_t *question(const struct loop *loop)
+{
+    const struct scan_worker *worker = &loop->worker;
+    const struct reason *trouble = &loop->database_trouble;
+    char time[CLOCK_TEXT_MAX];
+
+    clock_format(worker->database.loaded.time_ms, time);
+    return json_pack(
+        "{s:s, s:s, s:s?, s:o?, s:i}", "worker", loop->name, "tool_version", worker->tool.version,
+        "database_time", worker->database.loaded.time_ms > 0 ? time : NULL, "database_error",
+        trouble->text[0] != '\0' ? jobs_cause(trouble) : NULL, "wait", given.is_once ? 0 : WAIT_S);
+}
+
+static enum error run_round(struct loop *loop, bool *is_idle, struct reason *why)
+{
+    uint64_t n_failed = loop->worker.n_failed;
+    enum error error = clock_monotonic_ms() >= loop->look_at_ms ? look(loop, why) : OK;
+    json_t *answer = NULL;
+
+    if (error == OK) {
+        error = jobs_ask(&loop->worker, NEXT_PATH, question(loop), "jobs", &answer, why);
+    }
+    *is_idle = json_array_size(json_object_get(answer, "jobs")) == 0;
+    if (error == OK) {
+        error = jobs_run(&loop->worker, json_object_get(answer, "jobs"), why);
+    }
+    json_decref(answer);
+    /* If the fault is the worker's, it must end before it fails more images. */
+    if (error != OK || loop->worker.n_failed > n_failed) {
+        loop->look_at_ms = 0;
+    }
+    return error;
+}
+
+/* Only a person can mend these. */
+static bool is_final(enum error error)
+{
+    return error == ERROR_UNAUTHORIZED || error == ERROR_DENIED || error == ERROR_UNSUPPORTED;
+}
+
+static int run_for_ever(struct loop *loop)
+{
+    unsigned pause_ms = PAUSE_MS;
+
+    for (;;) {
+        uint64_t begun_ms = clock_monotonic_ms();
+        struct reason why = {""};
+        bool is_idle;
+        enum error error = run_round(loop, &is_idle, &why);
+
+        if (is_final(error)) {
+            return cli_fail_with(error, &why);
+        }
+        if (error != OK) {
+            cli_note("%s; trying again in %s", why.text, CLI_DURATION(pause_ms));
+            uv_sleep(pause_ms);
+            pause_ms = pause_ms < PAUSE_MAX_MS / 2 ? 2 * pause_ms : PAUSE_MAX_MS;
+            continue;
+        }
+        pause_ms = PAUSE_MS;
+        if (is_idle && clock_monotonic_ms() - begun_ms < PAUSE_MS) {
+            uv_sleep(PAUSE_MS);
+        }
+    }
+}
+
+static int run_once(struct loop *loop)
+{
+    struct reason why = {""};
+    enum error error = OK;
+    bool is_idle = false;
+    uint64_t n_failed;
+
+    while (error == OK && !is_idle) {
+        error = run_round(loop, &is_idle, &why);
+    }
+    n_failed = loop->worker.n_failed;
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    if (n_failed > 0) {
+        return cli_fail(CLI_FAILED, "%llu scan%s failed", (unsigned long long)n_failed,
+                        cli_plural((int64_t)n_failed));
+    }
+    return loop->database_trouble.text[0] == '\0' ? CLI_OK : CLI_FAILED;
+}
+
+/* --- start and stop --------------------------------------------------------------------------- */
+
+/* On a thread of its own, since the main one may be in a download or a scan for minutes. It gives
+ * up the claims, so that other workers need not wait for their end. The sandbox and the temporary
+ * files go with the process. */
+static void wait_for_stop(void *data)
+{
+    struct loop *loop = data;
+    struct cli_call call = {
+        .method = "POST", .path = NEXT_PATH, .is_quiet = true, .timeout_ms = LEAVE_MS};
+    struct cli_reply reply;
+    int number;
+
+    CHECK(sigwait(&loop->stops, &number) == 0);
+    atomic_store(&loop->worker.is_leaving, true);
+    call.body = json_pack("{s:s, s:b}", "worker", loop->name, "leaving", true);
+    (void)!cli_request(&loop->worker.client, &call, &reply);
+    _exit(given.is_once ? 128 + number : CLI_OK);
+}
+
+static void name_worker(struct loop *loop)
+{
+    char host[HOST_NAME_MAX + 1] = "";
+
+    (void)gethostname(host, sizeof host - 1);
+    snprintf(loop->name, sizeof loop->name, "%.*s-%ld", HOST_SIZE,
+             cli_is_plain(host, "", sizeof host) ? host : "worker", (long)getpid());
+}
+
+/* libcurl wants the CA in a file. */
+static enum error write_ca(struct loop *loop, struct reason *why)
+{
+    char directory[PATH_MAX];
+    enum error error = scratch_make(directory, why);
+
+    if (error == OK) {
+        snprintf(loop->ca_file, sizeof loop->ca_file, "%.4000s/ca.pem", directory);
+        error =
+            durable_write(directory, "ca.pem", 0600, bytes_of_string(loop->worker.file.ca), why);
+    }
+    return error;
+}
+
+static int start(struct loop *loop)
+{
+    struct scan_worker *worker = &loop->worker;
+    struct reason why = {""};
+    enum error error;
+    int code;
+
+    if (worker_file_read(given.config, &worker->file, &why) != OK) {
+        return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    if (worker->file.ca != NULL && write_ca(loop, &why) != OK) {
+        return cli_fail(CLI_FAILED, "%s", why.text);
+    }
+    worker->client = (struct cli_client){.server = worker->file.server,
+                                         .user = worker->file.scanner,
+                                         .password = worker->file.password,
+                                         .ca_file = worker->file.ca != NULL ? loop->ca_file : NULL,
+                                         .ignores_login = true};
+    code = cli_client_ready(&worker->client);
+    if (code != CLI_OK) {
+        return code;
+    }
+    error = endpoint_open(&worker->client, &worker->endpoint, &why);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+static int run_worker(const struct cli_args *args)
+{
+    static struct loop loop;
+    uv_thread_t stopper;
+    int code;
+
+    if (given.config == NULL) {
+        return cli_usage(args);
+    }
+    (void)signal(SIGPIPE, SIG_IGN);         /* libcurl reports connections that were cut. */
+    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* It is a log. */
+    sigemptyset(&loop.stops);
+    sigaddset(&loop.stops, SIGINT);
+    sigaddset(&loop.stops, SIGTERM);
+    CHECK(pthread_sigmask(SIG_BLOCK, &loop.stops, NULL) == 0); /* Before any thread starts. */
+    name_worker(&loop);
+    code = start(&loop);
+    if (code == CLI_OK) {
+        CHECK(uv_thread_create(&stopper, wait_for_stop, &loop) == 0);
+        code = given.is_once ? run_once(&loop) : run_for_ever(&loop);
+        /* The stopper uses the file, so that stays until the exit. */
+        CHECK(pthread_detach(stopper) == 0);
+    }
+    database_release(&loop.worker.database);
+    endpoint_close(loop.worker.endpoint);
+    json_decref(loop.settings);
+    return code;
+}
+
+static const struct cli_option options[] = {
+    CLI_OPTION("--config", given.config), CLI_OPTION("--once", given.is_once), {0}};
+
+const struct cli_command cli_scan_worker_commands[] = {
+    {"scan worker", CLI_NEW, "scan the images that wait, with Trivy or Grype",
+     "Usage: caisson scan worker --config FILE [--once]\n"
+     "\n"
+     "  --config FILE  what `caisson scanner create --worker-file` wrote\n"
+     "  --once         end when no image waits; exit code 1 if a scan failed, or the\n"
+     "                 database could not be loaded\n"
+     "\n"
+     "Asks the registry for the next image, scans it in a sandbox without network,\n"
+     "and hands in the signed result. It needs the tool in PATH, bubblewrap, and room\n"
+     "in $TMPDIR or /var/tmp for the database and the largest image. Any number of\n"
+     "workers may use the same file, on any machines.\n"
+     "\n"
+     "Example:\n"
+     "  caisson scan worker --config /etc/caisson/scanners/trivy.yaml\n",
+     CLI_ACTION(run_worker, {.hint = "name the worker's file, and nothing else: --config FILE"},
+                options, .is_standalone = true, .has_no_results = true)},
+    {0},
+};
