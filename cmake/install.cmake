@@ -35,10 +35,11 @@ install(FILES ${MADE}/caisson.schema.json DESTINATION ${CMAKE_INSTALL_DOCDIR}/do
 install(FILES ${PACKAGING}/caisson.yaml ${PACKAGING}/logrotate DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY ${PACKAGING}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
-# The unit contains the program's path, which is known only at installation, because --prefix can be given then.
+# The units contain the program's path, which is known only at installation, because --prefix can be given then.
 # systemd looks in lib, even if the machine's library directory has another name.
-set(UNIT lib/systemd/system/caisson.service)
-install(CODE "set(PROGRAM_DIR \"${CMAKE_INSTALL_BINDIR}\")
-set(UNIT_INPUT \"${PACKAGING}/caisson.service.in\")
-set(UNIT \"${UNIT}\")")
-install(SCRIPT cmake/install-unit.cmake)
+foreach(unit caisson.service caisson-scan-worker@.service)
+    install(CODE "set(PROGRAM_DIR \"${CMAKE_INSTALL_BINDIR}\")
+set(UNIT_INPUT \"${PACKAGING}/${unit}.in\")
+set(UNIT \"lib/systemd/system/${unit}\")")
+    install(SCRIPT cmake/install-unit.cmake)
+endforeach()

@@ -245,20 +245,22 @@ static enum error run_job(struct scan_worker *worker, struct job *job, bool *is_
     return error;
 }
 
-/* Ends the claim. The registry refuses it if there is none any more, as after a change of leader:
- * the image then waits again anyway. */
+/* Ends the claim. Without one, as after a change of leader, the try does not count. */
 static enum error report_failure(struct scan_worker *worker, const struct job *job,
                                  const struct reason *cause, struct reason *why)
 {
-    enum error error = jobs_ask(worker, JOB_PATH(worker, job, "/failure"),
-                                json_pack("{s:o}", "cause", jobs_cause(cause)), "the failure", NULL,
-                                why);
+    char time[CLOCK_TEXT_MAX];
+    json_t *body, *answer;
+    enum error error;
 
+    clock_format(worker->database.loaded.time_ms, time);
+    body = json_pack("{s:o, s:s, s:s}", "cause", jobs_cause(cause), "tool_version",
+                     worker->tool.version, "database_time", time);
+    error = jobs_ask(worker, JOB_PATH(worker, job, "/failure"), body, "the failure", &answer, why);
     cli_note("%s@%.19s: %s", job->repository, job->digest_text, cause->text);
-    if (error == OK) {
-        worker->n_failed++;
-    }
-    return error == ERROR_CONFLICT || error == ERROR_NOT_FOUND ? OK : error;
+    worker->n_failed += json_member_int(answer, "tries", 0) > 0;
+    json_decref(answer);
+    return error == ERROR_NOT_FOUND ? OK : error; /* The image was deleted meanwhile. */
 }
 
 /* --- all jobs --------------------------------------------------------------------------------- */
