@@ -29,6 +29,7 @@ const struct cli_word cli_nouns[] = {
     {"Images", "repository", "the images under one name"},
     {"Images", "tag", "a name for an image in a repository"},
     {"Images", "image", "a manifest with its layers and attachments"},
+    {"Images", "scan", "what a scanner found in an image"},
     {"Images", "lease", "keeps an image while it is running"},
     {"Images", "alias", "a former name of a repository that still works"},
     {"Images", "upload", "a push of a blob that has not finished"},

@@ -13,7 +13,6 @@
 #include "cli/report.h"
 #include "cli/scans/jobs.h"
 #include "cli/transfer/endpoint.h"
-#include "cli/transfer/signed_list.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -50,12 +49,11 @@ struct loop {
 static bool has_key(const struct worker_file *file, const json_t *settings)
 {
     struct bytes message = BYTES_LITERAL("a worker's key");
-    uint8_t signature[SIGNATURE_SIZE];
-    struct signed_key key;
+    uint8_t key[SIGNATURE_KEY_SIZE], signature[SIGNATURE_SIZE];
 
     signature_sign(file->private_key, message, signature);
-    return signed_key_parse(json_member_bytes(settings, "key"), &key, NULL) == OK &&
-           signature_is_valid(bytes_of(key.bytes, sizeof key.bytes), message,
+    return signature_key_of_pem(json_member_bytes(settings, "key"), key) &&
+           signature_is_valid(bytes_of(key, sizeof key), message,
                               bytes_of(signature, sizeof signature));
 }
 
