@@ -398,14 +398,6 @@ static void ask_service(struct cached_token *cached, const char *login)
 
 /* --- the beginning ---------------------------------------------------------------------------- */
 
-static bool is_password_token(const struct cached_token *cached)
-{
-    const struct upstream_command *command = cached->registry->upstream->command;
-
-    return strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||
-           (command != NULL && command->is_token);
-}
-
 /* login: "user:password", or empty. */
 static void cached_token_ask(struct cached_token *cached, struct bytes login, bool has_bearer)
 {
@@ -422,7 +414,8 @@ static void cached_token_ask(struct cached_token *cached, struct bytes login, bo
         (void)fail(&why, ERROR_UNAUTHORIZED,
                    "the upstream wants a login, and the remote has no credentials");
         cached_token_end(cached, ERROR_UNAUTHORIZED, 0, &why);
-    } else if (is_password_token(cached)) {
+    } else if (strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||
+               registry_has_token(cached->registry)) {
         cached_token_make(cached, "Bearer",
                           bytes_slice(login, (size_t)(bytes_find(login, ':') + 1), login.size),
                           BASIC_MS);
@@ -449,7 +442,7 @@ static void cached_token_begin(struct cached_token *cached)
     /* If the login may not be sent to the token service, ask for an anonymous token, unless Basic
      * is possible. */
     bool has_bearer = challenge->has_bearer && !is_api(cached->repository) &&
-                      !is_password_token(cached) &&
+                      !registry_has_token(registry) &&
                       (is_trusted || !has_login || !challenge->has_basic);
     struct reason why = {""};
     struct buffer login;

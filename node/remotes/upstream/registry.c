@@ -410,6 +410,11 @@ bool registry_has_login(const struct registry *registry)
     return registry->settings.credentials[0] != '\0';
 }
 
+bool registry_has_token(const struct registry *registry)
+{
+    return registry->upstream->command != NULL && registry->upstream->command->is_token;
+}
+
 bool registry_trusts(const struct registry *registry, const char *url)
 {
     bool is_safe = strncmp(registry->origin, "https:", 6) != 0 || strncmp(url, "https:", 6) == 0;

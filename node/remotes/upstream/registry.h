@@ -113,6 +113,8 @@ void registry_count(struct registry *registry, enum upstream_kind kind, enum err
 void registry_note_limit(struct registry *registry, const char *remaining, const char *limit);
 
 bool registry_has_login(const struct registry *registry);
+/* Is the login's password a token of the registry itself? Only commands have such. */
+bool registry_has_token(const struct registry *registry);
 /* Do the remote's settings or its preset list this URL's host, or is it below the upstream's? */
 bool registry_knows(const struct registry *registry, const char *url);
 /* May the remote's login be sent to this URL? */
