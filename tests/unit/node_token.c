@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/pack.h"
+#include "node/access/image_key.h"
 #include "node/access/signature_cache.h"
 #include "node/access/token.h"
 #include "promotion/evidence/signature.h"
@@ -224,6 +225,28 @@ static void test_token__scopes_are_cut_to_what_is_allowed(void **state)
     json_decref(access);
 }
 
+static void test_token__the_key_of_an_image_has_no_scope_and_ends(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct digest image = digest_of_text("image");
+    struct catalog_txn txn;
+    struct token token;
+    struct bytes text;
+
+    buffer_clear(&fixture->token);
+    catalog_read(fixture->catalog.catalog, &txn);
+    assert_int_equal(
+        image_key_write(&txn, text_of("ann"), text_of("a/b"), &image, NOW_S, &fixture->token), OK);
+    text = buffer_view(&fixture->token);
+    assert_int_equal(token_read(&txn, NULL, text, NOW_S + TOKEN_LIFE_S - 1, &token), OK);
+    assert_true(image_key_is(token.access) && !image_key_is(fixture->access));
+    assert_false(token_covers(token.access, "repository", text_of("a/b"), "pull"));
+    json_decref(token.claims);
+    assert_int_equal(token_read(&txn, NULL, text, NOW_S + TOKEN_LIFE_S + TOKEN_SKEW_S, &token),
+                     ERROR_UNAUTHORIZED);
+    catalog_read_end(&txn);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +259,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_token__a_changed_user_has_no_token, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(test_token__keys_are_replaced_and_the_last_one_is_kept,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_token__the_key_of_an_image_has_no_scope_and_ends,
                                         fixture_setup, fixture_teardown),
         cmocka_unit_test(test_token__scopes_are_cut_to_what_is_allowed),
     };

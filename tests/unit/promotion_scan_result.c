@@ -1,0 +1,193 @@
+/* What scan workers sign is read back as it was, and nothing else is. */
+
+#include "base/json.h"
+#include "promotion/evidence/refusal.h"
+#include "promotion/evidence/report.h"
+#include "promotion/evidence/scan_result.h"
+#include "tests/lib/catalog_fixture.h"
+
+#include <string.h>
+
+#define OF_TRIVY(list)                                                                             \
+    "{\"SchemaVersion\":2,\"Results\":[{\"Class\":\"os-pkgs\",\"Vulnerabilities\":[" list "]}]}"
+#define FOUND(id, severity, fix)                                                                   \
+    "{\"VulnerabilityID\":\"" id "\",\"Severity\":\"" severity "\",\"FixedVersion\":\"" fix "\","  \
+    "\"PkgName\":\"libssl3\",\"InstalledVersion\":\"3.0\",\"VendorIDs\":[\"DSA-1\"],"              \
+    "\"PkgIdentifier\":{\"PURL\":\"pkg:deb/debian/libssl3@3.0?arch=arm64\"},"                      \
+    "\"Description\":\"long\"}"
+#define ONE FOUND("CVE-1", "HIGH", "3.1")
+#define TWO FOUND("CVE-2", "HIGH", "3.2")
+
+static const char of_grype[] =
+    "{\"distro\":{\"name\":\"debian\"},\"matches\":[{\"relatedVulnerabilities\":[{\"id\":\"CVE-1\"}"
+    "],\"vulnerability\":{\"id\":\"GHSA-1\",\"severity\":\"Low\",\"description\":\"long\","
+    "\"advisories\":[{\"id\":\"DSA-1\"}],\"fix\":{\"state\":\"fixed\",\"versions\":[\"3.1\"]}},"
+    "\"artifact\":{\"name\":\"libssl3\",\"version\":\"3.0\","
+    "\"purl\":\"pkg:deb/debian/libssl3@3.0?arch=arm64\"}}]}";
+
+static struct scan_run run_of(const char *tool)
+{
+    return (struct scan_run){.subject = digest_of_text("image"),
+                             .tool = tool,
+                             .tool_version = "0.70.0",
+                             .finished_ms = 2000000,
+                             .database_ms = 1000000,
+                             .system = "debian 12.1",
+                             .n_packages = 103,
+                             .packages = digest_of_text("list")};
+}
+
+static json_t *statement_of(struct scan_run run, const char *text)
+{
+    json_t *report = json_loads(text, 0, NULL), *statement;
+
+    assert_non_null(report);
+    run.report = report;
+    statement = scan_result_statement(&run);
+    json_decref(report);
+    return statement;
+}
+
+static enum error reduce(struct scan_run run, const char *report, struct scan_reduced *out)
+{
+    const struct digest image = digest_of_text("image");
+    json_t *statement = statement_of(run, report);
+    struct reason why;
+    enum error error = scan_result_read(statement, &image, out, &why);
+
+    json_decref(statement);
+    return error;
+}
+
+static void test_scan_result__keeps_all_that_is_read_of_a_report(void **state)
+{
+    static const char *const cases[][2] = {{"trivy", OF_TRIVY(ONE "," TWO)}, {"grype", of_grype}};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        const struct scan_run run = run_of(cases[i][0]);
+        json_t *report = json_loads(cases[i][1], 0, NULL), *whole = json_object();
+        json_t *statement = statement_of(run, cases[i][1]);
+        char *text = json_dumps(statement, 0);
+        struct scan_reduced result;
+        struct refusal refusal;
+
+        assert_null(strstr(text, "long"));
+        assert_int_equal(reduce(run, cases[i][1], &result), OK);
+        assert_string_equal(result.tool, cases[i][0]);
+        assert_string_equal(result.tool_version, "0.70.0");
+        assert_string_equal(result.system, "debian 12.1");
+        assert_true(result.database_ms == 1000000 && result.n_packages == 103);
+        assert_true(digest_equal(&result.packages, &run.packages));
+        assert_int_equal(report_vulnerabilities(NULL, report, whole, &refusal), OK);
+        assert_int_equal(json_object_del(result.details, "time"), 0);
+        assert_int_equal(json_object_del(result.details, "dbTime"), 0);
+        assert_true(json_equal(whole, result.details));
+        free(text);
+        json_decref(statement);
+        json_decref(result.details);
+        json_decref(whole);
+        json_decref(report);
+    }
+}
+
+static bool has_findings_of_one_and_two(struct scan_run run, const char *report)
+{
+    struct scan_reduced first, second;
+
+    assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &first), OK);
+    assert_int_equal(reduce(run, report, &second), OK);
+    json_decref(first.details);
+    json_decref(second.details);
+    return digest_equal(&first.findings, &second.findings);
+}
+
+static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **state)
+{
+    struct scan_run later = run_of("trivy");
+
+    (void)state;
+    later.database_ms += 5000;
+    later.finished_ms += 5000;
+    assert_true(has_findings_of_one_and_two(later, OF_TRIVY(TWO "," ONE)));
+    assert_false(has_findings_of_one_and_two(later, OF_TRIVY(ONE)));
+    assert_false(
+        has_findings_of_one_and_two(later, OF_TRIVY(ONE "," FOUND("CVE-2", "LOW", "3.2"))));
+    assert_false(has_findings_of_one_and_two(later, OF_TRIVY(ONE "," FOUND("CVE-2", "HIGH", "4"))));
+    later.nothing = "the database does not know debian 13";
+    assert_false(has_findings_of_one_and_two(later, OF_TRIVY(ONE "," TWO)));
+}
+
+static void test_scan_result__without_packages_it_is_about_nothing(void **state)
+{
+    struct scan_run run = run_of("trivy");
+    struct scan_reduced result;
+
+    (void)state;
+    run.n_packages = 0;
+    run.system = "evil\x1b[2J";
+    assert_int_equal(reduce(run, OF_TRIVY(""), &result), OK);
+    assert_non_null(json_member_string(result.details, "nothing"));
+    assert_string_equal(result.system, "evil?[2J");
+    json_decref(result.details);
+}
+
+static void test_scan_result__other_images_and_reports_are_refused(void **state)
+{
+    struct scan_run run = run_of("trivy");
+    struct scan_reduced result;
+
+    (void)state;
+    assert_int_equal(reduce(run, "{}", &result), ERROR_INVALID);
+    assert_int_equal(reduce(run, "[]", &result), ERROR_INVALID);
+    assert_int_equal(reduce(run, of_grype, &result), ERROR_INVALID);
+    assert_int_equal(reduce(run, OF_TRIVY("{}"), &result), ERROR_INVALID);
+    run.subject = digest_of_text("another");
+    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), ERROR_DENIED);
+    assert_null(result.details);
+}
+
+static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void **state)
+{
+    struct scan_unchanged image = {digest_of_text("image"), digest_of_text("findings")};
+    struct scan_unchanged_list same = {"0.70.0", 1000000, &image, 1};
+    json_t *statement = scan_same_statement(&same), *read;
+    uint8_t private_key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE];
+    const struct bytes key = bytes_of(public_key, sizeof public_key);
+    struct buffer text;
+    struct reason why;
+
+    (void)state;
+    signature_make_key(private_key, public_key);
+    buffer_init(&text, SCAN_ENVELOPE_MAX);
+    assert_int_equal(scan_envelope_sign(statement, private_key, &text, &why), OK);
+    assert_int_equal(scan_envelope_open(buffer_view(&text), key, &read, &why), OK);
+    assert_int_equal(scan_same_read(read, &same, &why), OK);
+    assert_true(same.n_images == 1 && same.database_ms == 1000000);
+    assert_true(digest_equal(&same.images[0].subject, &image.subject));
+    assert_true(digest_equal(&same.images[0].findings, &image.findings));
+    free(same.images);
+    json_decref(read);
+    for (size_t i = 0; i < text.size; i++) {
+        text.data[i] ^= 1;
+        assert_int_not_equal(scan_envelope_open(buffer_view(&text), key, &read, &why), OK);
+        text.data[i] ^= 1;
+    }
+    signature_make_key(private_key, public_key);
+    assert_int_equal(scan_envelope_open(buffer_view(&text), key, &read, &why), ERROR_DENIED);
+    buffer_release(&text);
+    json_decref(statement);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_scan_result__keeps_all_that_is_read_of_a_report),
+        cmocka_unit_test(test_scan_result__the_fingerprint_is_of_the_findings_alone),
+        cmocka_unit_test(test_scan_result__without_packages_it_is_about_nothing),
+        cmocka_unit_test(test_scan_result__other_images_and_reports_are_refused),
+        cmocka_unit_test(test_scan_result__every_changed_byte_of_an_envelope_is_refused),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
