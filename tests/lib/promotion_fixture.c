@@ -207,6 +207,14 @@ struct shop_result shop_commit(struct catalog_fixture *fixture, const char *name
     return shop_result_of(fixture, &command);
 }
 
+void shop_promote_to_test(struct catalog_fixture *fixture, const char *name, const char *image,
+                          const char *tag)
+{
+    (void)fixture_image(fixture, "dev/shop/web", image, tag);
+    assert_int_equal(shop_create(fixture, name, "test", "dev/shop/web", tag).status, OK);
+    assert_int_equal(shop_commit(fixture, name).status, OK);
+}
+
 struct promotion shop_load(struct catalog_fixture *fixture, const char *name)
 {
     char memory[PROMOTION_ID_SIZE + 1];

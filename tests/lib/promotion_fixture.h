@@ -97,6 +97,10 @@ struct shop_result shop_create(struct catalog_fixture *fixture, const char *name
 /* Commit a promotion, as the user "ci". */
 struct shop_result shop_commit(struct catalog_fixture *fixture, const char *name);
 
+/* Push an image to dev/shop/web, and promote it to the stage "test" of SHOP. */
+void shop_promote_to_test(struct catalog_fixture *fixture, const char *name, const char *image,
+                          const char *tag);
+
 /* The promotion's record; call promotion_release(). */
 struct promotion shop_load(struct catalog_fixture *fixture, const char *name);
 
