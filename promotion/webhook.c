@@ -113,25 +113,29 @@ static bool gates_have_secret(const struct gate *gates, size_t n, struct bytes s
     return false;
 }
 
-bool webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret)
+enum error webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret, bool *out,
+                                     struct reason *why)
 {
     struct policy_record policy;
-    bool is_of_gate = false;
 
+    *out = false;
     POLICY_FOR_EACH (policy, txn) {
         struct pipeline *pipeline;
-        struct reason why;
+        enum error error = policy_load(txn, policy.name, &pipeline, why);
 
-        if (policy_load(txn, policy.name, &pipeline, &why) != OK) {
-            continue;
+        if (error != OK) {
+            reason_prefix(why,
+                          "cannot tell which secrets the gates of pipeline " BYTES_FMT " use: ",
+                          BYTES_ARG(policy.name));
+            return error;
         }
         for (size_t i = 0; i < pipeline->n_stages; i++) {
-            is_of_gate |=
+            *out |=
                 gates_have_secret(pipeline->stages[i].gates, pipeline->stages[i].n_gates, secret);
         }
         pipeline_release(pipeline);
     }
-    return is_of_gate;
+    return OK;
 }
 
 void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, const char *gate,

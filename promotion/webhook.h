@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/error.h"
 #include "promotion/record/webhook_answer.h"
 
 /* Gates of type "webhook": an external system decides. The leader calls it
@@ -26,8 +27,10 @@ bool webhook_wanted(struct catalog_txn *txn, const struct stage *stage,
                     void *data);
 /* The webhook gate with this id, even as a part of another; NULL if there is none. */
 const struct webhook_settings *webhook_settings_of(const struct stage *stage, struct bytes gate);
-/* True if a gate of any pipeline signs with the secret of this name. Loads every pipeline. */
-bool webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret);
+/* Does a gate of any pipeline sign with the secret of this name? Loads every pipeline, and fails
+ * with a sentence if one cannot be read. */
+enum error webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret, bool *out,
+                                     struct reason *why) MUST_USE;
 
 /* The id of one request: the same at every node and after a change of leader, but new for another
  * plan and after an answer has expired. */

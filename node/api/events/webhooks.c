@@ -281,10 +281,13 @@ enum error webhook_put(struct api_call *call)
 {
     struct put_body body;
     enum error error = body_read(call->txn, call->name, call->body, &body, call->why);
+    bool is_of_gate = false;
 
     /* Whoever has a gate's secret can answer in place of its service. */
-    if (error == OK && body.record.secret_header.size > 0 &&
-        webhook_secret_is_of_gate(call->txn, body.record.secret)) {
+    if (error == OK && body.record.secret_header.size > 0) {
+        error = webhook_secret_is_of_gate(call->txn, body.record.secret, &is_of_gate, call->why);
+    }
+    if (error == OK && is_of_gate) {
         error = fail(call->why, ERROR_INVALID,
                      "a gate signs with the secret " BYTES_FMT
                      ", and secret_header would reveal it: give the webhook a secret of its own",
