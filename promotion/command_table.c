@@ -42,6 +42,8 @@ const struct command_row promotion_commands[] = {
     {COMMAND_UNTAGGED_LIFETIME_PUT, "retention.put", apply_voted_untagged_put},
     {COMMAND_UNTAGGED_LIFETIME_DELETE, "retention.delete", apply_voted_untagged_delete},
     {COMMAND_HISTORY_LIFETIMES_PUT, "history.settings", apply_voted_history_put, LEVEL_GUARANTEES},
+    /* So does this: store/ knows no pipelines. */
+    {COMMAND_SCAN_RECORD, "scan.record", apply_scan_record_with_news, LEVEL_GUARANTEES},
 };
 
 const size_t promotion_commands_n = sizeof promotion_commands / sizeof promotion_commands[0];

@@ -83,6 +83,10 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
         return fail(why, ERROR_INVALID,
                     "roots: give pem instead of trustedRoot until every member is upgraded");
     }
+    if (level < LEVEL_GUARANTEES && trust_has_scanner(pipeline->trust)) {
+        return fail(why, ERROR_INVALID,
+                    "keys: a scanner needs a newer version at every member: upgrade them first");
+    }
     if (pipeline->changes.level > level) {
         return refuse_groups("changes", why);
     }

@@ -14,6 +14,7 @@ struct promotion;
 
 /* All is borrowed for the call. */
 struct scan_wanted {
+    const char *gate; /* Its id in the stage. */
     struct bytes scanner, repository;
     const struct digest *digest; /* Of one platform's image, never of an index. */
     const char *platform;        /* "linux/arm64"; "": unknown. */

@@ -9,6 +9,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/scan_news.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/keys.h"
@@ -20,8 +21,8 @@
 /* A changed table wakes the promotions that depend on it:
  *   - promotions: the list of open ones is read again (keys only); its own record, by its key;
  *   - tables of repositories: by the names of its sources and targets;
- *   - statuses: by the digests of its images; findings about evidence: by those of every manifest
- *     in them;
+ *   - statuses: by the digests of its images; findings about evidence, and scans: by those of
+ *     every manifest in them;
  *   - blobs: only if it waited for copies, since a lost blob makes nothing ready;
  *   - idle[]: none, since no gate reads these tables;
  *   - any other table: all promotions, which is right for tables that rarely change (policies,
@@ -131,6 +132,8 @@ static void visit_change(void *data, const struct change *change)
         topic = topic_of(TABLE_REPOSITORIES, change->head);
     } else if (change->table == TABLE_STATUSES || change->table == TABLE_EVIDENCE) {
         topic = topic_of(change->table, change->head);
+    } else if (change->table == TABLE_SCANS) { /* Its keys begin alike. */
+        topic = topic_of(TABLE_EVIDENCE, change->head);
     } else {
         watch->are_copies = watch->are_copies || IN(of_copies, change->table);
         watch->is_all = watch->is_all || !(IN(of_copies, change->table) || IN(idle, change->table));
@@ -307,6 +310,7 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     struct evaluation evaluation;
     struct evidence_wanted wanted;
     struct promotion promotion;
+    bool is_due;
 
     if (promotion_load(txn, bytes_of_string(watched->id), &promotion) != OK) {
         watched->due_ms = NEVER; /* The next list leaves it out. */
@@ -324,9 +328,10 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     if (turn->awaited_max > 0 && awaited_is_due(txn, &promotion, &evaluation)) {
         note_awaited(watched, turn);
     }
+    is_due = evaluation_is_due(&evaluation) || scan_refusal_is_due(txn, &promotion, &evaluation);
     promotion_release(&promotion);
     note_work(watched, &evaluation, turn);
-    if (evaluation_is_due(&evaluation)) {
+    if (is_due) {
         snprintf(turn->due[turn->n_due++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
         watched->due_ms = turn->now_ms + WATCH_TRY_AGAIN_MS;
     }

@@ -44,6 +44,8 @@ static const struct form forms[] = {
     {"webhook.rejected", "gate {gate} rejected {images} for {stage}", "text"},
     {"status.reported", "{actor} reported {state} for check {context} of {digest}", NULL},
     {"stage.imported", "{actor} imported images into {repository}, in stage {stage}", NULL},
+    {"vulnerability.found",
+     "{vulnerability} ({severity}) was found in {stage}, first in {repository}:{tag}", NULL},
     {"freeze.opened", "{actor} froze {scope}", "reason"},
     {"freeze.closed", "{actor} lifted the freeze of {scope}", "lifted_because"},
     {"quarantine.set", "{actor} quarantined {digest}", "reason"},

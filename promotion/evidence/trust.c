@@ -8,6 +8,7 @@
 #include "base/text/document.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/refusal.h"
+#include "store/catalog/access/account_name.h"
 
 #include <stdio.h>
 
@@ -75,6 +76,29 @@ static enum error check_pem(const json_t *entry, const char *place, const char *
     return error;
 }
 
+/* The registry has verified such results when it took them, so there is no key to describe. */
+static enum error check_scanner(const json_t *document, const json_t *entry, const char *place,
+                                struct reason *why)
+{
+    const char *name = json_member_string(entry, "scanner"), *id;
+    const json_t *other;
+
+    if (name == NULL || !account_name_is_valid(bytes_of_string(name)) ||
+        json_object_size(entry) > 1) {
+        return fail(why, ERROR_INVALID,
+                    "%s: scanner must be the name of one of this registry's scanners, and stands "
+                    "without pem and other members",
+                    place);
+    }
+    json_object_foreach(json_object_get(document, "keys"), id, other)
+    {
+        if (other != entry && json_equal(other, entry)) {
+            return fail(why, ERROR_INVALID, "%s: %.64s is the same scanner", place, id);
+        }
+    }
+    return OK;
+}
+
 static enum error check_key(const json_t *document, const json_t *entry, const char *place,
                             struct reason *why)
 {
@@ -82,9 +106,12 @@ static enum error check_key(const json_t *document, const json_t *entry, const c
                                           "builders", "verifiers", "scanners", NULL};
     static const char *const hashes[] = {"sha256", "sha384", "sha512", NULL};
     size_t hash = 0;
-    enum error error = document_check_members(entry, place, members, NULL, why);
+    enum error error;
 
-    (void)document;
+    if (json_object_get(entry, "scanner") != NULL) {
+        return check_scanner(document, entry, place, why);
+    }
+    error = document_check_members(entry, place, members, NULL, why);
     if (error == OK) {
         error = check_pem(entry, place, "pem", PEM_TEXT_MAX, "a public key", why);
     }
@@ -268,18 +295,33 @@ bool trust_is_in(const json_t *pipeline)
     return false;
 }
 
-bool trust_has_trusted_root(const json_t *document)
+static bool an_entry_has(const json_t *document, const char *kind, const char *member)
 {
     json_t *entry;
     const char *id;
 
-    json_object_foreach(json_object_get(document, "roots"), id, entry)
+    json_object_foreach(json_object_get(document, kind), id, entry)
     {
-        if (json_object_get(entry, "trustedRoot") != NULL) {
+        if (json_object_get(entry, member) != NULL) {
             return true;
         }
     }
     return false;
+}
+
+bool trust_has_trusted_root(const json_t *document)
+{
+    return an_entry_has(document, "roots", "trustedRoot");
+}
+
+bool trust_has_scanner(const json_t *document)
+{
+    return an_entry_has(document, "keys", "scanner");
+}
+
+const char *trust_scanner(const json_t *document, const char *id)
+{
+    return json_member_string(json_object_get(json_object_get(document, "keys"), id), "scanner");
 }
 
 bool trust_has_signer(const json_t *document, const char *id)

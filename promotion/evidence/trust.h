@@ -17,7 +17,9 @@
  *                    "revoked": true,                          never believed again
  *                    "builders": ["https://..."],              whose provenance it may sign
  *                    "verifiers": ["https://..."],             whose summaries (VSA) it may sign
- *                    "scanners": ["https://..."]}},            whose reports; left out: any
+ *                    "scanners": ["https://..."]},             whose reports; left out: any
+ *             "registry": {"scanner": "trivy"}},               a scanner of this registry: its
+ *                                                              results, and nothing attached
  *    "identities": {"release": {"root": "acme",                whose certificates: an id below
  *                    "issuer": "https://login.acme.example",   the login that it names (OIDC, as
  *                                                              Fulcio writes it); left out: none
@@ -59,6 +61,10 @@ enum error trust_check(const json_t *document, const char *place, struct reason 
 bool trust_is_in(const json_t *pipeline);
 /* True if a root is a trustedRoot, which needs LEVEL_GUARANTEES. document may be NULL. */
 bool trust_has_trusted_root(const json_t *document);
+/* True if a key stands for a scanner, which needs LEVEL_GUARANTEES. document may be NULL. */
+bool trust_has_scanner(const json_t *document);
+/* The name of the scanner that the key with this id stands for, borrowed; NULL: none. */
+const char *trust_scanner(const json_t *document, const char *id);
 /* True if the document, which was checked, has a signer with this id. */
 bool trust_has_signer(const json_t *document, const char *id);
 

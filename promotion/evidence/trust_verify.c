@@ -91,6 +91,9 @@ static enum error open_keys(const struct trust *trust, const char *member, struc
     *out = memory_zero((json_object_size(keys) + 1) * sizeof **out);
     json_object_foreach(keys, id, entry)
     {
+        if (json_object_get(entry, "scanner") != NULL) {
+            continue;
+        }
         error = open_key(id, entry, &(*out)[(*n)++], why);
         if (error == OK) {
             error = check_distinct(*out, *n, why);

@@ -56,6 +56,10 @@ static enum error parse_signers(const struct gate_document *document, const char
             return fail(why, ERROR_INVALID, "%s: the pipeline's keys have no \"%.64s\"", place,
                         out->signers[i]);
         }
+        if (!out->takes_scanners && trust_scanner(document->pipeline, out->signers[i]) != NULL) {
+            return fail(why, ERROR_INVALID, "%s: \"%.64s\" is a scanner, which signs no such thing",
+                        place, out->signers[i]);
+        }
     }
     return OK;
 }

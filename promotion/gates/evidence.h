@@ -33,6 +33,7 @@ struct evidence_rule {
     const char *signers[DOCUMENT_NAMES_MAX + 1]; /* Ends with NULL. */
     bool is_any_signer;  /* The gate names none: any key or identity of the pipeline counts. */
     bool takes_unsigned; /* Unsigned evidence counts too. */
+    bool takes_scanners; /* A signer may be one of the registry's scanners. */
     uint64_t min;        /* Different signers. */
     uint64_t max_age_ms; /* 0: any. */
     enum evidence_level level;

@@ -6,19 +6,17 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
-#include "base/text/document.h"
 #include "base/text/duration.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/registry_scans.h"
 #include "promotion/gates/scan_judge.h"
 #include "promotion/gates/vex.h"
 #include "promotion/policy/pipeline.h"
@@ -37,149 +35,9 @@
  *
  * The newest report of each scanner and signer counts, and all of these must pass. scannedWithin
  * excludes older reports; dbMaxAge refuses a report made with an older database. OpenVEX statements
- * by the signers of vex excuse vulnerabilities that do not affect the image. */
-
-static const char *const limit_names[FIX_KINDS] = {"maxFixable", "maxUnfixable", "max"};
-/* --- the document ----------------------------------------------------------------------------- */
-
-static enum error parse_limits(const struct gate_document *document, enum fixable kind,
-                               struct vulnerabilities_settings *out, size_t *n, struct reason *why)
-{
-    const json_t *object = json_object_get(document->object, limit_names[kind]), *value;
-    char place[320];
-    enum error error = OK;
-    size_t i;
-
-    snprintf(place, sizeof place, "%s: %s", document->place, limit_names[kind]);
-    if (object != NULL) {
-        error = document_check_members(object, place, severity_names, NULL, why);
-    }
-    for (i = 0; i < SEVERITIES; i++) {
-        value = json_object_get(object, severity_names[i]);
-        out->limits[kind][i] = value == NULL ? -1 : json_integer_value(value);
-        *n += value != NULL;
-        if (error == OK && value != NULL &&
-            (!json_is_integer(value) || json_integer_value(value) < 0)) {
-            error =
-                fail(why, ERROR_INVALID, "%s: %s must be a whole number", place, severity_names[i]);
-        }
-    }
-    return error;
-}
-
-static enum error parse_exception(const json_t *object, const char *place, struct exception *out,
-                                  struct reason *why)
-{
-    static const char *const members[] = {"cve", "until", "reason", "by", NULL};
-    const char *until = NULL, *reason = NULL;
-    enum error error = document_check_members(object, place, members, NULL, why);
-
-    if (error == OK) {
-        error = document_string(object, place, "cve", &out->cve, why);
-    }
-    if (error == OK) {
-        error = document_string(object, place, "until", &until, why);
-    }
-    if (error == OK) {
-        error = document_string(object, place, "reason", &reason, why);
-    }
-    if (error == OK && (out->cve == NULL || until == NULL || reason == NULL ||
-                        clock_parse(bytes_of_string(until), &out->until_ms) != OK)) {
-        return fail(why, ERROR_INVALID,
-                    "%s needs cve, reason, and until: a time such as 2027-01-01T00:00:00Z", place);
-    }
-    return error;
-}
-
-static enum error parse_ignored(const struct gate_document *document,
-                                struct vulnerabilities_settings *out, struct reason *why)
-{
-    const json_t *list = json_object_get(document->object, "ignore");
-    char place[320];
-    enum error error = OK;
-
-    if (list != NULL && (!json_is_array(list) || json_array_size(list) > IGNORED_MAX)) {
-        return fail(why, ERROR_INVALID, "%s: ignore must be a list of at most %d", document->place,
-                    IGNORED_MAX);
-    }
-    for (; out->n_ignored < json_array_size(list) && error == OK; out->n_ignored++) {
-        snprintf(place, sizeof place, "%s: ignore %zu", document->place, out->n_ignored + 1);
-        error = parse_exception(json_array_get(list, out->n_ignored), place,
-                                &out->ignored[out->n_ignored], why);
-    }
-    return error;
-}
-
-/* Older versions do not know the member. */
-static enum error parse_vex(const struct gate_document *document, struct gate *gate,
-                            struct vulnerabilities_settings *out, struct reason *why)
-{
-    enum error error =
-        document_list(document->object, document->place, "vex", "texts", &out->vex, why);
-    const json_t *name;
-    size_t i;
-
-    json_array_foreach(error == OK ? out->vex : NULL, i, name)
-    {
-        if (!trust_has_signer(document->pipeline, json_string_value(name))) {
-            return fail(why, ERROR_INVALID, "%s: vex: the pipeline's keys have no \"%.64s\"",
-                        document->place, json_string_value(name));
-        }
-    }
-    gate->level = out->vex != NULL ? EVIDENCE_REPORTS_LEVEL : 0;
-    return error;
-}
-
-static enum error parse_times(const struct gate_document *document,
-                              struct vulnerabilities_settings *out, struct reason *why)
-{
-    enum error error = gate_duration(document, "scannedWithin", &out->scanned_within_ms, why);
-
-    if (error == OK || error == ERROR_NOT_FOUND) {
-        error = gate_duration(document, "dbMaxAge", &out->db_max_age_ms, why);
-    }
-    return error == ERROR_NOT_FOUND ? OK : error;
-}
-
-static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
-{
-    struct vulnerabilities_settings *settings = gate->settings = memory_zero(sizeof *settings);
-    bool is_every_platform = true;
-    size_t n_limits = 0, kind;
-    enum error error = evidence_rule_parse(document, "signers", &settings->rule, why);
-
-    for (kind = 0; kind < FIX_KINDS && error == OK; kind++) {
-        error = parse_limits(document, (enum fixable)kind, settings, &n_limits, why);
-    }
-    if (error == OK) {
-        error =
-            document_list(document->object, document->place, "deny", "texts", &settings->deny, why);
-    }
-    if (error == OK) {
-        error = document_list(document->object, document->place, "scanners", "texts",
-                              &settings->scanners, why);
-    }
-    if (error == OK) {
-        error = parse_vex(document, gate, settings, why);
-    }
-    if (error == OK) {
-        error = parse_ignored(document, settings, why);
-    }
-    if (error == OK) {
-        error = parse_times(document, settings, why);
-    }
-    if (error == OK) {
-        error = document_bool(document->object, document->place, "allPlatforms", &is_every_platform,
-                              why);
-    }
-    if (error == OK && n_limits == 0 && settings->deny == NULL) {
-        return fail(why, ERROR_INVALID,
-                    "%s limits nothing: give max, such as {\"critical\": 0, \"high\": 3}, or deny",
-                    document->place);
-    }
-    settings->rule.level = is_every_platform ? EVIDENCE_OF_PLATFORMS : EVIDENCE_OF_ROOT;
-    return error;
-}
+ * by the signers of vex excuse vulnerabilities that do not affect the image.
+ *
+ * The results of the registry's own scanners count beside these reports: see registry_scans.h. */
 
 /* --- which reports count ---------------------------------------------------------------------- */
 
@@ -203,14 +61,26 @@ static bool is_scan(const struct evidence_case *one, const struct evidence_fact 
     return i < n;
 }
 
-/* scanners: patterns; NULL: any. */
+bool vulnerabilities_accepts(const json_t *scanners, const json_t *details)
+{
+    const char *scanner = json_member_string(details, "scanner");
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach(scanners, i, name)
+    {
+        if (scanner != NULL && wildcard_matches(json_string_value(name), scanner)) {
+            return true;
+        }
+    }
+    return scanners == NULL;
+}
+
 static bool is_report_by(const struct evidence_case *one, const struct evidence_fact *fact,
                          const json_t *scanners)
 {
     json_t *details;
-    const json_t *name;
     bool is_one;
-    size_t i;
 
     if (!is_scan(one, fact)) {
         return false;
@@ -218,13 +88,7 @@ static bool is_report_by(const struct evidence_case *one, const struct evidence_
     details = fact_summary(one, fact);
     /* Keep a report that was too long to store, so that it is refused for that: it may be the
      * newest. */
-    is_one = details == NULL || scanners == NULL;
-    json_array_foreach(scanners, i, name)
-    {
-        const char *scanner = json_member_string(details, "scanner");
-
-        is_one = is_one || (scanner != NULL && wildcard_matches(json_string_value(name), scanner));
-    }
+    is_one = details == NULL || vulnerabilities_accepts(scanners, details);
     /* A report about nothing replaces no other. */
     is_one = is_one && (json_object_get(details, "nothing") == NULL || !is_current(one));
     json_decref(details);
@@ -450,37 +314,61 @@ static void name_unsigned(const struct evidence_case *one, char *text, size_t si
     }
 }
 
-/* Too few people signed reports that count. */
-static void fail_missing(struct evidence_case *one, const struct instead *instead)
+static void fail_empty(struct evidence_case *one, const char *nothing)
 {
     enum evidence_missing missing = one->rule->on_missing;
-    size_t used;
 
-    if (instead->nothing[0] == '\0' || one->findings.n_facts > 0) {
-        evidence_lacks(one, "a scan report", "SCAN_MISSING");
-        used = strlen(one->out->text);
-        if (instead->other[0] != '\0') {
-            snprintf(one->out->text + used, sizeof one->out->text - used, "%s", instead->other);
-        } else if (is_current(one) && one->findings.n_refusals == 0) {
-            name_unsigned(one, one->out->text + used, sizeof one->out->text - used);
-        }
-        return;
-    }
     one->is_lacking = one->is_bare = true;
     evidence_fail(one, "SCAN_EMPTY",
                   "scan it with a tool that knows what is in it, or let onMissing pass such images",
-                  "%s, so its report says nothing", instead->nothing);
+                  "%s, so its report says nothing", nothing);
     if (one->findings.n_refusals == 0 && missing != EVIDENCE_MISSING_FAILS) {
         one->out->result = missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
     }
 }
 
-static void check(struct evidence_case *one)
+/* Too few people signed reports that count. */
+static void fail_missing(struct evidence_case *one, const struct instead *instead)
+{
+    size_t used;
+
+    if (instead->nothing[0] != '\0' && one->findings.n_facts == 0) {
+        fail_empty(one, instead->nothing);
+        return;
+    }
+    evidence_lacks(one, "a scan report", "SCAN_MISSING");
+    used = strlen(one->out->text);
+    if (instead->other[0] != '\0') {
+        snprintf(one->out->text + used, sizeof one->out->text - used, "%s", instead->other);
+    } else if (is_current(one) && one->findings.n_refusals == 0) {
+        name_unsigned(one, one->out->text + used, sizeof one->out->text - used);
+    }
+}
+
+/* Too few signers are left, with the registry's scanners. is_scanned: there were reports, before
+ * the old ones were left out. */
+static void fail_lacking(struct evidence_case *one, const struct registry_tally *registry,
+                         const struct instead *instead, bool is_scanned)
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
-    struct instead instead;
     char limit[DURATION_TEXT_MAX];
-    bool is_scanned;
+
+    if (is_scanned && one->findings.n_facts == 0) {
+        duration_format(settings->scanned_within_ms, limit);
+        evidence_fail(one, "SCAN_OUTDATED", "scan it again, and attach the new report",
+                      "it was scanned longer ago than %s", limit);
+    } else if (!registry_scans_lack(one, registry)) {
+        fail_missing(one, instead);
+        registry_scans_add_note(one, registry);
+    }
+}
+
+static void check(struct evidence_case *one)
+{
+    struct registry_tally registry;
+    struct instead instead;
+    bool is_scanned, is_enough;
+    size_t n;
 
     if (!load_vex(one)) {
         return;
@@ -493,22 +381,18 @@ static void check(struct evidence_case *one)
     if (!evidence_none_withdrawn(one, judge_withdrawn)) {
         return;
     }
-    if (is_scanned && one->findings.n_facts == 0) {
-        duration_format(settings->scanned_within_ms, limit);
-        evidence_fail(one, "SCAN_OUTDATED", "scan it again, and attach the new report",
-                      "it was scanned longer ago than %s", limit);
-        return;
-    }
-    if (evidence_signers(one) < one->rule->min) {
-        fail_missing(one, &instead);
+    registry_scans_judge(one, asked_of(one)->vex, &registry);
+    is_enough = evidence_signers(one) + registry.n_counted + registry.n_awaited >= one->rule->min;
+    if (one->out->result == GATE_PASS && !is_enough) {
+        fail_lacking(one, &registry, &instead, is_scanned);
         return;
     }
     check_reports(one);
-    if (one->out->result == GATE_PASS) {
+    if (one->out->result == GATE_PASS && !registry_scans_wait(one, &registry)) {
+        n = one->findings.n_facts + registry.n_counted;
         snprintf(one->out->text, sizeof one->out->text, "%s: nothing over the limits, by %zu %s",
-                 one->name, one->findings.n_facts,
-                 gate_words(one->input->txn, one->input->promotion, one->findings.n_facts, "report",
-                            "reports"));
+                 one->name, n,
+                 gate_words(one->input->txn, one->input->promotion, n, "report", "reports"));
     }
 }
 
@@ -525,12 +409,13 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 }
 
 static const char *const members[] = {
-    "signers", "min",      "onMissing", "max",          "maxFixable",    "maxUnfixable", "ignore",
-    "deny",    "scanners", "dbMaxAge",  "allPlatforms", "scannedWithin", "vex",          NULL};
+    "signers",      "min",           "onMissing", "max",      "maxFixable",
+    "maxUnfixable", "ignore",        "deny",      "scanners", "dbMaxAge",
+    "allPlatforms", "scannedWithin", "vex",       "deadline", NULL};
 
 const struct gate_kind gate_kind_vulnerabilities = {.name = "vulnerabilities",
                                                     .members = members,
                                                     .is_about_newness = true,
                                                     .is_about_evidence = true,
-                                                    .parse = parse,
+                                                    .parse = vulnerabilities_parse,
                                                     .decide = decide};

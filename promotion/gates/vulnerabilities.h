@@ -1,13 +1,17 @@
 #ifndef PROMOTION_GATES_VULNERABILITIES_H
 #define PROMOTION_GATES_VULNERABILITIES_H
 
+#include "base/error.h"
 #include "promotion/evidence/severity.h"
+#include "promotion/evidence/trust.h"
 #include "promotion/gates/evidence.h"
 
 #include <jansson.h>
 #include <stdint.h>
 
 /* The gate "vulnerabilities": its settings, and its choice of reports. Private to promotion/. */
+
+struct gate;
 
 #define IGNORED_MAX 256
 
@@ -26,7 +30,17 @@ struct vulnerabilities_settings {
     struct exception ignored[IGNORED_MAX];
     size_t n_ignored;
     uint64_t scanned_within_ms, db_max_age_ms;
+    const char *registry[TRUST_KEYS_MAX]; /* The names of the scanners among its signers. */
+    size_t n_registry;
+    uint64_t deadline_ms; /* How long it waits for one of their results. */
 };
+
+/* The kind's parse(). */
+enum error vulnerabilities_parse(const struct gate_document *document, struct gate *gate,
+                                 struct reason *why) MUST_USE;
+
+/* Is the report with these details by one of the scanners? Those are patterns; NULL: any. */
+bool vulnerabilities_accepts(const json_t *scanners, const json_t *details);
 
 /* Keep only the scan reports that count, as a gate would that takes every scanner. The case needs
  * no gate and no promotion. */

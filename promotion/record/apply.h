@@ -81,6 +81,8 @@ void apply_voted_untagged_delete(const struct command_context *context, struct u
                                  struct outcome *outcome);
 void apply_voted_history_put(const struct command_context *context, struct unpacker *body,
                              struct outcome *outcome);
+void apply_scan_record_with_news(const struct command_context *context, struct unpacker *body,
+                                 struct outcome *outcome);
 
 /* Answer with a promotion_result. */
 void apply_answer(struct outcome *outcome, struct bytes id, enum error error, const char *code,

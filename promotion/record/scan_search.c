@@ -80,6 +80,12 @@ size_t scan_count(const json_t *details, size_t severity)
            count_of(entries_of(details, severity, true));
 }
 
+bool scan_is_only_counted(const json_t *details, size_t severity)
+{
+    return json_is_integer(entries_of(details, severity, false)) ||
+           json_is_integer(entries_of(details, severity, true));
+}
+
 json_t *scan_entry_json(const struct scan_entry *entry)
 {
     return json_pack("{s:s, s:s?, s:s?, s:s, s:b, s:s?}", "vulnerability", entry->id, "package",

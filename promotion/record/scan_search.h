@@ -23,6 +23,8 @@ typedef void (*scan_visit)(void *data, const struct scan_entry *entry);
 void scan_each(const json_t *details, scan_visit visit, void *data);
 /* The vulnerabilities of this severity, including those that a long report only counts. */
 size_t scan_count(const json_t *details, size_t severity);
+/* Does a long report only count some of them? */
+bool scan_is_only_counted(const json_t *details, size_t severity);
 /* {"vulnerability", "package", "version", "severity", "is_fixable", "fixed_in"}; package and the
  * versions may be null. The caller owns it. */
 json_t *scan_entry_json(const struct scan_entry *entry);

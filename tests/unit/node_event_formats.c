@@ -54,6 +54,10 @@ static void test_sentence__says_what_happened(void **state)
     static const char *const cases[][3] = {
         {"image.tagged", "'actor':'ci','repository':'dev/web','tag':'1'," DIGEST,
          "ci set dev/web:1 to sha256:0123456789ab"},
+        {"vulnerability.found",
+         "'stage':'prod','details':{'vulnerability':'CVE-1','severity':'high','package':'libssl3',"
+         "'repository':'prod/web','tag':'1'}",
+         "CVE-1 (high) was found in prod, first in prod/web:1"},
         {"promotion.awaiting-approval", OF_WEB ",'details':{'approvers':['release-managers']}",
          "shop/web 1.4.2 waits for release-managers to enter prod"},
         {"promotion.awaiting-approval",

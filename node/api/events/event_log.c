@@ -86,6 +86,10 @@ static bool reduce(const struct access_view *access, const struct event_filter *
     if (strcmp(event->type, EVENT_TAGGED) == 0 || strcmp(event->type, EVENT_UNTAGGED) == 0) {
         return access_view_may(access, ACTION_PULL, json_member_bytes(event->data, "repository"));
     }
+    if (strcmp(event->type, "vulnerability.found") == 0 &&
+        access_view_may(access, ACTION_PULL, json_member_bytes(event->data, "repository"))) {
+        return true;
+    }
     /* A match by a hidden image would tell its name. */
     return access_view_may(access, ACTION_AUDIT, BYTES_NONE) ||
            (hide_images(access, event->data) && event_matches(event, filter));

@@ -118,7 +118,7 @@ const struct form_field form_gate_fields[] = {
     {"retries", FORM_NUMBER, "Further attempts"},
     {"backoff", FORM_DURATION, "The first pause between attempts"},
     {"answer", FORM_TEXT, "How the service answers", .words = "sync callback"},
-    {"deadline", FORM_DURATION, "For a callback"},
+    {"deadline", FORM_DURATION, "For a callback, or for a scan by this registry"},
     {"cache_for", FORM_DURATION, "How long a decision counts", .api = "cacheFor"},
     {"keys", FORM_TEXTS, "The keys and identities that may sign"},
     {"signers", FORM_TEXTS, "The keys and identities that may sign"},
@@ -203,6 +203,7 @@ static const struct form_field changes[] = {
 
 static const struct form_field key[] = {
     {"pem", FORM_TEXT, "The public key"},
+    {"scanner", FORM_TEXT, "Instead of a key: a scanner of this registry"},
     {"hash", FORM_TEXT, "Of its signatures", .words = "sha256 sha384 sha512"},
     SIGNER,
     {0},

@@ -468,6 +468,18 @@ static void take_failure(const struct command_context *context, struct unpacker 
     }
 }
 
+bool scan_record_is_result(struct unpacker body, struct digest *digest, struct bytes *scanner)
+{
+    struct unpacker sender;
+
+    unpack_array_of(&body, 4);
+    sender = unpack_items(unpack_raw(&body));
+    *scanner = unpack_string(&sender, ACCOUNT_NAME_MAX);
+    unpack_digest(&body, digest);
+    return unpack_uint(&body) == PART_RESULT && unpack_status(&body) == OK &&
+           digest->algorithm != 0 && account_name_is_valid(*scanner);
+}
+
 void apply_scan_record(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {

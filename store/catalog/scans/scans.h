@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/pack.h"
 #include "store/catalog/table.h"
 
 #include <stdbool.h>
@@ -113,6 +114,10 @@ void command_scan_same(struct buffer *out, const struct command_id *id, struct b
                        uint64_t database_ms, const struct scan_renewal *images, size_t n);
 /* From the body that scan.same returns: the number of rows that it has renewed. */
 uint64_t scan_same_count(struct bytes body);
+
+/* For promotion/, which tells of new findings: does the body of a scan.record carry a result?
+ * Then *scanner is borrowed from it. */
+bool scan_record_is_result(struct unpacker body, struct digest *digest, struct bytes *scanner);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

@@ -1,0 +1,252 @@
+#include "promotion/gates/registry_scans.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/text/duration.h"
+#include "promotion/evidence/evidence.h"
+#include "promotion/gates/evidence.h"
+#include "promotion/gates/fact_summary.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gates.h"
+#include "promotion/gates/scan_judge.h"
+#include "promotion/gates/vulnerabilities.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* --- where a scanner stands ------------------------------------------------------------------- */
+
+static uint64_t end_of(uint64_t time_ms, uint64_t max_age_ms)
+{
+    return max_age_ms > 0 ? time_ms + max_age_ms : UINT64_MAX;
+}
+
+static enum registry_state read_row(const struct gate_input *input, const struct digest *digest,
+                                    struct registry_scan *out)
+{
+    const struct vulnerabilities_settings *settings = input->gate->settings;
+    uint64_t scan_ends_ms, database_ends_ms;
+
+    if (catalog_scan(input->txn, digest, bytes_of_string(out->scanner), &out->row) != OK) {
+        out->row = (struct scan_record){.has_result = false};
+    }
+    if (out->row.has_result) {
+        scan_ends_ms = end_of(out->row.result.time_ms, settings->scanned_within_ms);
+        database_ends_ms = end_of(out->row.result.database_ms, settings->db_max_age_ms);
+        out->ends_ms = scan_ends_ms < database_ends_ms ? scan_ends_ms : database_ends_ms;
+        out->is_database_old = input->now_ms > database_ends_ms;
+        if (input->now_ms <= out->ends_ms) {
+            return REGISTRY_CURRENT;
+        }
+    }
+    /* A request is worth new tries: the cause may be gone. */
+    return out->row.has_failure && (input->promotion->id.size == 0 ||
+                                    out->row.failure.time_ms >= input->promotion->created_ms)
+               ? REGISTRY_GIVEN_UP
+               : REGISTRY_AWAITED;
+}
+
+void registry_scan_find(const struct gate_input *input, const char *scanner,
+                        struct bytes repository, const struct digest *digest,
+                        struct registry_scan *out)
+{
+    struct manifest_record manifest;
+    struct scanner_record record;
+
+    *out = (struct registry_scan){.scanner = scanner};
+    if (catalog_scanner(input->txn, bytes_of_string(scanner), &record) != OK ||
+        record.tool == SCANNER_NO_TOOL) {
+        out->state = REGISTRY_NO_SCANNER;
+    } else if (!scanner_covers(input->txn, &record, repository)) {
+        out->state = REGISTRY_NOT_COVERED;
+    } else if (catalog_manifest(input->txn, repository, digest, &manifest) != OK ||
+               !manifest_is_runnable(&manifest)) {
+        out->state = REGISTRY_NO_IMAGE;
+    } else {
+        out->state = read_row(input, digest, out);
+    }
+}
+
+/* --- judging ---------------------------------------------------------------------------------- */
+
+static void judge_result(struct evidence_case *one, const struct registry_scan *scan,
+                         struct vex *vex, struct registry_tally *tally)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+    struct evidence_fact fact = {.subject = *one->subject, .details = scan->row.result.details};
+    json_t *details = fact_summary(one, &fact);
+    const char *nothing = json_member_string(details, "nothing");
+    size_t used = strlen(one->name);
+
+    if (details != NULL && !vulnerabilities_accepts(settings->scanners, details)) {
+        snprintf(tally->note, sizeof tally->note,
+                 "; the tool of %s is not among the gate's scanners", scan->scanner);
+    } else if (nothing != NULL) {
+        snprintf(tally->nothing, sizeof tally->nothing, "%s", nothing);
+    } else {
+        snprintf(one->name + used, sizeof one->name - used, ", scanned by %s", scan->scanner);
+        scan_judge(one, &fact, vex);
+        one->name[used] = '\0';
+        tally->n_counted++;
+    }
+    json_decref(details);
+}
+
+static void fail_given_up(struct evidence_case *one, const struct registry_scan *scan)
+{
+    char next[GATE_NEXT_SIZE], digest[DIGEST_TEXT_MAX];
+
+    digest_format(one->subject, digest);
+    snprintf(next, sizeof next, "remove the cause, then run: caisson scan run " BYTES_FMT "@%s",
+             BYTES_ARG(one->item->source), digest);
+    evidence_fail(one, "SCAN_FAILED", next, "%s could not scan it: %.*s", scan->scanner,
+                  BYTES_ARG(scan->row.failure.cause));
+}
+
+void registry_scans_judge(struct evidence_case *one, struct vex *vex, struct registry_tally *out)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+    size_t n = one->is_index ? 0 : settings->n_registry;
+    struct registry_scan scan;
+
+    *out = (struct registry_tally){.n_counted = 0};
+    for (size_t i = 0; i < n && one->out->result == GATE_PASS; i++) {
+        registry_scan_find(one->input, settings->registry[i], one->item->source, one->subject,
+                           &scan);
+        switch (scan.state) {
+        case REGISTRY_NO_SCANNER:
+            evidence_fail(one, "SCAN_MISSING",
+                          "create it with `caisson scanner create`, or take it out of the "
+                          "pipeline's keys",
+                          "there is no scanner %s that has a tool", scan.scanner);
+            break;
+        case REGISTRY_NOT_COVERED:
+            snprintf(out->note, sizeof out->note, "; the scanner %s does not cover its repository",
+                     scan.scanner);
+            break;
+        case REGISTRY_NO_IMAGE:
+            out->is_no_image = true;
+            break;
+        case REGISTRY_AWAITED:
+            if (out->n_awaited++ == 0) {
+                out->awaited = scan;
+            }
+            break;
+        case REGISTRY_GIVEN_UP:
+            fail_given_up(one, &scan);
+            break;
+        case REGISTRY_CURRENT:
+            judge_result(one, &scan, vex, out);
+            break;
+        }
+    }
+}
+
+/* --- waiting ---------------------------------------------------------------------------------- */
+
+/* Since the request, the last change of the pipeline, or the end of the last result. */
+static uint64_t waits_since(const struct gate_input *input, const struct registry_scan *scan)
+{
+    const struct promotion *promotion = input->promotion;
+    uint64_t since_ms = promotion->id.size > 0 ? promotion->created_ms : input->now_ms;
+    struct policy_record policy;
+
+    if (policy_find(input->txn, promotion->pipeline, &policy) == OK && policy.time_ms > since_ms) {
+        since_ms = policy.time_ms;
+    }
+    return scan->ends_ms > since_ms ? scan->ends_ms : since_ms;
+}
+
+static void describe_result(const struct vulnerabilities_settings *settings,
+                            const struct registry_scan *scan, char *text, size_t size)
+{
+    char limit[DURATION_TEXT_MAX], time[CLOCK_TEXT_MAX];
+
+    if (!scan->row.has_result) {
+        snprintf(text, size, "%s has not scanned it yet", scan->scanner);
+    } else if (scan->is_database_old) {
+        clock_format(scan->row.result.database_ms, time);
+        duration_format(settings->db_max_age_ms, limit);
+        snprintf(text, size, "%s scanned it with a database of %s, which is older than %s",
+                 scan->scanner, time, limit);
+    } else {
+        duration_format(settings->scanned_within_ms, limit);
+        snprintf(text, size, "%s scanned it longer ago than %s", scan->scanner, limit);
+    }
+}
+
+bool registry_scans_wait(struct evidence_case *one, const struct registry_tally *tally)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+    const struct registry_scan *scan = &tally->awaited;
+    char state[512], deadline[DURATION_TEXT_MAX];
+
+    if (tally->n_awaited == 0) {
+        return false;
+    }
+    describe_result(settings, scan, state, sizeof state);
+    if (one->input->now_ms > waits_since(one->input, scan) + settings->deadline_ms) {
+        duration_format(settings->deadline_ms, deadline);
+        evidence_fail(one, "SCAN_OVERDUE",
+                      "look at the workers and their database with `caisson scan list`; the "
+                      "promotion goes on when the result comes",
+                      "no result came within %s: %s", deadline, state);
+        return true;
+    }
+    evidence_fail(one, "SCAN_WAITING",
+                  scan->is_database_old
+                      ? "wait: it is scanned again as soon as the scanner has a newer database"
+                      : "wait: it is scanned ahead of other images, and the promotion then goes on",
+                  "%s", state);
+    one->out->result = GATE_PENDING;
+    return true;
+}
+
+/* --- too few ---------------------------------------------------------------------------------- */
+
+bool registry_scans_lack(struct evidence_case *one, const struct registry_tally *tally)
+{
+    size_t n = evidence_signers(one) + tally->n_counted + tally->n_awaited;
+    enum evidence_missing missing = one->rule->on_missing;
+
+    /* Not bare, so that onMissing has no say: it is for what no scanner looks at. */
+    if (tally->nothing[0] != '\0') {
+        evidence_fail(one, "SCAN_EMPTY",
+                      "attach a signed report of a tool that knows what is in it, or override the "
+                      "gate",
+                      "%s, so its result says nothing", tally->nothing);
+    } else if (tally->n_counted + tally->n_awaited > 0) {
+        evidence_fail(one, "SCAN_MISSING",
+                      "attach a scan report by another of the gate's signers; the promotion then "
+                      "goes on",
+                      "%zu of %u signers that are wanted%s", n, (unsigned)one->rule->min,
+                      tally->note);
+    } else if (tally->is_no_image && n == 0) {
+        one->is_bare = true;
+        evidence_fail(one, "SCAN_EMPTY", "let onMissing pass charts and other data",
+                      "it is no image that runs, so no scanner looks at it");
+        if (one->findings.n_refusals == 0 && missing != EVIDENCE_MISSING_FAILS) {
+            one->out->result = missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
+        }
+    } else {
+        return false;
+    }
+    one->is_lacking = true;
+    return true;
+}
+
+void registry_scans_add_note(struct evidence_case *one, const struct registry_tally *tally)
+{
+    size_t used = strlen(one->out->text);
+
+    snprintf(one->out->text + used, sizeof one->out->text - used, "%s", tally->note);
+}

@@ -1,0 +1,215 @@
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/text/document.h"
+#include "promotion/evidence/evidence.h"
+#include "promotion/evidence/severity.h"
+#include "promotion/evidence/trust.h"
+#include "promotion/gates/evidence.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/gates/vulnerabilities.h"
+#include "promotion/policy/pipeline.h"
+#include "store/catalog/level.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The settings of the gate "vulnerabilities", from its document. */
+
+#define DEADLINE_DEFAULT_MS ((uint64_t)3600 * 1000)
+
+static const char *const limit_names[FIX_KINDS] = {"maxFixable", "maxUnfixable", "max"};
+
+static enum error parse_limits(const struct gate_document *document, enum fixable kind,
+                               struct vulnerabilities_settings *out, size_t *n, struct reason *why)
+{
+    const json_t *object = json_object_get(document->object, limit_names[kind]), *value;
+    char place[320];
+    enum error error = OK;
+    size_t i;
+
+    snprintf(place, sizeof place, "%s: %s", document->place, limit_names[kind]);
+    if (object != NULL) {
+        error = document_check_members(object, place, severity_names, NULL, why);
+    }
+    for (i = 0; i < SEVERITIES; i++) {
+        value = json_object_get(object, severity_names[i]);
+        out->limits[kind][i] = value == NULL ? -1 : json_integer_value(value);
+        *n += value != NULL;
+        if (error == OK && value != NULL &&
+            (!json_is_integer(value) || json_integer_value(value) < 0)) {
+            error =
+                fail(why, ERROR_INVALID, "%s: %s must be a whole number", place, severity_names[i]);
+        }
+    }
+    return error;
+}
+
+static enum error parse_exception(const json_t *object, const char *place, struct exception *out,
+                                  struct reason *why)
+{
+    static const char *const members[] = {"cve", "until", "reason", "by", NULL};
+    const char *until = NULL, *reason = NULL;
+    enum error error = document_check_members(object, place, members, NULL, why);
+
+    if (error == OK) {
+        error = document_string(object, place, "cve", &out->cve, why);
+    }
+    if (error == OK) {
+        error = document_string(object, place, "until", &until, why);
+    }
+    if (error == OK) {
+        error = document_string(object, place, "reason", &reason, why);
+    }
+    if (error == OK && (out->cve == NULL || until == NULL || reason == NULL ||
+                        clock_parse(bytes_of_string(until), &out->until_ms) != OK)) {
+        return fail(why, ERROR_INVALID,
+                    "%s needs cve, reason, and until: a time such as 2027-01-01T00:00:00Z", place);
+    }
+    return error;
+}
+
+static enum error parse_ignored(const struct gate_document *document,
+                                struct vulnerabilities_settings *out, struct reason *why)
+{
+    const json_t *list = json_object_get(document->object, "ignore");
+    char place[320];
+    enum error error = OK;
+
+    if (list != NULL && (!json_is_array(list) || json_array_size(list) > IGNORED_MAX)) {
+        return fail(why, ERROR_INVALID, "%s: ignore must be a list of at most %d", document->place,
+                    IGNORED_MAX);
+    }
+    for (; out->n_ignored < json_array_size(list) && error == OK; out->n_ignored++) {
+        snprintf(place, sizeof place, "%s: ignore %zu", document->place, out->n_ignored + 1);
+        error = parse_exception(json_array_get(list, out->n_ignored), place,
+                                &out->ignored[out->n_ignored], why);
+    }
+    return error;
+}
+
+/* Older versions do not know the member. */
+static enum error parse_vex(const struct gate_document *document, struct gate *gate,
+                            struct vulnerabilities_settings *out, struct reason *why)
+{
+    enum error error =
+        document_list(document->object, document->place, "vex", "texts", &out->vex, why);
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach(error == OK ? out->vex : NULL, i, name)
+    {
+        if (!trust_has_signer(document->pipeline, json_string_value(name))) {
+            return fail(why, ERROR_INVALID, "%s: vex: the pipeline's keys have no \"%.64s\"",
+                        document->place, json_string_value(name));
+        }
+        if (trust_scanner(document->pipeline, json_string_value(name)) != NULL) {
+            return fail(why, ERROR_INVALID,
+                        "%s: vex: \"%.64s\" is a scanner, which signs no such thing",
+                        document->place, json_string_value(name));
+        }
+    }
+    gate->level = out->vex != NULL ? EVIDENCE_REPORTS_LEVEL : 0;
+    return error;
+}
+
+static enum error parse_times(const struct gate_document *document,
+                              struct vulnerabilities_settings *out, struct reason *why)
+{
+    enum error error = gate_duration(document, "scannedWithin", &out->scanned_within_ms, why);
+
+    if (error == OK || error == ERROR_NOT_FOUND) {
+        error = gate_duration(document, "dbMaxAge", &out->db_max_age_ms, why);
+    }
+    return error == ERROR_NOT_FOUND ? OK : error;
+}
+
+static bool is_signer(const struct evidence_rule *rule, const char *id)
+{
+    size_t i = 0;
+
+    while (rule->signers[i] != NULL && strcmp(rule->signers[i], id) != 0) {
+        i++;
+    }
+    return rule->is_any_signer || rule->signers[i] != NULL;
+}
+
+/* The registry's scanners among the gate's signers, and the time to wait for them. */
+static enum error parse_registry(const struct gate_document *document,
+                                 struct vulnerabilities_settings *out, struct reason *why)
+{
+    enum error error = gate_duration(document, "deadline", &out->deadline_ms, why);
+    const json_t *entry;
+    const char *id;
+
+    json_object_foreach(json_object_get(document->pipeline, "keys"), id, entry)
+    {
+        const char *name = trust_scanner(document->pipeline, id);
+
+        if (name != NULL && is_signer(&out->rule, id)) {
+            PRE(out->n_registry < TRUST_KEYS_MAX);
+            out->registry[out->n_registry++] = name;
+        }
+    }
+    /* Scanners look at the images of an index: no report about the index hides their results. */
+    out->rule.is_veto = out->n_registry > 0;
+    if (error == ERROR_NOT_FOUND) {
+        out->deadline_ms = DEADLINE_DEFAULT_MS;
+        return OK;
+    }
+    if (error == OK && out->n_registry == 0) {
+        return fail(why, ERROR_INVALID,
+                    "%s: deadline is the time to wait for a scanner of this registry, and none is "
+                    "among the gate's signers",
+                    document->place);
+    }
+    return error;
+}
+
+enum error vulnerabilities_parse(const struct gate_document *document, struct gate *gate,
+                                 struct reason *why)
+{
+    struct vulnerabilities_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    bool is_every_platform = true;
+    size_t n_limits = 0, kind;
+    enum error error;
+
+    settings->rule.takes_scanners = true;
+    error = evidence_rule_parse(document, "signers", &settings->rule, why);
+    for (kind = 0; kind < FIX_KINDS && error == OK; kind++) {
+        error = parse_limits(document, (enum fixable)kind, settings, &n_limits, why);
+    }
+    if (error == OK) {
+        error =
+            document_list(document->object, document->place, "deny", "texts", &settings->deny, why);
+    }
+    if (error == OK) {
+        error = document_list(document->object, document->place, "scanners", "texts",
+                              &settings->scanners, why);
+    }
+    if (error == OK) {
+        error = parse_vex(document, gate, settings, why);
+    }
+    if (error == OK) {
+        error = parse_ignored(document, settings, why);
+    }
+    if (error == OK) {
+        error = parse_times(document, settings, why);
+    }
+    if (error == OK) {
+        error = parse_registry(document, settings, why);
+    }
+    if (error == OK) {
+        error = document_bool(document->object, document->place, "allPlatforms", &is_every_platform,
+                              why);
+    }
+    if (error == OK && n_limits == 0 && settings->deny == NULL) {
+        return fail(why, ERROR_INVALID,
+                    "%s limits nothing: give max, such as {\"critical\": 0, \"high\": 3}, or deny",
+                    document->place);
+    }
+    settings->rule.level = is_every_platform ? EVIDENCE_OF_PLATFORMS : EVIDENCE_OF_ROOT;
+    return error;
+}

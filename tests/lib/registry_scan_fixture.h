@@ -1,0 +1,29 @@
+#ifndef TESTS_LIB_REGISTRY_SCAN_FIXTURE_H
+#define TESTS_LIB_REGISTRY_SCAN_FIXTURE_H
+
+#include "base/digest.h"
+#include "tests/lib/finding_fixture.h"
+
+/* The registry's scanners beside the pipeline of finding_fixture.h, with made-up results. */
+
+#define SCANNER_KEYS "\"keys\":{\"ci\":{\"pem\":\"x\"},\"registry\":{\"scanner\":\"trivy\"}}"
+
+/* Details with these high vulnerabilities, as a list in JSON. */
+#define HIGH(entries)                                                                              \
+    "{\"scanner\":\"trivy\",\"vulnerabilities\":{\"high\":{\"fixable\":[" entries "]}}}"
+
+/* Add or change the scanner "trivy". */
+void scanner_cover(struct catalog_fixture *fixture, const char *pattern);
+/* Its result, from a database of this moment. */
+void scanner_find(struct catalog_fixture *fixture, const struct digest *image, const char *details);
+void scanner_give_up(struct catalog_fixture *fixture, const struct digest *image,
+                     const char *cause);
+
+/* Push an image that runs; tag NULL: none. */
+struct digest runnable_image(struct catalog_fixture *fixture, const char *repository,
+                             const char *name, const char *tag);
+/* Push an index "1.0" of an image for amd64, one for arm64, and an attestation. */
+struct digest runnable_index(struct catalog_fixture *fixture, const char *repository,
+                             struct digest *amd, struct digest *arm);
+
+#endif

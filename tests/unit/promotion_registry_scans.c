@@ -1,0 +1,247 @@
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/gates/gates.h"
+#include "promotion/scan_wanted.h"
+#include "store/catalog/level.h"
+#include "tests/lib/registry_scan_fixture.h"
+
+/* The gate "vulnerabilities" with the results of the registry's own scanners. */
+
+#define VULNS          "https://in-toto.io/attestation/vulns/v0.2"
+#define LIMIT(members) GATE("vulnerabilities", ",\"max\":{\"high\":0}" members)
+#define NOTHING        "{\"scanner\":\"trivy\",\"nothing\":\"no packages\",\"vulnerabilities\":{}}"
+
+#define ASSERT_SAYS(fixture, part) assert_non_null(strstr(evidence_ask(fixture, "g").text, part))
+
+static void set_gate(struct catalog_fixture *fixture, const char *gate)
+{
+    assert_int_equal(evidence_guard(fixture, SCANNER_KEYS, gate), OK);
+}
+
+static struct digest push(struct catalog_fixture *fixture, const char *gate)
+{
+    scanner_cover(fixture, "**");
+    set_gate(fixture, gate);
+    return runnable_image(fixture, "dev/shop/web", "web", "1.0");
+}
+
+static void request(struct catalog_fixture *fixture)
+{
+    assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
+}
+
+struct wishes {
+    size_t n;
+    struct digest digest; /* Of the last. */
+    uint64_t database_from_ms;
+};
+
+static void note_wish(void *data, const struct scan_wanted *wanted)
+{
+    struct wishes *wishes = data;
+
+    assert_true(bytes_equal_string(wanted->scanner, "trivy"));
+    *wishes = (struct wishes){wishes->n + 1, *wanted->digest, wanted->database_from_ms};
+}
+
+static struct wishes wanted(struct catalog_fixture *fixture)
+{
+    struct wishes wishes = {.n = 0};
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    scan_wanted_each(&txn, fixture->time_ms, note_wish, &wishes);
+    catalog_read_end(&txn);
+    return wishes;
+}
+
+static void test_gate__waits_for_the_result_and_judges_it(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(",\"onMissing\":\"pass\""));
+
+    ASSERT_GATE(fixture, GATE_PENDING, "SCAN_WAITING");
+    assert_int_equal(wanted(fixture).n, 0);
+    request(fixture);
+    assert_int_equal(wanted(fixture).n, 1);
+    scanner_find(fixture, &image, HIGH("\"CVE-1 libssl3\""));
+    assert_int_equal(wanted(fixture).n, 0);
+    ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
+    ASSERT_SAYS(fixture, "scanned by trivy: 1 high, at most 0: CVE-1 libssl3");
+    scanner_find(fixture, &image, HIGH(""));
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+}
+
+static void test_gate__no_report_of_ci_hides_or_overtakes_the_result(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(""));
+
+    attach(fixture, "clean", &image, "ci", VULNS, HIGH(""));
+    ASSERT_GATE(fixture, GATE_PENDING, "SCAN_WAITING");
+    scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
+    attach(fixture, "later", &image, "ci", VULNS, HIGH(""));
+    ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
+    set_gate(fixture, LIMIT(",\"ignore\":[{\"cve\":\"CVE-1\",\"reason\":\"unused\","
+                            "\"until\":\"2100-01-01T00:00:00Z\"}]"));
+    ASSERT_SAYS(fixture, "nothing over the limits, by 2 reports");
+    set_gate(fixture, LIMIT(",\"signers\":[\"ci\"]"));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+}
+
+static void test_gate__the_result_is_one_signer_and_hides_no_report(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(",\"min\":2"));
+
+    scanner_find(fixture, &image, HIGH(""));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
+    ASSERT_SAYS(fixture, "1 of 2 signers");
+    attach(fixture, "clean", &image, "ci", VULNS, HIGH(""));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+    attach(fixture, "bad", &image, "ci", VULNS, HIGH("\"CVE-2 b\""));
+    ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
+    set_gate(fixture, LIMIT(",\"scanners\":[\"grype\"]"));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
+}
+
+static void test_gate__an_old_result_is_waited_for_until_the_deadline(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(",\"dbMaxAge\":\"5h\",\"deadline\":\"2h\""));
+
+    scanner_find(fixture, &image, HIGH(""));
+    request(fixture);
+    fixture->time_ms += 6 * HOUR_MS; /* The deadline runs from the end of the result. */
+    assert_string_equal(shop_commit(fixture, "A").code, "SCAN_WAITING");
+    assert_int_equal(wanted(fixture).database_from_ms, fixture->time_ms - 5 * HOUR_MS);
+    fixture->time_ms += 2 * HOUR_MS;
+    assert_string_equal(shop_commit(fixture, "A").code, "SCAN_OVERDUE");
+    assert_int_equal(wanted(fixture).n, 1);
+    scanner_find(fixture, &image, HIGH(""));
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+
+    set_gate(fixture, LIMIT(",\"scannedWithin\":\"1h\""));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+    fixture->time_ms += 2 * HOUR_MS;
+    ASSERT_GATE(fixture, GATE_PENDING, "SCAN_WAITING");
+}
+
+static void test_gate__a_failure_names_its_cause_and_a_request_tries_again(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(",\"onMissing\":\"pass\""));
+
+    scanner_give_up(fixture, &image, "out of time");
+    request(fixture);
+    assert_string_equal(shop_commit(fixture, "A").code, "SCAN_WAITING");
+    scanner_give_up(fixture, &image, "disk full");
+    assert_string_equal(shop_commit(fixture, "A").code, "SCAN_FAILED");
+    ASSERT_SAYS(fixture, "trivy could not scan it: disk full");
+    assert_int_equal(wanted(fixture).n, 0);
+    scanner_find(fixture, &image, HIGH(""));
+    scanner_give_up(fixture, &image, "a later try");
+    ASSERT_GATE(fixture, GATE_PASS, "");
+}
+
+static void test_gate__a_result_about_nothing_never_passes(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, LIMIT(",\"onMissing\":\"pass\""));
+
+    scanner_find(fixture, &image, NOTHING);
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_EMPTY");
+    attach(fixture, "of the sources", &image, "ci", VULNS, HIGH(""));
+    ASSERT_SAYS(fixture, "by 1 report");
+
+    (void)fixture_image(fixture, "dev/shop/web", "chart", "1.0");
+    ASSERT_GATE(fixture, GATE_PASS, "SCAN_EMPTY");
+    set_gate(fixture, LIMIT(""));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_EMPTY");
+}
+
+static void test_gate__each_platform_counts_even_beside_a_report_on_the_index(void **state)
+{
+    static const struct found provenance = {
+        .predicate_type = "x", .details = "{}", .is_unsigned = true};
+    struct catalog_fixture *fixture = *state;
+    struct digest amd, arm, kit = digest_of_text("kit"), index, trust;
+    struct wishes wishes;
+
+    (void)push(fixture, LIMIT(""));
+    index = runnable_index(fixture, "dev/shop/web", &amd, &arm);
+    trust = evidence_trust(fixture);
+    assert_int_equal(evidence_record(fixture, &amd, &kit, &trust, &provenance), OK);
+    assert_int_equal(evidence_record(fixture, &arm, &kit, &trust, &provenance), OK);
+    request(fixture);
+    assert_int_equal(wanted(fixture).n, 2);
+    scanner_find(fixture, &amd, HIGH(""));
+    wishes = wanted(fixture);
+    assert_true(wishes.n == 1 && digest_equal(&wishes.digest, &arm));
+
+    set_gate(fixture, LIMIT(",\"allPlatforms\":false,\"onMissing\":\"pass\""));
+    scanner_find(fixture, &arm, NOTHING);
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_EMPTY");
+    attach(fixture, "whole", &index, "ci", VULNS, HIGH(""));
+    scanner_find(fixture, &arm, HIGH("\"CVE-1 a\""));
+    ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
+    ASSERT_SAYS(fixture, "(linux/arm64)");
+}
+
+static void test_gate__a_scanner_must_exist_and_need_not_cover_everything(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+
+    set_gate(fixture, LIMIT(""));
+    attach(fixture, "clean", &image, "ci", VULNS, HIGH(""));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
+    scanner_cover(fixture, "hub/**");
+    ASSERT_GATE(fixture, GATE_PASS, "");
+    set_gate(fixture, LIMIT(",\"signers\":[\"registry\"]"));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
+    ASSERT_SAYS(fixture, "the scanner trivy does not cover its repository");
+}
+
+static void test_pipeline__refuses_what_cannot_work(void **state)
+{
+    static const struct {
+        const char *keys, *gate;
+    } bad[] = {
+        {"\"keys\":{\"a\":{\"scanner\":\"trivy\",\"revoked\":true}}", LIMIT("")},
+        {"\"keys\":{\"a\":{\"scanner\":\"a b\"}}", LIMIT("")},
+        {"\"keys\":{\"a\":{\"scanner\":1}}", LIMIT("")},
+        {"\"keys\":{\"a\":{\"scanner\":\"trivy\"},\"b\":{\"scanner\":\"trivy\"}}", LIMIT("")},
+        {SCANNER_KEYS, GATE("signature", ",\"keys\":[\"registry\"]")},
+        {SCANNER_KEYS, LIMIT(",\"vex\":[\"registry\"]")},
+        {SCANNER_KEYS, LIMIT(",\"signers\":[\"ci\"],\"deadline\":\"1h\"")},
+    };
+    struct catalog_fixture older;
+
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_int_equal(evidence_guard(*state, bad[i].keys, bad[i].gate), ERROR_INVALID);
+    }
+    shop_open_at(&older, LEVEL_GUARANTEES - 1);
+    assert_int_equal(evidence_guard(&older, SCANNER_KEYS, LIMIT("")), ERROR_INVALID);
+    fixture_release(&older);
+}
+
+#define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SHOP_TEST(test_gate__waits_for_the_result_and_judges_it),
+        SHOP_TEST(test_gate__no_report_of_ci_hides_or_overtakes_the_result),
+        SHOP_TEST(test_gate__the_result_is_one_signer_and_hides_no_report),
+        SHOP_TEST(test_gate__an_old_result_is_waited_for_until_the_deadline),
+        SHOP_TEST(test_gate__a_failure_names_its_cause_and_a_request_tries_again),
+        SHOP_TEST(test_gate__a_result_about_nothing_never_passes),
+        SHOP_TEST(test_gate__each_platform_counts_even_beside_a_report_on_the_index),
+        SHOP_TEST(test_gate__a_scanner_must_exist_and_need_not_cover_everything),
+        SHOP_TEST(test_pipeline__refuses_what_cannot_work),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

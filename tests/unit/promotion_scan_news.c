@@ -1,0 +1,182 @@
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/watch.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/table.h"
+#include "tests/lib/registry_scan_fixture.h"
+
+/* Who is told of a scanner's new result, and how often. */
+
+#define DAY_MS (24 * HOUR_MS)
+#define GATES                                                                                      \
+    GATE("vulnerabilities", ",\"max\":{\"high\":0}")                                               \
+    ",{\"id\":\"ok\",\"type\":\"approvals\",\"rules\":[{\"min\":2}]}"
+
+/* The records of this kind whose details have the text. */
+static size_t told(struct catalog_fixture *fixture, const char *kind, const char *text)
+{
+    struct audit_record record;
+    struct catalog_txn txn;
+    size_t n = 0;
+
+    catalog_read(fixture->catalog, &txn);
+    AUDIT_FOR_EACH (record, &txn, 0) {
+        n += bytes_equal_string(record.kind, kind) &&
+             memmem(record.details.data, record.details.size, text, strlen(text)) != NULL;
+    }
+    catalog_read_end(&txn);
+    return n;
+}
+
+static size_t found(struct catalog_fixture *fixture, const char *text)
+{
+    return told(fixture, "vulnerability.found", text);
+}
+
+static size_t marks(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    size_t n = 0;
+
+    catalog_read(fixture->catalog, &txn);
+    ROW_FOR_EACH (row, table_cursor_under(&txn, TABLE_PROMOTIONS, BYTES_LITERAL("v\0"))) {
+        n++;
+    }
+    catalog_read_end(&txn);
+    return n;
+}
+
+static struct digest scanned(struct catalog_fixture *fixture, const char *repository,
+                             const char *name, const char *tag)
+{
+    struct digest image = runnable_image(fixture, repository, name, tag);
+
+    scanner_find(fixture, &image, HIGH("\"CVE-1 old\""));
+    return image;
+}
+
+static void test_found__once_for_each_vulnerability_and_stage(void **state)
+{
+    static const char more[] = HIGH("\"CVE-1 old\",\"CVE-2 a\",\"CVE-2 b\"");
+    struct catalog_fixture *fixture = *state;
+    struct digest web, api, untagged, outside;
+
+    scanner_cover(fixture, "**");
+    untagged = scanned(fixture, "dev/shop/web", "untagged", NULL);
+    outside = scanned(fixture, "other/web", "outside", "1.0");
+    api = scanned(fixture, "dev/shop/api", "api", "1.0");
+    web = scanned(fixture, "dev/shop/web", "web", "1.0");
+    assert_int_equal(shop_create(fixture, "B", "test", "dev/shop/web", "1.0").status, OK);
+    assert_int_equal(shop_commit(fixture, "B").status, OK);
+    scanner_find(fixture, &untagged, more);
+    scanner_find(fixture, &outside, more);
+    assert_int_equal(found(fixture, "CVE-"), 0);
+
+    scanner_find(fixture, &api, more);
+    assert_int_equal(found(fixture, "\"dev/shop/api\""), 1);
+    scanner_find(fixture, &web, more);
+    assert_int_equal(found(fixture, "\"test/shop/web\""), 1);
+    /* Another id of the same one. */
+    scanner_find(fixture, &web,
+                 "{\"aliases\":{\"GHSA-2\":[\"CVE-2\"]},\"vulnerabilities\":{\"high\":{"
+                 "\"fixable\":[\"GHSA-2 a\"]}}}");
+    assert_int_equal(found(fixture, "-"), 2);
+    assert_int_equal(found(fixture, "\"vulnerability\":\"CVE-2\""), 2);
+}
+
+static void test_found__in_an_index_and_again_after_months(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest amd, arm;
+
+    scanner_cover(fixture, "**");
+    (void)runnable_index(fixture, "dev/shop/web", &amd, &arm);
+    scanner_find(fixture, &amd, HIGH(""));
+    scanner_find(fixture, &arm, HIGH(""));
+    scanner_find(fixture, &arm, HIGH("\"CVE-2 a\",\"CVE-3 a\""));
+    assert_int_equal(found(fixture, "\"tag\":\"1.0\""), 2);
+    fixture->time_ms += 30 * DAY_MS;
+    scanner_find(fixture, &amd, HIGH("\"CVE-2 a\""));
+    assert_int_equal(found(fixture, "CVE-"), 2);
+    fixture->time_ms += 30 * DAY_MS;
+    scanner_find(fixture, &amd, HIGH("\"CVE-2 a\",\"CVE-3 a\""));
+    assert_int_equal(found(fixture, "CVE-"), 3);
+    assert_int_equal(marks(fixture), 1);
+}
+
+static void test_found__not_what_a_long_result_only_counted(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+
+    scanner_cover(fixture, "**");
+    scanner_find(fixture, &image, "{\"vulnerabilities\":{\"high\":{\"fixable\":4000}}}");
+    scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
+    assert_int_equal(found(fixture, "CVE-"), 0);
+}
+
+/* The number of promotions that the leader would commit now. */
+static size_t due(struct catalog_fixture *fixture, struct promotion_watch *watch)
+{
+    char ids[2][PROMOTION_ID_SIZE + 1], unverified[2][PROMOTION_ID_SIZE + 1];
+    struct watch_turn turn = {.now_ms = fixture->time_ms,
+                              .evaluations_max = 2,
+                              .due = ids,
+                              .due_max = 2,
+                              .unverified = unverified};
+    size_t n;
+
+    promotion_watch_turn(watch, &turn);
+    n = turn.n_due;
+    turn.now_ms = fixture->time_ms += WATCH_HEAD_START_MS;
+    promotion_watch_turn(watch, &turn);
+    return n + turn.n_due;
+}
+
+static void test_refused__once_and_approvals_stay(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+    struct digest other = runnable_image(fixture, "dev/shop/api", "api", "1.0");
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    uint64_t evaluations;
+
+    scanner_cover(fixture, "**");
+    assert_int_equal(evidence_guard(fixture, SCANNER_KEYS, GATES), OK);
+    scanner_find(fixture, &image, HIGH(""));
+    assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
+    assert_int_equal(shop_decide(fixture, "alice", "A", true).status, OK);
+    assert_int_equal(due(fixture, watch), 0);
+
+    evaluations = promotion_watch_evaluations(watch);
+    scanner_find(fixture, &other, HIGH(""));
+    assert_int_equal(due(fixture, watch), 0);
+    assert_int_equal(promotion_watch_evaluations(watch), evaluations);
+
+    scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
+    assert_int_equal(due(fixture, watch), 1);
+    assert_int_equal(shop_commit(fixture, "A").status, ERROR_GATE);
+    assert_int_equal(told(fixture, "promotion.refused", "CVE-1"), 1);
+    assert_int_equal(shop_decide(fixture, "bob", "A", true).status, OK);
+    assert_int_equal(due(fixture, watch), 0);
+
+    scanner_find(fixture, &image, HIGH(""));
+    assert_int_equal(due(fixture, watch), 1);
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    promotion_watch_close(watch);
+}
+
+#define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SHOP_TEST(test_found__once_for_each_vulnerability_and_stage),
+        SHOP_TEST(test_found__in_an_index_and_again_after_months),
+        SHOP_TEST(test_found__not_what_a_long_result_only_counted),
+        SHOP_TEST(test_refused__once_and_approvals_stay),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
