@@ -88,7 +88,7 @@ static void make_arguments(struct run *run, const char *bubblewrap)
     const struct sandbox_call *call = run->call;
 
     ADD(run, bubblewrap, "--unshare-all", "--unshare-user", "--uid", "65534", "--gid", "65534",
-        "--cap-drop", "ALL", "--new-session", "--die-with-parent", "--json-status-fd", "3");
+        "--cap-drop", "ALL", "--die-with-parent", "--json-status-fd", "3");
     for (size_t i = 0; i < sizeof system_folders / sizeof system_folders[0]; i++) {
         ADD(run, "--ro-bind-try", system_folders[i], system_folders[i]);
     }
@@ -148,7 +148,7 @@ __attribute__((noreturn)) static void become_bubblewrap(const struct run *run)
     sigset_t signals;
 
     (void)setrlimit(RLIMIT_DATA, &data); /* Fails if ours is lower, which then holds. */
-    (void)setpgid(0, 0);                 /* Ctrl-C is for us to answer. */
+    is_ready = is_ready && setsid() > 0; /* Without our terminal, and in a group of its own. */
     sigemptyset(&signals);
     (void)sigprocmask(SIG_SETMASK, &signals, NULL);
     for (int i = 0; i < n; i++) {
@@ -307,7 +307,9 @@ static enum error finish(struct run *run, struct reason *why)
     int status = 0;
 
     if (error != OK) {
-        (void)kill(run->pid, SIGKILL); /* Its namespace, with all processes, goes with it. */
+        /* The group has the first process of the sandbox, whose end is that of all others. */
+        (void)kill(run->pid, SIGKILL);
+        (void)kill(-run->pid, SIGKILL);
     }
     while (waitpid(run->pid, &status, 0) < 0) {
         if (errno != EINTR) {
