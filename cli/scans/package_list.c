@@ -159,41 +159,70 @@ void package_list_summarize(const json_t *list, struct package_summary *out)
 
 /* --- probes ----------------------------------------------------------------------------------- */
 
-/* Takes over system. sample: the URL of one of its packages. The text depends on nothing that
- * differs between images of one system and architecture. */
-static void write_probe(json_t *system, const char *sample, struct buffer *out)
+/* Advisories for rpm name architectures, so a probe needs a real one. Keys only look like packages.
+ */
+static bool is_compiled(const json_t *component)
+{
+    char arch[PACKAGE_URL_MAX];
+
+    return is_of_system(component) && !has(component, "name", "gpg-pubkey") &&
+           package_url_arch(json_member_string(component, "purl"), arch);
+}
+
+/* The properties by which Trivy chooses among the advisories of Red Hat. */
+static json_t *origin_of(const json_t *sample)
+{
+    json_t *kept = json_array(), *property;
+    size_t i;
+
+    json_array_foreach(json_object_get(sample, "properties"), i, property)
+    {
+        if (has(property, "name", "aquasecurity:trivy:ContentSet") ||
+            has(property, "name", "aquasecurity:trivy:NVR") ||
+            has(property, "name", "aquasecurity:trivy:Arch")) {
+            json_array_append(kept, property);
+        }
+    }
+    return kept;
+}
+
+/* Takes over system. sample: one of its packages. Images of one system and architecture give the
+ * same text. */
+static void write_probe(json_t *system, const json_t *sample, struct buffer *out)
 {
     static const char *const names[] = {"openssl", "curl", "glibc", "expat", "busybox"};
+    const char *model = json_member_string(sample, "purl");
     char arch[PACKAGE_URL_MAX], distro[PACKAGE_URL_MAX];
-    bool has_arch = package_url_arch(sample, arch);
-    bool has_distro = package_url_qualifier(sample, "distro", distro);
-    json_t *components = json_array(), *probe;
-    size_t start = strcspn(sample, "@?"); /* Then of the name, after "pkg:deb/debian/". */
+    bool has_arch = package_url_arch(model, arch);
+    bool has_distro = package_url_qualifier(model, "distro", distro);
+    json_t *components = json_array(), *origin = origin_of(sample), *probe;
+    size_t start = strcspn(model, "@?"); /* Then of the name, after "pkg:deb/debian/". */
 
-    while (start > 0 && sample[start - 1] != '/') {
+    while (start > 0 && model[start - 1] != '/') {
         start--;
     }
     json_object_set_new(system, "bom-ref", json_string("system"));
     json_array_append_new(components, system);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        json_t *url = json_sprintf("%.*s%s@" ANCIENT "?arch=%s&distro=%s", (int)start, sample,
+        json_t *url = json_sprintf("%.*s%s@" ANCIENT "?arch=%s&distro=%s", (int)start, model,
                                    names[i], has_arch ? arch : "", has_distro ? distro : "");
 
-        json_array_append_new(components,
-                              json_pack("{ss ss ss ss so*}", "bom-ref", names[i], "type", "library",
-                                        "name", names[i], "version", ANCIENT, "purl", url));
+        json_array_append_new(components, json_pack("{ss ss ss ss sO so*}", "bom-ref", names[i],
+                                                    "type", "library", "name", names[i], "version",
+                                                    ANCIENT, "properties", origin, "purl", url));
     }
     probe = json_pack("{ss ss si so}", "bomFormat", "CycloneDX", "specVersion", "1.6", "version", 1,
                       "components", components);
     json_write(out, probe);
     json_decref(probe);
+    json_decref(origin);
 }
 
 void package_list_probe(const json_t *list, struct buffer *out)
 {
-    json_t *system = find(list, is_system);
-    const char *sample = json_member_string(find(list, is_of_system), "purl");
+    json_t *system = find(list, is_system), *sample = find(list, is_compiled);
 
+    sample = sample != NULL ? sample : find(list, is_of_system);
     if (system != NULL && sample != NULL) {
         write_probe(json_copy(system), sample, out);
     }
@@ -201,7 +230,10 @@ void package_list_probe(const json_t *list, struct buffer *out)
 
 void package_list_probe_debian(struct buffer *out)
 {
+    json_t *sample = json_pack("{ss}", "purl", "pkg:deb/debian/bash?arch=amd64&distro=debian-12");
+
     write_probe(
         json_pack("{ss ss ss}", "type", "operating-system", "name", "debian", "version", "12"),
-        "pkg:deb/debian/bash?arch=amd64&distro=debian-12", out);
+        sample, out);
+    json_decref(sample);
 }

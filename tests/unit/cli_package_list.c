@@ -81,7 +81,7 @@ static void test_package_list_probe__is_one_for_images_of_a_system(void **state)
     (void)state;
     probe_of(LIST(SYSTEM("a", "alpine") "," PACKAGE("apk/alpine/musl@1?arch=x86_64&distro=3")),
              &one);
-    probe_of(LIST(PACKAGE("npm/b@2") "," PACKAGE(
+    probe_of(LIST(PACKAGE("apk/alpine/tzdata@2?arch=noarch") "," PACKAGE(
                  "apk/alpine/z@2?arch=x86_64&distro=3&upstream=a/b") "," SYSTEM("b", "alpine")),
              &other);
     probe_of(LIST(SYSTEM("a", "alpine") "," PACKAGE("npm/b@2")), &none);

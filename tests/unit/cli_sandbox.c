@@ -120,7 +120,6 @@ static void test_sandbox_run__ends_at_each_limit(void **state)
     need_sandbox();
     assert_int_equal(RUN("exec >&- 2>&-; sleep 3600", .limits = {.time_ms = 200}), ERROR_TIMEOUT);
     assert_says("did not end within");
-    assert_int_equal(RUN("sleep 3600", .limits = {.time_ms = 1}), ERROR_TIMEOUT);
     assert_int_equal(RUN("yes", .limits = {.output = MIB}), ERROR_TOO_LARGE);
     assert_says("printed more than 1.0 MiB");
     assert_int_equal(RUN("yes >&2", .limits = {.output = MIB}), ERROR_TOO_LARGE);
@@ -145,6 +144,13 @@ static void test_sandbox_run__leaves_no_process(void **state)
     assert_int_equal(RUN("exec 9</folder; flock 9; setsid sleep 3600 & yes",
                          .mounts = {{folder.path, "/folder", false}}, .limits = {.output = MIB}),
                      ERROR_TOO_LARGE);
+    for (uint64_t ms = 1; ms < 8; ms++) { /* Also while bubblewrap starts. */
+        assert_int_equal(RUN("exec 9</folder; flock 9; sleep 3600",
+                             .mounts = {{folder.path, "/folder", false}},
+                             .limits = {.time_ms = ms}),
+                         ERROR_TIMEOUT);
+    }
+    assert_int_equal(RUN("true", .start_ms = 0), OK);
     lock = open(folder.path, O_RDONLY);
     assert_int_equal(flock(lock, LOCK_EX), 0);
     close(lock);
