@@ -63,6 +63,10 @@ stages:
 ---
 {kind: scanner, name: bot}
 ---
+{kind: scanner, name: trivy, tool: trivy, database: "hub/trivy-db:2", repositories: ["prod/**"],
+ key: "-----BEGIN PUBLIC KEY-----\\nMCowBQYDK2VwAyEA11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=\\n\\
+   -----END PUBLIC KEY-----\\n"}
+---
 {kind: signing-key, name: hq, key: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789}
 ---
 {kind: webhook, name: chat, url_secret: chat, format: slack, events: ["promotion.*"], paused: true}

@@ -91,7 +91,7 @@ GOOD = {
                   "keep": {"unused": "30d", "bytes": "1GiB", "gone": "0s"}},
     "recordTransfer": {"kind": "import", "source": "x", "repositories": ["dev/a"]},
     "importIntoStage": {"from": "moved/a", "repository": "prod/a"},
-    "putScanner": {"name": "x", "tool": "trivy", "key": "x", "repositories": ["x/**"], "database": "x/db:2",
+    "putScanner": {"name": "somebody", "tool": "trivy", "key": "x", "repositories": ["x/**"], "database": "x/db:2",
                    "database_max_age": "1d"},
     "putMirror": {"follow": "http://127.0.0.1:1", "credentials": "x", "repositories": ["x/**"],
                   "tags": {"match": ["#.#"], "deny": ["*-rc*"], "newest": 5}, "platforms": ["linux/amd64"],

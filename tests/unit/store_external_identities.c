@@ -7,6 +7,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/scans/scanners.h"
 #include "tests/lib/catalog_fixture.h"
 
 static enum error put_provider(struct catalog_fixture *fixture, const char *name,
@@ -342,12 +343,44 @@ static void test_confirmation__an_old_refusal_does_not_undo_a_login(void **state
     fixture_release(&fixture);
 }
 
+/* Whoever has that account is given every image. */
+static void test_login__gets_no_name_of_a_scanner_with_a_tool(void **state)
+{
+    struct buffer command = fixture_command(), patterns = fixture_command();
+    struct catalog_fixture fixture;
+    struct command_id id;
+
+    (void)state;
+    start(&fixture);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    id = fixture_id(&fixture);
+    pack_array(&patterns, 1);
+    pack_text(&patterns, "**");
+    command_scanner_put(&command, &id, text_of("admin"),
+                        &(struct scanner_record){.name = text_of("trivy"),
+                                                 .tool = SCANNER_TRIVY,
+                                                 .key = text_of("a key"),
+                                                 .repositories = buffer_view(&patterns),
+                                                 .database = text_of("db:2"),
+                                                 .database_max_age_ms = 1000});
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    assert_int_equal(log_in(&fixture, "id-1", "trivy", ""), ERROR_CONFLICT);
+    command = fixture_command();
+    id = fixture_id(&fixture);
+    command_scanner_set(&command, &id, text_of("admin"), text_of("alice"), true);
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    assert_int_equal(log_in(&fixture, "id-2", "alice", ""), OK);
+    buffer_release(&patterns);
+    fixture_release(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_login__makes_an_account_with_the_groups_rights),
         cmocka_unit_test(test_login__takes_no_name_that_somebody_has),
         cmocka_unit_test(test_login__gets_no_name_that_differs_only_in_case),
+        cmocka_unit_test(test_login__gets_no_name_of_a_scanner_with_a_tool),
         cmocka_unit_test(test_link__follows_a_person_to_a_new_id),
         cmocka_unit_test(test_check__bars_who_is_gone_and_lets_them_return),
         cmocka_unit_test(test_provider__counts_no_more_when_it_is_lost),

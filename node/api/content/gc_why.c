@@ -132,6 +132,7 @@ static json_t *why_json(struct why *why)
     uint64_t until_ms = catalog_lease_until(why->txn, BYTES_NONE, &why->digest);
     struct manifest_record manifest;
     struct bytes name;
+    bool is_package_list;
     size_t n = 0;
 
     why->repositories = json_array();
@@ -148,11 +149,14 @@ static json_t *why_json(struct why *why)
             break;
         }
     }
-    why->is_kept = why->is_kept || until_ms > why->now_ms;
-    return json_pack("{s:o, s:b, s:o, s:o, s:b}", "digest", view_digest(&why->digest), "is_kept",
-                     (int)why->is_kept, "lease_until", view_time(until_ms), "repositories",
-                     why->repositories, "is_complete",
-                     n < REPOSITORIES_MAX && why->naming.left > 0);
+    /* Only scans use content that no repository has. */
+    is_package_list = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
+    why->is_kept = why->is_kept || is_package_list || until_ms > why->now_ms;
+    return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*}", "digest", view_digest(&why->digest),
+                     "is_kept", (int)why->is_kept, "lease_until", view_time(until_ms),
+                     "repositories", why->repositories, "is_complete",
+                     n < REPOSITORIES_MAX && why->naming.left > 0, "is_package_list",
+                     is_package_list ? json_true() : NULL);
 }
 
 enum error gc_why_get(struct api_call *call)

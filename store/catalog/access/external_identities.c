@@ -277,6 +277,15 @@ void command_external_put(struct buffer *out, const struct command_id *id, struc
     pack_bin(out, person->groups);
 }
 
+/* A scanner with a tool is given every image, so nobody may get its name by logging in, as after
+ * its robot was deleted. Other scanners have an empty record (store/catalog/scans/scanners.c). */
+static bool is_name_of_scanner(struct catalog_txn *txn, struct bytes user)
+{
+    struct bytes value;
+
+    return table_get(txn, TABLE_SCANNERS, user, &value) == OK && value.size > 0;
+}
+
 /* An account for somebody who logs in for the first time: a new one, or one that an administrator
  * linked. */
 static void account_make(const struct command_context *context,
@@ -289,10 +298,15 @@ static void account_make(const struct command_context *context,
         (void)outcome_fail(outcome, ERROR_INVALID, "nobody can be called " SUBJECT_ANONYMOUS);
         return;
     }
-    if (catalog_user(context->txn, person->user, &old) != OK) {
+    if (catalog_user(context->txn, person->user, &old) == OK) {
+        if (external_name_check(context->txn, person->user, person->provider, &why) != OK) {
+            (void)outcome_fail(outcome, ERROR_CONFLICT, "%s", why.text);
+        }
+    } else if (is_name_of_scanner(context->txn, person->user)) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the name " BYTES_FMT " belongs to a scanner",
+                           BYTES_ARG(person->user));
+    } else {
         user_store_external(context, person->user, outcome);
-    } else if (external_name_check(context->txn, person->user, person->provider, &why) != OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "%s", why.text);
     }
     if (outcome->error == OK) {
         person_store(context->txn, person);

@@ -2,7 +2,7 @@
  * unlinks, puts or deletes content keeps them up to date.
  *   TABLE_LEASES      repository (or nothing), digest -> until_ms
  *   TABLE_LEASE_ENDS  until_ms, repository, digest -> unnamed, or nothing: the same, as a queue
- *   TABLE_USES        digest -> number of repositories with it, as link or manifest; absent for 0
+ *   TABLE_USES        digest -> number of links, manifests and scans that keep it; absent for 0
  *   TABLE_DROPS       digest -> time of its last drop
  *   TABLE_DROP_ORDER  time, digest -> (nothing)
  *

@@ -12,7 +12,8 @@
  * (store/catalog/content/pulls.h), so they keep nothing from retention rules and evictions. A name
  * need not have an account: people and jobs of identity providers get theirs at their first login.
  *
- * A scanner with a tool also gets jobs, and the catalog keeps its results (scans.h). */
+ * A scanner with a tool also gets jobs, and the catalog keeps its results (scans.h). No first login
+ * gets its name. */
 
 struct command_id;
 

@@ -1,0 +1,386 @@
+/* Scanners, the rows of their scans, and the package lists that rows keep. */
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/cached/cache_commands.h"
+#include "store/catalog/content/collection.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/quota.h"
+#include "store/catalog/content/renames.h"
+#include "store/catalog/repositories/removal.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+#include "tests/lib/catalog_fixture.h"
+
+#define WEB    "dev/web"
+#define OTHER  "dev/other"
+#define DAY_MS (24ull * 3600 * 1000)
+
+static struct catalog_fixture fixture;
+static struct buffer command, patterns;
+static struct command_id id;
+static struct scanner_record trivy, grype;
+static struct digest web;
+
+/* Apply the command that an encoder writes. */
+#define APPLY(encoder, ...)                                                                        \
+    (command = fixture_command(), id = fixture_id(&fixture),                                       \
+     encoder(&command, &id, text_of("ann"), __VA_ARGS__), fixture_apply(&fixture, &command))
+
+/* --- helpers ---------------------------------------------------------------------------------- */
+
+static struct digest push(const char *repository, const char *name)
+{
+    const struct reference references[] = {
+        {REFERENCE_CONFIG, digest_of_text("config"), 6, .is_runnable = true},
+        {REFERENCE_LAYER, digest_of_text("layer"), 5, .is_runnable = true}};
+    struct manifest_put put = fixture_put_of(repository, name);
+
+    assert_int_equal(fixture_blob(&fixture, repository, "config"), OK);
+    assert_int_equal(fixture_blob(&fixture, repository, "layer"), OK);
+    put.references = references;
+    put.n_references = 2;
+    assert_int_equal(fixture_put(&fixture, &put), OK);
+    return put.digest;
+}
+
+static enum error offer(const struct scanner_record *scanner, const struct digest *image,
+                        const char *list)
+{
+    static const uint64_t holders[] = {1, 2};
+    const struct claim claim = {holders, 2, fixture.time_ms};
+    struct digest digest = digest_of_text(list);
+
+    return APPLY(command_scan_list, scanner, image, &digest, strlen(list), 0, &claim);
+}
+
+/* findings: the details, and the fingerprint. list NULL: none. */
+static enum error record(const struct scanner_record *scanner, const struct digest *image,
+                         uint64_t database_ms, const char *findings, const char *list)
+{
+    struct kept_result result = {.tool_version = text_of("1.0"),
+                                 .database_ms = database_ms,
+                                 .details = text_of(findings),
+                                 .fingerprint = text_of(findings)};
+
+    if (list != NULL) {
+        result.package_list = digest_of_text(list);
+    }
+    return APPLY(command_scan_result, scanner, image, &result);
+}
+
+static void scan(const struct scanner_record *scanner, const struct digest *image, const char *list)
+{
+    assert_int_equal(offer(scanner, image, list), OK);
+    assert_int_equal(record(scanner, image, 10, "clean", list), OK);
+}
+
+static enum error give_up(const struct digest *image, const char *cause)
+{
+    return APPLY(command_scan_failure, &trivy, image,
+                 &(struct scan_failure){.cause = text_of(cause)});
+}
+
+static uint64_t same(const struct digest *image, uint64_t database_ms, const char *findings)
+{
+    const struct scan_renewal renewal = {*image, text_of(findings)};
+
+    assert_int_equal(APPLY(command_scan_same, &trivy, text_of("2.0"), database_ms, &renewal, 1),
+                     OK);
+    return scan_same_count(fixture.result.body);
+}
+
+/* "DETAILS VERSION DATABASE, CAUSE", or "none". */
+static const char *row_of(const struct scanner_record *scanner, const struct digest *image)
+{
+    static char text[200];
+    struct catalog_txn txn;
+    struct scan_record row;
+
+    catalog_read(fixture.catalog, &txn);
+    if (catalog_scan(&txn, image, scanner->name, &row) != OK) {
+        snprintf(text, sizeof text, "none");
+    } else {
+        snprintf(text, sizeof text, BYTES_FMT " " BYTES_FMT " %u, " BYTES_FMT,
+                 BYTES_ARG(row.result.details), BYTES_ARG(row.result.tool_version),
+                 (unsigned)row.result.database_ms, BYTES_ARG(row.failure.cause));
+    }
+    catalog_read_end(&txn);
+    return text;
+}
+
+static uint64_t count(enum table table)
+{
+    struct catalog_txn txn;
+    uint64_t n;
+
+    catalog_read(fixture.catalog, &txn);
+    n = table_count(&txn, table);
+    catalog_read_end(&txn);
+    return n;
+}
+
+/* Is the content there after all leases have ended? */
+static bool outlasts_collection(const char *content)
+{
+    struct digest digest = digest_of_text(content);
+    struct blob_record blob;
+    struct catalog_txn txn;
+    bool is_there;
+
+    fixture.time_ms += 3 * LEASE_DEFAULT_MS;
+    assert_int_equal(APPLY(command_collect, UINT64_MAX, COLLECT_MAX), OK);
+    catalog_read(fixture.catalog, &txn);
+    is_there = catalog_blob(&txn, &digest, &blob) == OK;
+    catalog_read_end(&txn);
+    return is_there;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    patterns = fixture_command();
+    pack_array(&patterns, 1);
+    pack_text(&patterns, "dev/**");
+    trivy = (struct scanner_record){.name = text_of("trivy"),
+                                    .tool = SCANNER_TRIVY,
+                                    .key = text_of("a key"),
+                                    .repositories = buffer_view(&patterns),
+                                    .database = text_of("scan/db:2"),
+                                    .database_max_age_ms = DAY_MS};
+    grype = trivy;
+    grype.name = text_of("trivy2"); /* Its rows begin with the keys of the other's. */
+    grype.tool = SCANNER_GRYPE;
+    assert_int_equal(APPLY(command_scanner_put, &trivy), OK);
+    assert_int_equal(APPLY(command_scanner_put, &grype), OK);
+    web = push(WEB, "web");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    buffer_release(&patterns);
+    fixture_end(&fixture);
+    return 0;
+}
+
+/* --- scanners --------------------------------------------------------------------------------- */
+
+static void test_scanner__needs_all_settings_or_none(void **state)
+{
+    struct scanner_record wrong[7];
+
+    (void)state;
+    for (size_t i = 0; i < 7; i++) {
+        wrong[i] = trivy;
+    }
+    wrong[0].tool = SCANNER_NO_TOOL;
+    wrong[1].tool = SCANNER_TOOL_N;
+    wrong[2].key = BYTES_NONE;
+    wrong[3].repositories = BYTES_NONE;
+    wrong[4].database = text_of("ghcr.io:443/db:2");
+    wrong[5].database_max_age_ms = 0;
+    wrong[6].name = text_of("a/b");
+    for (size_t i = 0; i < 7; i++) {
+        assert_int_equal(APPLY(command_scanner_put, &wrong[i]), ERROR_INVALID);
+    }
+    assert_int_equal(APPLY(command_scanner_put, &(struct scanner_record){.name = text_of("bot")}),
+                     OK);
+}
+
+static void test_scanner__only_few_have_a_tool(void **state)
+{
+    char name[16];
+
+    (void)state;
+    for (unsigned i = 2; i <= SCANNERS_WITH_TOOL_MAX; i++) {
+        snprintf(name, sizeof name, "scanner-%u", i);
+        grype.name = text_of(name);
+        assert_int_equal(APPLY(command_scanner_put, &grype),
+                         i < SCANNERS_WITH_TOOL_MAX ? OK : ERROR_DENIED);
+    }
+    assert_int_equal(APPLY(command_scanner_put, &trivy), OK);
+    assert_int_equal(APPLY(command_scanner_set, grype.name, true), OK);
+}
+
+static void test_scanner__keeps_its_results_until_its_tool_changes(void **state)
+{
+    const struct scanner_record before = trivy;
+
+    (void)state;
+    scan(&trivy, &web, "list");
+    scan(&grype, &web, "another list");
+    trivy.key = text_of("another key");
+    assert_int_equal(APPLY(command_scanner_put, &trivy), OK);
+    assert_int_equal(APPLY(command_scanner_set, trivy.name, true), OK);
+    /* It was verified before the change, and is applied after it. */
+    assert_int_equal(record(&before, &web, 20, "late", NULL), ERROR_DENIED);
+    assert_string_equal(row_of(&trivy, &web), "clean 1.0 10, ");
+    trivy.tool = SCANNER_GRYPE;
+    assert_int_equal(APPLY(command_scanner_put, &trivy), OK);
+    assert_string_equal(row_of(&trivy, &web), "none");
+    assert_false(outlasts_collection("list"));
+    assert_true(outlasts_collection("another list"));
+    assert_int_equal(APPLY(command_scanner_set, grype.name, false), OK);
+    assert_int_equal(record(&grype, &web, 20, "late", NULL), ERROR_DENIED);
+    assert_int_equal(count(TABLE_SCANS), 0);
+    assert_false(outlasts_collection("another list"));
+}
+
+/* --- rows ------------------------------------------------------------------------------------- */
+
+static void test_row__is_replaced_but_never_by_older_news(void **state)
+{
+    uint64_t audited = count(TABLE_AUDIT), events = count(TABLE_EVENTS);
+
+    (void)state;
+    assert_int_equal(give_up(&web, "hangs"), OK);
+    assert_int_equal(same(&web, 20, ""), 0);
+    assert_string_equal(row_of(&trivy, &web), "  0, hangs");
+    assert_int_equal(record(&trivy, &web, 20, "bad", NULL), OK);
+    assert_int_equal(record(&trivy, &web, 19, "clean", NULL), ERROR_CONFLICT);
+    assert_string_equal(row_of(&trivy, &web), "bad 1.0 20, ");
+    assert_int_equal(give_up(&web, "floods"), OK);
+    assert_int_equal(same(&web, 19, "bad") + same(&web, 30, "clean"), 0);
+    assert_string_equal(row_of(&trivy, &web), "bad 1.0 20, floods");
+    assert_int_equal(same(&web, 30, "bad"), 1);
+    assert_string_equal(row_of(&trivy, &web), "bad 2.0 30, ");
+    assert_int_equal(record(&trivy, &web, fixture.time_ms + 2 * DAY_MS, "clean", NULL),
+                     ERROR_INVALID);
+    assert_int_equal(count(TABLE_SCANS), 1);
+    assert_int_equal(count(TABLE_AUDIT), audited);
+    assert_int_equal(count(TABLE_EVENTS), events);
+}
+
+static void test_row__is_only_for_images_that_the_scanner_covers(void **state)
+{
+    const struct digest others[] = {push("prod/web", "elsewhere"),
+                                    push("dev/cache", "cached"),
+                                    fixture_image(&fixture, WEB, "chart", "1"),
+                                    digest_of_text("layer"),
+                                    digest_of_text("unknown"),
+                                    {0}};
+
+    (void)state;
+    assert_int_equal(APPLY(command_cache_put, text_of("dev/cache"), 1000), OK);
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        assert_int_equal(record(&trivy, &others[i], 1, "clean", NULL), ERROR_MANIFEST_UNKNOWN);
+        assert_int_equal(offer(&trivy, &others[i], "list"), ERROR_MANIFEST_UNKNOWN);
+        assert_int_equal(give_up(&others[i], "hangs"), ERROR_MANIFEST_UNKNOWN);
+        assert_int_equal(same(&others[i], 1, "clean"), 0);
+    }
+    assert_int_equal(count(TABLE_SCANS), 0);
+}
+
+static void test_row__ends_with_the_last_manifest(void **state)
+{
+    struct catalog_txn txn;
+    struct digest holds;
+
+    (void)state;
+    (void)push(OTHER, "web");
+    assert_int_equal(fixture_blob(&fixture, "dev/blobs", "web"), OK); /* The same bytes. */
+    scan(&trivy, &web, "list");
+    assert_int_equal(offer(&grype, &web, "offered"), OK);
+    assert_int_equal(fixture_delete_manifest(&fixture, WEB, &web), OK);
+    catalog_read(fixture.catalog, &txn);
+    catalog_holds_mark(&txn, &holds);
+    catalog_read_end(&txn);
+    assert_int_equal(
+        APPLY(command_repository_rename, text_of(OTHER), text_of("dev/new"), 0, &holds), OK);
+    assert_string_equal(row_of(&trivy, &web), "clean 1.0 10, ");
+    assert_int_equal(APPLY(command_repository_delete, text_of("dev/new"), &(struct digest){0}), OK);
+    assert_int_equal(count(TABLE_SCANS), 0);
+    assert_false(outlasts_collection("list"));
+    assert_false(outlasts_collection("offered"));
+}
+
+static void test_row__ends_with_an_eviction(void **state)
+{
+    (void)state;
+    scan(&trivy, &web, "list");
+    assert_int_equal(APPLY(command_cache_put, text_of(WEB), 20), OK);
+    (void)push(WEB, "the next");
+    assert_int_equal(fixture_manifest(&fixture, WEB, &web), ERROR_MANIFEST_UNKNOWN);
+    assert_int_equal(count(TABLE_SCANS), 0);
+}
+
+/* --- package lists ---------------------------------------------------------------------------- */
+
+static void test_list__must_be_handed_in_for_that_image(void **state)
+{
+    struct digest other = push(OTHER, "other");
+
+    (void)state;
+    assert_int_equal(offer(&trivy, &other, "of another image"), OK);
+    assert_int_equal(offer(&grype, &web, "of another scanner"), OK);
+    assert_string_equal(row_of(&grype, &web), "none");
+    assert_int_equal(record(&trivy, &web, 1, "clean", "layer"), ERROR_BLOB_UNKNOWN);
+    assert_int_equal(record(&trivy, &web, 1, "clean", "of another image"), ERROR_BLOB_UNKNOWN);
+    assert_int_equal(record(&trivy, &web, 1, "clean", "of another scanner"), ERROR_BLOB_UNKNOWN);
+    assert_int_equal(record(&grype, &web, 1, "clean", "of another scanner"), OK);
+    assert_string_equal(row_of(&trivy, &web), "none");
+}
+
+static void test_list__stays_while_a_row_names_it(void **state)
+{
+    struct digest other = push(OTHER, "other");
+
+    (void)state;
+    assert_int_equal(offer(&trivy, &web, "left behind"), OK);
+    scan(&trivy, &web, "shared");
+    scan(&trivy, &web, "shared");
+    scan(&trivy, &other, "shared");
+    assert_false(outlasts_collection("left behind"));
+    scan(&trivy, &web, "newer");
+    assert_int_equal(record(&trivy, &other, 20, "bad", "shared"), OK);
+    assert_int_equal(offer(&trivy, &other, "of a failed scan"), OK);
+    assert_int_equal(give_up(&other, "hangs"), OK);
+    assert_false(outlasts_collection("of a failed scan"));
+    assert_int_equal(fixture_blob(&fixture, WEB, "shared"), OK);
+    assert_true(outlasts_collection("shared"));
+    assert_int_equal(record(&trivy, &other, 20, "bad", NULL), OK);
+    assert_false(outlasts_collection("shared"));
+    assert_true(outlasts_collection("newer"));
+}
+
+static void test_list__counts_for_no_quota(void **state)
+{
+    struct usage before, after;
+    struct catalog_txn txn;
+
+    (void)state;
+    catalog_read(fixture.catalog, &txn);
+    catalog_usage_of(&txn, text_of("**"), &before);
+    catalog_read_end(&txn);
+    scan(&trivy, &web, "list");
+    catalog_read(fixture.catalog, &txn);
+    catalog_usage_of(&txn, text_of("**"), &after);
+    catalog_read_end(&txn);
+    assert_int_equal(after.bytes, before.bytes);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_scanner__needs_all_settings_or_none),
+        TEST(test_scanner__only_few_have_a_tool),
+        TEST(test_scanner__keeps_its_results_until_its_tool_changes),
+        TEST(test_row__is_replaced_but_never_by_older_news),
+        TEST(test_row__is_only_for_images_that_the_scanner_covers),
+        TEST(test_row__ends_with_the_last_manifest),
+        TEST(test_row__ends_with_an_eviction),
+        TEST(test_list__must_be_handed_in_for_that_image),
+        TEST(test_list__stays_while_a_row_names_it),
+        TEST(test_list__counts_for_no_quota),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
