@@ -261,6 +261,9 @@ static void note_nothing(const json_t *metadata, struct scan_reduced *result)
     } else if (result->n_packages == 0 && json_object_get(result->details, "nothing") == NULL) {
         json_object_set_new(result->details, "nothing",
                             json_string("the scanner found no packages that it knows"));
+    } else if (result->n_packages > 0 && strcmp(result->tool, "grype") == 0) {
+        /* Its report on a clean image without a system looks like one on nothing. */
+        json_object_del(result->details, "nothing");
     }
 }
 

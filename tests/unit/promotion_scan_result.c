@@ -132,6 +132,17 @@ static void test_scan_result__without_packages_it_is_about_nothing(void **state)
     json_decref(result.details);
 }
 
+static void test_scan_result__packages_without_a_system_are_something(void **state)
+{
+    struct scan_reduced result;
+
+    (void)state;
+    assert_int_equal(
+        reduce(run_of("grype"), "{\"distro\":{\"name\":\"\"},\"matches\":[]}", &result), OK);
+    assert_null(json_object_get(result.details, "nothing"));
+    json_decref(result.details);
+}
+
 static void test_scan_result__other_images_and_reports_are_refused(void **state)
 {
     struct scan_run run = run_of("trivy");
@@ -185,6 +196,7 @@ int main(void)
         cmocka_unit_test(test_scan_result__keeps_all_that_is_read_of_a_report),
         cmocka_unit_test(test_scan_result__the_fingerprint_is_of_the_findings_alone),
         cmocka_unit_test(test_scan_result__without_packages_it_is_about_nothing),
+        cmocka_unit_test(test_scan_result__packages_without_a_system_are_something),
         cmocka_unit_test(test_scan_result__other_images_and_reports_are_refused),
         cmocka_unit_test(test_scan_result__every_changed_byte_of_an_envelope_is_refused),
     };
