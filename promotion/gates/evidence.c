@@ -546,6 +546,13 @@ static void describe_signers(const struct evidence_rule *rule, char *text, size_
     }
 }
 
+void evidence_excuse_missing(struct evidence_case *one)
+{
+    if (one->findings.n_refusals == 0 && one->rule->on_missing != EVIDENCE_MISSING_FAILS) {
+        one->out->result = one->rule->on_missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
+    }
+}
+
 void evidence_lacks(struct evidence_case *one, const char *what, const char *code)
 {
     const struct findings *findings = &one->findings;
@@ -587,7 +594,5 @@ void evidence_lacks(struct evidence_case *one, const char *what, const char *cod
                           : "there is not %s by %s%s",
                       what, signers, refused);
     }
-    if (findings->n_refusals == 0 && rule->on_missing != EVIDENCE_MISSING_FAILS) {
-        one->out->result = rule->on_missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
-    }
+    evidence_excuse_missing(one);
 }

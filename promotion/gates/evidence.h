@@ -110,6 +110,8 @@ void evidence_ignore(struct evidence_case *one, const struct evidence_fact *fact
 /* Set the outcome for too few signers. If there are none at all, onMissing decides the result.
  * what: "a signature"; code: "SIGNATURE_MISSING". */
 void evidence_lacks(struct evidence_case *one, const char *what, const char *code);
+/* After a failure for want of any evidence: let onMissing decide, unless some was refused. */
+void evidence_excuse_missing(struct evidence_case *one);
 /* Fail because of this digest. The text becomes "NAME: TEXT"; next tells users what to do. */
 void evidence_fail(struct evidence_case *one, const char *code, const char *next,
                    const char *format, ...) __attribute__((format(printf, 4, 5)));

@@ -216,7 +216,6 @@ bool registry_scans_wait(struct evidence_case *one, const struct registry_tally 
 bool registry_scans_lack(struct evidence_case *one, const struct registry_tally *tally)
 {
     size_t n = evidence_signers(one) + tally->n_counted + tally->n_awaited;
-    enum evidence_missing missing = one->rule->on_missing;
 
     /* Not bare, so that onMissing has no say: it is for what no scanner looks at. */
     if (tally->nothing[0] != '\0') {
@@ -234,9 +233,7 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
         one->is_bare = true;
         evidence_fail(one, "SCAN_EMPTY", "let onMissing pass charts and other data",
                       "it is no image that runs, so no scanner looks at it");
-        if (one->findings.n_refusals == 0 && missing != EVIDENCE_MISSING_FAILS) {
-            one->out->result = missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
-        }
+        evidence_excuse_missing(one);
     } else {
         return false;
     }

@@ -316,15 +316,11 @@ static void name_unsigned(const struct evidence_case *one, char *text, size_t si
 
 static void fail_empty(struct evidence_case *one, const char *nothing)
 {
-    enum evidence_missing missing = one->rule->on_missing;
-
     one->is_lacking = one->is_bare = true;
     evidence_fail(one, "SCAN_EMPTY",
                   "scan it with a tool that knows what is in it, or let onMissing pass such images",
                   "%s, so its report says nothing", nothing);
-    if (one->findings.n_refusals == 0 && missing != EVIDENCE_MISSING_FAILS) {
-        one->out->result = missing == EVIDENCE_MISSING_PASSES ? GATE_PASS : GATE_WARN;
-    }
+    evidence_excuse_missing(one);
 }
 
 /* Too few people signed reports that count. */
