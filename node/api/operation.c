@@ -436,6 +436,11 @@ void api_continue(struct exchange *exchange, const struct api_operation *operati
     start(run);
 }
 
+struct api_call *api_call_of(struct exchange *exchange)
+{
+    return &((struct run *)exchange_data(exchange))->call;
+}
+
 /* --- for steps -------------------------------------------------------------------------------- */
 
 struct bytes api_query(const struct api_call *call, const char *key)

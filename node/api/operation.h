@@ -148,6 +148,8 @@ void api_run(struct exchange *exchange);
  * data is replaced without being destroyed. */
 void api_continue(struct exchange *exchange, const struct api_operation *operation,
                   json_t *body_taken, const void *state);
+/* The call of an exchange that the driver runs, for the callbacks of a `then`. */
+struct api_call *api_call_of(struct exchange *exchange);
 
 /* --- for steps -------------------------------------------------------------------------------- */
 

@@ -3,6 +3,8 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "node/scans/line.h"
+#include "store/catalog/table.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,12 +17,9 @@
  * so requests go there first (goes_to_leader(), node/http/handler/at_leader.h). Times are the log's
  * (agreed_time_ms()). */
 
+struct scan_desk;
 struct scan_queue;
 struct worker;
-
-#define SCAN_CLAIM_MS  (10u * 60 * 1000) /* The time that a worker has for its jobs. */
-#define SCAN_ABSENT_MS (10u * 60 * 1000) /* A worker that has not asked for longer is absent. */
-#define SCAN_TRIES     3u
 
 /* Call it on the first worker's thread, or before its loop runs. */
 struct scan_queue *scan_queue_open(struct worker *worker);
@@ -58,5 +57,24 @@ struct scan_place {
 /* digest: of a runnable image, not of an index; NULL: only the workers are of interest. */
 struct scan_place scan_queue_place(struct scan_queue *queue, struct bytes scanner,
                                    const struct digest *digest);
+
+/* --- for the routes that hand out and show the work ------------------------------------------- */
+
+/* The queue, locked and brought up to date. Leave it before anything waits. */
+struct scan_visit {
+    struct scan_queue *queue;
+    struct catalog_txn txn;
+    uint64_t now_ms;
+    bool is_leader;
+    bool has_changes; /* Not all changes of the catalog have been looked at yet. */
+};
+
+void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit);
+void scan_queue_leave(struct scan_visit *visit);
+/* The scanner's roster (node/scans/roster.h) during the visit. False: this node does not lead, or
+ * there is no such scanner with a tool. */
+bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out);
+/* scan_queue_place() during a visit. */
+struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest);
 
 #endif

@@ -31,6 +31,7 @@
 #include "node/api/repositories/caches.h"
 #include "node/api/repositories/repositories.h"
 #include "node/api/retention/retention.h"
+#include "node/api/scans/queue.h"
 #include "node/api/scans/scanners.h"
 #include "node/api/service/service.h"
 #include "node/api/virtuals/virtuals.h"
@@ -98,6 +99,8 @@
     routes_read_only, \
     routes_leases, \
     routes_retention, \
+    routes_scan_next, \
+    routes_scan_queue, \
     routes_scanners, \
     routes_tag_expiries, \
     routes_undelete, \

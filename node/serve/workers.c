@@ -38,6 +38,7 @@
 #include "node/registry/settle.h"
 #include "node/remotes/mirrors/mirrors.h"
 #include "node/remotes/remotes.h"
+#include "node/scans/queue.h"
 #include "node/serve/descriptors.h"
 #include "node/serve/private.h"
 #include "node/serve/routes.h"
@@ -130,6 +131,7 @@ static void open_tasks(struct node *node)
     /* The worker's loop does not run yet, so this thread may start it. */
     node->promoter = promoter_start(&node->workers[0]);
     node->upkeep.sender = event_sender_open(&node->workers[0]);
+    node->upkeep.scans = scan_queue_open(&node->workers[0]);
     node->mirrors = mirrors_open(&node->workers[0]);
     node->acme = acme_open(&node->workers[0]);
     issuers_watch_start(node->issuers, &node->workers[0]);
@@ -357,11 +359,18 @@ static void recheck_closed_cb(void *data)
     releaser_close(worker->node->upkeep.releaser, releaser_closed_cb, worker);
 }
 
-static void sender_closed_cb(void *data)
+static void scans_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     recheck_close(worker->node->upkeep.recheck, recheck_closed_cb, worker);
+}
+
+static void sender_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    scan_queue_close(worker->node->upkeep.scans, scans_closed_cb, worker);
 }
 
 static void remotes_closed_cb(void *data)
@@ -398,6 +407,9 @@ void node_workers_close(struct node *node)
     }
     if (node->remotes != NULL) { /* NULL if the start failed earlier. */
         remotes_release(node->remotes);
+    }
+    if (node->upkeep.scans != NULL) {
+        scan_queue_release(node->upkeep.scans);
     }
     access_cache_close(node->access);
     issuers_close(node->issuers);

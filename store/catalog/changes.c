@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "store/catalog/catalog_state.h"
+#include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
 #include <pthread.h>
@@ -28,6 +29,19 @@ uint64_t change_head(struct bytes key)
         return change_key(bytes_slice(key, 0, DIGEST_HEAD));
     }
     return change_key(end < 0 ? key : bytes_slice(key, 0, (size_t)end));
+}
+
+/* The keys of these tables begin with a repository and a digest. */
+static struct digest manifest_of(enum table table, struct bytes key)
+{
+    struct digest digest = {0};
+
+    if (table == TABLE_REPOSITORY_MANIFESTS || table == TABLE_TAGS_BY_DIGEST ||
+        table == TABLE_PINS) {
+        (void)key_take_name(&key);
+        key_take_digest(&key, &digest);
+    }
+    return digest;
 }
 
 void changes_init(struct changes *changes)
@@ -61,8 +75,10 @@ void changes_note(struct changes *changes, enum table table, struct bytes key)
         changes->is_cut = true;
         return;
     }
-    changes->pending[changes->n_pending++] =
-        (struct change){.table = table, .head = change_head(key), .key = change_key(key)};
+    changes->pending[changes->n_pending++] = (struct change){.table = table,
+                                                             .head = change_head(key),
+                                                             .key = change_key(key),
+                                                             .manifest = manifest_of(table, key)};
 }
 
 static void forget(struct changes *changes)

@@ -2,6 +2,7 @@
 #define STORE_CATALOG_CHANGES_H
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/list.h"
 #include "store/catalog/table.h"
 
@@ -20,6 +21,8 @@ struct change {
     uint64_t key;  /* change_key() of it. */
     /* Time of the last command in its entry. All changes up to that time have been visited too. */
     uint64_t time_ms;
+    /* The manifest, if the record is one of a repository, its tag or its pin; else algorithm 0. */
+    struct digest manifest;
 };
 
 /* Hashes of a key and of its first part: the name before the first NUL, or the digest at its start.

@@ -68,6 +68,9 @@ void remote_metrics(struct worker *worker, struct buffer *out);
 /* Metrics of webhooks, for /metrics. Without webhooks, there are no samples. */
 void webhook_metrics(struct worker *worker, struct buffer *out);
 
+/* Metrics of scans, for /metrics. Only the leader has samples, for scanners with a tool. */
+void scan_metrics(struct worker *worker, struct buffer *out);
+
 /* The lines before the samples of a metric. type: "counter" or "gauge". */
 void metric_heading(struct buffer *out, const char *name, const char *type, const char *help);
 

@@ -60,6 +60,7 @@ static void handle_metrics(struct exchange *exchange)
     access_metrics(exchange_worker(exchange), &text);
     remote_metrics(exchange_worker(exchange), &text);
     webhook_metrics(exchange_worker(exchange), &text);
+    scan_metrics(exchange_worker(exchange), &text);
     exchange_answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_view(&text));
     buffer_release(&text);
 }

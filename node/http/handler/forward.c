@@ -240,3 +240,17 @@ void proxy_to_owner(struct exchange *exchange, uint64_t owner)
         away_wait(exchange, owner, proxy_upload);
     }
 }
+
+bool proxy_is_running(const struct exchange *exchange)
+{
+    const struct proxy *proxy = exchange_data(exchange);
+
+    return proxy != NULL && !proxy->is_over;
+}
+
+void proxy_cancel(struct exchange *exchange)
+{
+    if (proxy_is_running(exchange)) {
+        peer_cancel(&((struct proxy *)exchange_data(exchange))->request);
+    }
+}

@@ -24,4 +24,9 @@ void proxy_to_member(struct exchange *exchange, uint64_t member);
 void proxy_to_target(struct exchange *exchange, uint64_t member, const char *target,
                      const char *header, struct bytes value);
 
+/* For an exchange that has no data unless it was forwarded: is the member's answer still to come?
+ * And stop waiting for it, which answers with an error. */
+bool proxy_is_running(const struct exchange *exchange);
+void proxy_cancel(struct exchange *exchange);
+
 #endif

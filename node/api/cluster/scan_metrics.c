@@ -1,0 +1,81 @@
+#include "node/api/cluster/cluster.h"
+
+#include "base/bytes.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/worker.h"
+#include "node/scans/queue.h"
+#include "node/scans/roster.h"
+#include "store/catalog/scans/scanners.h"
+
+#include <inttypes.h>
+
+enum figure { WAITING, OLDEST, FAILED, FINISHED, WORKERS, DATABASE_AGE, DATABASE_MAX_AGE, FIGURES };
+
+#define UNKNOWN UINT64_MAX /* It gets no sample. */
+
+static const struct {
+    const char *name, *type, *help;
+} metrics[FIGURES] = {
+    [WAITING] = {"caisson_scan_waiting_images", "gauge", "Images that wait for a worker."},
+    [OLDEST] = {"caisson_scan_oldest_wait_seconds", "gauge", "The longest of their waits."},
+    [FAILED] = {"caisson_scan_failed_images", "gauge", "Images whose last scan failed."},
+    [FINISHED] = {"caisson_scans_total", "counter", "Scans that ended under this leader."},
+    [WORKERS] = {"caisson_scan_workers", "gauge",
+                 "Workers with a database that have asked within ten minutes."},
+    [DATABASE_AGE] = {"caisson_scan_database_age_seconds", "gauge",
+                      "Age of the workers' newest database."},
+    [DATABASE_MAX_AGE] = {"caisson_scan_database_max_age_seconds", "gauge",
+                          "The age that the scanner's settings allow."},
+};
+
+struct figures {
+    struct bytes scanner; /* Names of accounts need no escapes. */
+    uint64_t values[FIGURES];
+};
+
+static uint64_t age_s(uint64_t then_ms, uint64_t now_ms)
+{
+    return then_ms != 0 && then_ms < now_ms ? (now_ms - then_ms) / 1000 : 0;
+}
+
+static struct figures figures_of(const struct scan_desk *desk)
+{
+    const struct scan_line *line = &desk->roster->line;
+    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+
+    return (struct figures){
+        desk->scanner.name,
+        {[WAITING] = totals.waiting,
+         [OLDEST] = age_s(totals.oldest_ms, desk->now_ms),
+         [FAILED] = totals.failed,
+         [FINISHED] = line->n_finished,
+         [WORKERS] = totals.n_able,
+         [DATABASE_AGE] = line->database_ms != 0 ? age_s(line->database_ms, desk->now_ms) : UNKNOWN,
+         [DATABASE_MAX_AGE] = desk->scanner.database_max_age_ms / 1000}};
+}
+
+void scan_metrics(struct worker *worker, struct buffer *out)
+{
+    struct figures all[SCANNERS_WITH_TOOL_MAX];
+    struct scanner_record scanner;
+    struct scan_visit visit;
+    struct scan_desk desk;
+    size_t n = 0;
+
+    scan_queue_enter(worker->upkeep->scans, &visit);
+    SCANNER_FOR_EACH (scanner, &visit.txn) {
+        if (n < SCANNERS_WITH_TOOL_MAX && scan_visit_desk(&visit, scanner.name, &desk)) {
+            all[n++] = figures_of(&desk);
+        }
+    }
+    for (size_t i = 0; i < FIGURES; i++) {
+        metric_heading(out, metrics[i].name, metrics[i].type, metrics[i].help);
+        for (size_t k = 0; k < n; k++) {
+            if (all[k].values[i] != UNKNOWN) {
+                buffer_print(out, "%s{scanner=\"" BYTES_FMT "\"} %" PRIu64 "\n", metrics[i].name,
+                             BYTES_ARG(all[k].scanner), all[k].values[i]);
+            }
+        }
+    }
+    scan_queue_leave(&visit);
+}

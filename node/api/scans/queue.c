@@ -1,0 +1,353 @@
+/* The queue of scans for people: what it holds, and requests to it. */
+
+#include "node/api/scans/queue.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/list.h"
+#include "base/text/document.h"
+#include "node/access/decision.h"
+#include "node/api/at_leader.h"
+#include "node/api/image_digest.h"
+#include "node/api/operation.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/remote_name.h"
+#include "node/scans/queue.h"
+#include "node/scans/roster.h"
+#include "promotion/view.h"
+#include "store/catalog/access/rights.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+
+#define ROWS_DEFAULT 50u
+#define ROWS_MAX     300u  /* The answer must fit through another node (PROXY_ANSWER_MAX). */
+#define JUDGED_MAX   2000u /* Images of one scanner whose rights one request looks at. */
+#define REQUEST_MAX  256u  /* Platforms times scanners. */
+
+static enum error not_leader(struct api_call *call)
+{
+    return fail(call->why, ERROR_UNAVAILABLE, "the leader has changed");
+}
+
+static json_t *text_or_null(const char *text)
+{
+    return text[0] != '\0' ? view_text(bytes_of_string(text)) : json_null();
+}
+
+static json_t *image_json(const struct scan_desk *desk, const struct scan_image *image)
+{
+    return json_pack("{s:o, s:o, s:o, s:o}", "scanner", view_text(desk->scanner.name), "repository",
+                     view_text(image->repository), "digest", view_digest(image->digest), "platform",
+                     text_or_null(image->platform));
+}
+
+static void add_place(json_t *object, uint64_t position, uint64_t wait_ms)
+{
+    json_object_set_new(object, "state", json_string(position > 0 ? "waiting" : "running"));
+    json_object_set_new(object, "position",
+                        position > 0 ? json_integer((json_int_t)position) : json_null());
+    json_object_set_new(object, "wait_seconds",
+                        wait_ms > 0 ? json_integer((json_int_t)(wait_ms + 999) / 1000)
+                                    : json_null());
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+struct listing {
+    json_t *scanners, *workers, *waiting, *failures;
+    struct access_view access;
+    uint64_t share; /* Rows of each list for one scanner. */
+    /* Of the current scanner. */
+    struct scan_desk desk;
+    uint64_t n_rows, n_judged;
+    bool is_cut;
+};
+
+/* NULL: the caller may not see it, or the list is full. */
+static json_t *add_row(struct listing *listing, json_t *list, const struct scan_entry *entry)
+{
+    struct scan_image image = scan_entry_image(entry);
+    json_t *row;
+
+    if (listing->n_rows == listing->share || listing->n_judged == JUDGED_MAX) {
+        listing->is_cut = true;
+        return NULL;
+    }
+    listing->n_judged++;
+    if (!access_view_may(&listing->access, ACTION_PULL, image.repository)) {
+        return NULL;
+    }
+    listing->n_rows++;
+    row = image_json(&listing->desk, &image);
+    json_array_append_new(list, row);
+    return row;
+}
+
+static json_t *add_waiting(struct listing *listing, const struct scan_entry *entry)
+{
+    json_t *row = add_row(listing, listing->waiting, entry);
+
+    if (row != NULL) {
+        json_object_set_new(row, "reason", json_string(scan_reason_name(entry->reason)));
+        json_object_set_new(row, "since", view_time(entry->since_ms));
+        json_object_set_new(row, "tries", json_integer(entry->n_failed));
+    }
+    return row;
+}
+
+static void list_waiting(struct listing *listing, size_t n_able)
+{
+    const struct scan_line *line = &listing->desk.roster->line;
+    uint64_t position = 0, cost_ms = 0;
+
+    listing->n_rows = listing->n_judged = 0;
+    LIST_FOR_EACH (worker, &line->workers) {
+        LIST_FOR_EACH (item, &container_of(worker, struct scan_worker, link)->claims) {
+            const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+            json_t *row = add_waiting(listing, entry);
+
+            if (row != NULL) {
+                add_place(row, 0, scan_line_cost_ms(line, entry));
+            }
+        }
+    }
+    for (size_t i = 0; i < SCAN_REASON_FAILED; i++) {
+        LIST_FOR_EACH (item, &line->waiting[i]) {
+            const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+            json_t *row = add_waiting(listing, entry);
+
+            position++;
+            cost_ms += scan_line_cost_ms(line, entry);
+            if (row != NULL) {
+                add_place(row, position, scan_line_wait_ms(line, entry, cost_ms, n_able));
+            }
+        }
+    }
+}
+
+static void list_failures(struct listing *listing)
+{
+    const struct scan_desk *desk = &listing->desk;
+
+    listing->n_rows = listing->n_judged = 0;
+    LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_FAILED]) {
+        const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+        json_t *row = add_row(listing, listing->failures, entry);
+        struct scan_record record;
+
+        if (row != NULL &&
+            catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &record) == OK) {
+            json_object_set_new(row, "time", view_time(record.failure.time_ms));
+            json_object_set_new(row, "cause", view_text(record.failure.cause));
+        }
+    }
+}
+
+static void list_workers(struct listing *listing)
+{
+    const struct scan_desk *desk = &listing->desk;
+
+    LIST_FOR_EACH (item, &desk->roster->line.workers) {
+        const struct scan_worker *worker = container_of(item, struct scan_worker, link);
+        const char *state = !scan_worker_is_present(worker, desk->now_ms) ? "absent"
+                            : !list_is_empty(&worker->claims)             ? "scanning"
+                            : worker->database_ms == 0                    ? "no database"
+                                                                          : "idle";
+
+        json_array_append_new(listing->workers,
+                              json_pack("{s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "scanner",
+                                        view_text(desk->scanner.name), "name", worker->name,
+                                        "state", state, "tool_version", worker->tool_version,
+                                        "database_time", view_time(worker->database_ms),
+                                        "database_error", text_or_null(worker->database_error),
+                                        "asked", view_time(worker->asked_ms)));
+    }
+}
+
+static void list_scanner(struct api_call *call, struct listing *listing)
+{
+    const struct scan_desk *desk = &listing->desk;
+    const struct scan_line *line = &desk->roster->line;
+    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+    bool is_old = line->database_ms != 0 &&
+                  line->database_ms + desk->scanner.database_max_age_ms < desk->now_ms;
+
+    listing->is_cut = false;
+    list_waiting(listing, totals.n_able);
+    list_failures(listing);
+    /* Their names are those of machines. */
+    if (bytes_equal(call->actor, desk->scanner.name) ||
+        access_view_may(&listing->access, ACTION_AUDIT, BYTES_NONE)) {
+        list_workers(listing);
+    }
+    json_array_append_new(
+        listing->scanners,
+        json_pack("{s:o, s:s, s:I, s:o, s:o, s:b, s:I, s:I, s:I, s:o, s:b, s:b}", "name",
+                  view_text(desk->scanner.name), "tool", scanner_tool_names[desk->scanner.tool],
+                  "workers", (json_int_t)totals.n_able, "absent_since",
+                  view_time(totals.absent_since_ms), "database_time", view_time(line->database_ms),
+                  "database_is_old", is_old, "waiting", (json_int_t)totals.waiting, "running",
+                  (json_int_t)totals.running, "failed", (json_int_t)totals.failed, "oldest",
+                  view_time(totals.oldest_ms), "counting", !scan_roster_is_settled(desk->roster),
+                  "more", listing->is_cut));
+}
+
+static enum error queue_show(struct api_call *call)
+{
+    struct listing listing = {0};
+    struct scanner_record scanner;
+    struct scan_visit visit;
+    uint64_t n, n_scanners = 0;
+
+    if (api_query_uint(call, "n", ROWS_DEFAULT, ROWS_MAX, &n) != OK) {
+        return ERROR_INVALID;
+    }
+    scan_queue_enter(call->worker->upkeep->scans, &visit);
+    if (!visit.is_leader) {
+        scan_queue_leave(&visit);
+        return not_leader(call);
+    }
+    call->answer = json_pack("{s:o, s:o, s:o, s:o}", "scanners", listing.scanners = json_array(),
+                             "workers", listing.workers = json_array(), "waiting",
+                             listing.waiting = json_array(), "failures",
+                             listing.failures = json_array());
+    exchange_view_access(call->exchange, &visit.txn, &listing.access);
+    SCANNER_FOR_EACH (scanner, &visit.txn) {
+        n_scanners += scanner.tool != SCANNER_NO_TOOL;
+    }
+    listing.share = n_scanners > 0 ? (n + n_scanners - 1) / n_scanners : 0;
+    SCANNER_FOR_EACH (scanner, &visit.txn) {
+        if (scan_visit_desk(&visit, scanner.name, &listing.desk)) {
+            list_scanner(call, &listing);
+        }
+    }
+    scan_queue_leave(&visit);
+    return OK;
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+/* A client repeats its request with the `since` of the first answer, until all is done. So it sees
+ * the end, and a new leader learns of the request. */
+struct request {
+    struct bytes repository;
+    struct digest digest;
+    uint64_t since_ms;
+    struct scan_desk desk;
+    json_t *scans;
+    bool is_refused;
+};
+
+static void request_image(void *data, const struct scan_image *image)
+{
+    struct request *request = data;
+    const struct scan_desk *desk = &request->desk;
+    struct scan_record record;
+    struct scan_place place;
+    json_t *row;
+
+    request->is_refused |= json_array_size(request->scans) == REQUEST_MAX;
+    if (request->is_refused) {
+        return;
+    }
+    row = image_json(desk, image);
+    json_array_append_new(request->scans, row);
+    if (catalog_scan(desk->txn, image->digest, desk->scanner.name, &record) == OK &&
+        scan_tried_ms(&record) > request->since_ms) {
+        json_object_set_new(row, "state", json_string(record.has_failure ? "failed" : "done"));
+        json_object_set_new(row, "cause",
+                            record.has_failure ? view_text(record.failure.cause) : json_null());
+        return;
+    }
+    request->is_refused = !scan_roster_request(desk, image);
+    place = scan_desk_place(desk, image->digest);
+    add_place(row, place.position, place.wait_ms);
+    json_object_set_new(row, "absent_since", view_time(place.absent_since_ms));
+}
+
+static enum error read_request(struct api_call *call, struct request *out)
+{
+    static const char *const allowed[] = {"repository", "digest", "since", NULL};
+    static const char place[] = "the request";
+    struct bytes digest = BYTES_NONE, since = BYTES_NONE;
+    struct manifest_record manifest;
+    enum error error = api_check_members(call, place, allowed);
+
+    error = error != OK
+                ? error
+                : document_text(call->body, place, "repository", &out->repository, call->why);
+    error = error != OK ? error : document_text(call->body, place, "digest", &digest, call->why);
+    error = error != OK ? error : document_text(call->body, place, "since", &since, call->why);
+    if (error != OK) {
+        return error;
+    }
+    if (!repository_name_is_valid(out->repository) || digest_parse(digest, &out->digest) != OK) {
+        return fail(call->why, ERROR_INVALID, "a scan needs repository and digest, of an image");
+    }
+    out->since_ms = catalog_log_time(call->txn);
+    if (since.size > 0 && clock_parse(since, &out->since_ms) != OK) {
+        return fail(call->why, ERROR_INVALID, "since must be that of an earlier answer");
+    }
+    out->repository = exchange_repository(call->exchange, out->repository);
+    error = exchange_check_action(call->exchange, ACTION_PULL, out->repository, call->why);
+    error = error != OK ? error
+                        : image_digest_check(call->exchange, call->txn, out->repository,
+                                             &out->digest, call->why);
+    return error != OK ? error
+                       : catalog_manifest(call->txn, out->repository, &out->digest, &manifest);
+}
+
+static enum error request_post(struct api_call *call)
+{
+    struct request request = {.repository = BYTES_NONE};
+    struct scanner_record scanner;
+    struct scan_visit visit;
+    bool is_covered = false;
+    enum error error = read_request(call, &request);
+
+    if (error != OK) {
+        return error;
+    }
+    call->answer = json_pack("{s:o, s:o}", "since", view_time(request.since_ms), "scans",
+                             request.scans = json_array());
+    scan_queue_enter(call->worker->upkeep->scans, &visit);
+    SCANNER_FOR_EACH (scanner, &visit.txn) {
+        if (scanner_covers(&visit.txn, &scanner, request.repository) &&
+            scan_visit_desk(&visit, scanner.name, &request.desk)) {
+            is_covered = true;
+            scan_images_each(&visit.txn, request.repository, &request.digest, request_image,
+                             &request);
+        }
+    }
+    scan_queue_leave(&visit);
+    if (!visit.is_leader) {
+        return not_leader(call);
+    }
+    if (!is_covered) {
+        return fail(call->why, ERROR_NOT_FOUND,
+                    "no scanner looks at " BYTES_FMT ": see `caisson scanner list`",
+                    BYTES_ARG(request.repository));
+    }
+    if (request.is_refused) {
+        return fail(call->why, ERROR_DENIED,
+                    "that is too many scans at once: ask for fewer platforms, or later");
+    }
+    return json_array_size(request.scans) > 0
+               ? OK
+               : fail(call->why, ERROR_INVALID,
+                      "there is nothing to scan: it is no image that runs, and no index of one "
+                      "that is here");
+}
+
+const struct route routes_scan_queue[] = {
+    LEADER_ROUTE(HTTP_GET_, "/api/v1/scans", ACCESS_LOGIN, .view = queue_show),
+    LEADER_ROUTE(HTTP_POST_, "/api/v1/scans/request", ACCESS_LOGIN, .body = API_BODY_JSON,
+                 .view = request_post),
+    {0},
+};

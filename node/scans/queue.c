@@ -1,0 +1,433 @@
+#include "node/scans/queue.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/list.h"
+#include "base/memory.h"
+#include "node/core/control/control.h"
+#include "node/core/log_time.h"
+#include "node/core/periodic.h"
+#include "node/core/worker.h"
+#include "node/scans/roster.h"
+#include "promotion/scan_wanted.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/changes.h"
+#include "store/catalog/command.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+
+#include <stdlib.h>
+#include <uv.h>
+
+/* Whoever enters the queue first does a bounded piece of its upkeep, and so does a timer:
+ *
+ *   leader? --> read the list of changes --> match the rosters to the scanners --> review changed
+ *   manifests --> ask what promotions wait for --> end expired claims --> go on with surveys */
+
+#define IDLE_MS     1000u /* Between ticks without a roster. */
+#define TICK_MS     250u
+#define BUSY_MS     2u   /* Leaves the loop and the lock to others. */
+#define TURN_WORK   256u /* In manifests: for the reviews, and for each survey. */
+#define CHANGED_MAX 4096u
+/* Results grow too old without any change. */
+#define WANTED_EVERY_MS 5000u
+/* Asking the promotions takes at most one part in so many of the time, if it is slow. */
+#define WANTED_REST    10u
+#define WANTED_SLOW_MS 20u
+
+struct scan_queue {
+    struct worker *worker;
+    /* Of the first worker's thread. */
+    struct periodic job;
+    struct control_propose failure;
+    /* Under the lock. */
+    uv_mutex_t lock;
+    uint64_t term; /* In which this node leads and has scanners; 0: it does not. */
+    struct list rosters;
+    uint64_t cursor;        /* In the catalog's changes. */
+    struct digest *changed; /* A ring of manifests to review; NULL without a term. */
+    size_t first_changed, n_changed;
+    bool has_missed, has_new_settings, has_new_wishes;
+    uint64_t wanted_ms, wanted_rest_ms; /* When promotions were last asked; on the steady clock. */
+};
+
+static struct scan_roster *roster_of(struct list *link)
+{
+    return container_of(link, struct scan_roster, link);
+}
+
+static struct scan_roster *find_roster(struct scan_queue *queue, struct bytes scanner)
+{
+    LIST_FOR_EACH (item, &queue->rosters) {
+        if (bytes_equal_string(scanner, roster_of(item)->name)) {
+            return roster_of(item);
+        }
+    }
+    return NULL;
+}
+
+static bool desk_of(struct scan_visit *visit, struct scan_roster *roster, struct scan_desk *out)
+{
+    *out = (struct scan_desk){.roster = roster, .txn = &visit->txn, .now_ms = visit->now_ms};
+    return catalog_scanner(&visit->txn, bytes_of_string(roster->name), &out->scanner) == OK &&
+           out->scanner.tool == roster->tool;
+}
+
+bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out)
+{
+    struct scan_roster *roster = find_roster(visit->queue, scanner);
+
+    return roster != NULL && desk_of(visit, roster, out);
+}
+
+/* --- following the catalog -------------------------------------------------------------------- */
+
+/* What an earlier term knew is forgotten: another leader may have gone on from there. */
+static void set_term(struct scan_queue *queue, uint64_t term)
+{
+    if (term == queue->term) {
+        return;
+    }
+    LIST_FOR_EACH (item, &queue->rosters) {
+        scan_roster_close(roster_of(item));
+    }
+    free(queue->changed);
+    queue->changed = term != 0 ? memory_alloc(CHANGED_MAX * sizeof *queue->changed) : NULL;
+    queue->n_changed = 0;
+    queue->cursor = 0;
+    queue->term = term;
+}
+
+static struct digest *changed_at(const struct scan_queue *queue, size_t i)
+{
+    return &queue->changed[(queue->first_changed + i) % CHANGED_MAX];
+}
+
+static void note_change(void *data, const struct change *change)
+{
+    struct scan_queue *queue = data;
+    enum table table = change->table;
+    size_t n = queue->n_changed;
+
+    queue->has_new_settings |= table == TABLE_SCANNERS || table == TABLE_RULES ||
+                               table == TABLE_CACHES || table == TABLE_REMOTES;
+    queue->has_new_wishes |= table == TABLE_PROMOTIONS || table == TABLE_PIPELINES ||
+                             table == TABLE_SCANS;
+    if (change->manifest.algorithm == 0 ||
+        (n > 0 && digest_equal(changed_at(queue, n - 1), &change->manifest))) {
+        return;
+    }
+    if (n == CHANGED_MAX) {
+        queue->has_missed = true;
+    } else {
+        *changed_at(queue, queue->n_changed++) = change->manifest;
+    }
+}
+
+static void match_rosters(struct scan_visit *visit)
+{
+    struct scan_queue *queue = visit->queue;
+    struct scanner_record scanner;
+    struct scan_desk desk;
+
+    LIST_FOR_EACH (item, &queue->rosters) {
+        if (desk_of(visit, roster_of(item), &desk)) {
+            scan_roster_want_survey(desk.roster);
+        } else {
+            scan_roster_close(roster_of(item));
+        }
+    }
+    SCANNER_FOR_EACH (scanner, &visit->txn) {
+        if (scanner.tool != SCANNER_NO_TOOL && find_roster(queue, scanner.name) == NULL) {
+            list_append(&queue->rosters, &scan_roster_open(&scanner, visit->now_ms)->link);
+        }
+    }
+}
+
+static void review_changed(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
+{
+    for (size_t work = 0; queue->n_changed > 0 && work < TURN_WORK; queue->n_changed--) {
+        for (size_t i = 0; i < n; i++) {
+            work += scan_roster_review(&desks[i], changed_at(queue, 0));
+        }
+        queue->first_changed++;
+    }
+}
+
+static void want_cb(void *visit, const struct scan_wanted *wanted)
+{
+    struct scan_desk desk;
+
+    if (scan_visit_desk(visit, wanted->scanner, &desk)) {
+        scan_roster_want(&desk, wanted);
+    }
+}
+
+static void ask_promotions(struct scan_visit *visit, const struct scan_desk *desks, size_t n)
+{
+    struct scan_queue *queue = visit->queue;
+    uint64_t began_ms = clock_monotonic_ms(), passed_ms = began_ms - queue->wanted_ms, took_ms;
+
+    if (passed_ms < queue->wanted_rest_ms ||
+        (!queue->has_new_wishes && passed_ms < WANTED_EVERY_MS)) {
+        return;
+    }
+    queue->has_new_wishes = false;
+    for (size_t i = 0; i < n; i++) {
+        scan_line_doubt(&desks[i].roster->line, SCAN_REASON_PROMOTION);
+    }
+    if (n > 0) {
+        scan_wanted_each(&visit->txn, visit->now_ms, want_cb, visit);
+    }
+    for (size_t i = 0; i < n; i++) {
+        scan_roster_end_unwanted(&desks[i]);
+    }
+    took_ms = clock_monotonic_ms() - began_ms;
+    queue->wanted_ms = began_ms;
+    queue->wanted_rest_ms = took_ms < WANTED_SLOW_MS ? 0 : took_ms * WANTED_REST;
+}
+
+static void catch_up(struct scan_visit *visit)
+{
+    struct scan_queue *queue = visit->queue;
+    struct scan_desk desks[SCANNERS_WITH_TOOL_MAX];
+    size_t n = 0;
+
+    if (queue->has_missed || queue->has_new_settings) {
+        match_rosters(visit);
+        queue->has_missed = queue->has_new_settings = false;
+        queue->has_new_wishes = true;
+    }
+    LIST_FOR_EACH (item, &queue->rosters) {
+        if (n < SCANNERS_WITH_TOOL_MAX && desk_of(visit, roster_of(item), &desks[n])) {
+            struct scan_roster *roster = desks[n++].roster;
+
+            /* What promotions can get depends on the database. */
+            queue->has_new_wishes |= roster->wanted_database_ms != roster->line.database_ms;
+            roster->wanted_database_ms = roster->line.database_ms;
+        }
+    }
+    review_changed(queue, desks, n);
+    ask_promotions(visit, desks, n);
+    for (size_t i = 0; i < n; i++) {
+        scan_line_expire(&desks[i].roster->line, visit->now_ms);
+        scan_roster_survey(&desks[i], TURN_WORK);
+    }
+    visit->has_changes = queue->n_changed > 0 || queue->has_new_wishes;
+}
+
+/* A visit without upkeep. */
+static void look_in(struct scan_queue *queue, struct scan_visit *visit)
+{
+    uv_mutex_lock(&queue->lock);
+    *visit = (struct scan_visit){.queue = queue, .now_ms = agreed_time_ms(queue->worker)};
+    catalog_read(queue->worker->catalog, &visit->txn);
+}
+
+void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit)
+{
+    struct catalog *catalog = queue->worker->catalog;
+    struct consensus_status status;
+    bool has_scanners;
+
+    control_status(queue->worker->control, &status);
+    look_in(queue, visit);
+    visit->is_leader = status.role == ROLE_LEADER;
+    has_scanners = table_count(&visit->txn, TABLE_SCANNERS) > 0;
+    set_term(queue, visit->is_leader && has_scanners ? status.progress.term : 0);
+    if (queue->term == 0) {
+        return;
+    }
+    if (!catalog_changes(catalog, &queue->cursor, note_change, queue)) {
+        queue->has_missed = true;
+    }
+    /* Only a view that begins after the list of changes has them all. */
+    catalog_read_end(&visit->txn);
+    catalog_read(catalog, &visit->txn);
+    catch_up(visit);
+}
+
+void scan_queue_leave(struct scan_visit *visit)
+{
+    catalog_read_end(&visit->txn);
+    uv_mutex_unlock(&visit->queue->lock);
+}
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+/* The image's entry if a worker has it, or NULL. */
+static struct scan_entry *find_claim(struct scan_roster *roster, const struct digest *digest)
+{
+    struct scan_entry *entry = roster != NULL ? scan_line_find(&roster->line, digest) : NULL;
+
+    return entry != NULL && entry->worker != NULL ? entry : NULL;
+}
+
+bool scan_queue_is_claimed(struct scan_queue *queue, struct bytes scanner,
+                           const struct digest *digest)
+{
+    bool is_claimed;
+
+    uv_mutex_lock(&queue->lock);
+    is_claimed = find_claim(find_roster(queue, scanner), digest) != NULL;
+    uv_mutex_unlock(&queue->lock);
+    return is_claimed;
+}
+
+void scan_queue_done(struct scan_queue *queue, struct bytes scanner, const struct digest *digest)
+{
+    struct scan_visit visit;
+    struct scan_desk desk;
+
+    look_in(queue, &visit);
+    if (scan_visit_desk(&visit, scanner, &desk)) {
+        scan_roster_done(&desk, digest);
+    }
+    scan_queue_leave(&visit);
+}
+
+unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
+                         const struct digest *digest)
+{
+    struct scan_roster *roster;
+    struct scan_entry *entry;
+    unsigned n_failed = 0;
+
+    uv_mutex_lock(&queue->lock);
+    roster = find_roster(queue, scanner);
+    entry = find_claim(roster, digest);
+    if (entry != NULL) {
+        n_failed = scan_line_fail(&roster->line, entry);
+    }
+    uv_mutex_unlock(&queue->lock);
+    return n_failed;
+}
+
+/* --- how long it takes ------------------------------------------------------------------------ */
+
+struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest)
+{
+    const struct scan_line *line = &desk->roster->line;
+    const struct scan_entry *entry = digest != NULL ? scan_line_find(line, digest) : NULL;
+    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+    struct scan_place place = {
+        .is_known = true, .asked_ms = line->asked_ms, .absent_since_ms = totals.absent_since_ms};
+    uint64_t cost_ms;
+
+    if (entry == NULL || entry->is_lost || entry->reason == SCAN_REASON_FAILED) {
+        return place;
+    }
+    if (entry->worker != NULL) {
+        place.is_running = true;
+        place.wait_ms = scan_line_cost_ms(line, entry);
+    } else {
+        place.position = scan_line_position(line, entry, &cost_ms);
+        place.wait_ms = scan_line_wait_ms(line, entry, cost_ms, totals.n_able);
+    }
+    return place;
+}
+
+struct scan_place scan_queue_place(struct scan_queue *queue, struct bytes scanner,
+                                   const struct digest *digest)
+{
+    struct scan_place place = {0};
+    struct scan_visit visit;
+    struct scan_desk desk;
+
+    scan_queue_enter(queue, &visit);
+    if (scan_visit_desk(&visit, scanner, &desk)) {
+        place = scan_desk_place(&desk, digest);
+    }
+    scan_queue_leave(&visit);
+    return place;
+}
+
+/* --- the timer -------------------------------------------------------------------------------- */
+
+static void failure_recorded_cb(struct control_propose *request, enum error error,
+                                const struct command_result *result)
+{
+    struct scan_queue *queue = container_of(request, struct scan_queue, failure);
+
+    (void)error;
+    (void)result;
+    (void)periodic_end(&queue->job);
+}
+
+/* An image that kills its workers would otherwise be handed out for ever. It stays among the lost
+ * until the catalog has the failure, or a late result. */
+static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
+{
+    const struct scan_line *line = &desk->roster->line;
+    const struct scan_entry *entry = container_of(line->lost.next, struct scan_entry, link);
+    struct scan_failure failure = {
+        .cause = BYTES_LITERAL("its worker did not answer in time: it died, or lost the cluster"),
+        .database_ms = line->database_ms};
+    struct digest digest = entry->digest;
+    struct scan_record row;
+    struct command_id id;
+
+    if (!scan_is_possible(desk->txn, &desk->scanner, &digest) ||
+        (catalog_scan(desk->txn, &digest, desk->scanner.name, &row) == OK &&
+         scan_tried_ms(&row) > entry->since_ms)) {
+        scan_roster_done(desk, &digest);
+        return;
+    }
+    command_id_make(&id);
+    buffer_init(&queue->failure.bytes, COMMAND_SIZE_MAX);
+    command_scan_failure(&queue->failure.bytes, &id, desk->scanner.name, &desk->scanner, &digest,
+                         &failure);
+    periodic_begin(&queue->job);
+    control_propose(queue->worker, &queue->failure, failure_recorded_cb);
+}
+
+static void tick(struct periodic *job)
+{
+    struct scan_queue *queue = container_of(job, struct scan_queue, job);
+    struct scan_visit visit;
+    struct scan_desk desk;
+    bool is_busy;
+
+    scan_queue_enter(queue, &visit);
+    is_busy = queue->n_changed > 0;
+    LIST_FOR_EACH (item, &queue->rosters) {
+        struct scan_roster *roster = roster_of(item);
+
+        is_busy |= roster->survey.is_running;
+        if (!list_is_empty(&roster->line.lost) && !periodic_is_busy(job) &&
+            desk_of(&visit, roster, &desk)) {
+            record_lost(queue, &desk);
+        }
+    }
+    periodic_after(job, is_busy ? BUSY_MS : list_is_empty(&queue->rosters) ? IDLE_MS : TICK_MS);
+    scan_queue_leave(&visit);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+struct scan_queue *scan_queue_open(struct worker *worker)
+{
+    struct scan_queue *queue = memory_zero(sizeof *queue);
+
+    queue->worker = worker;
+    CHECK(uv_mutex_init(&queue->lock) == 0);
+    list_init(&queue->rosters);
+    periodic_init(&queue->job, &worker->loop, tick, NULL);
+    periodic_after(&queue->job, IDLE_MS);
+    return queue;
+}
+
+void scan_queue_close(struct scan_queue *queue, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&queue->job, closed_cb, data);
+}
+
+void scan_queue_release(struct scan_queue *queue)
+{
+    set_term(queue, 0);
+    uv_mutex_destroy(&queue->lock);
+    free(queue);
+}

@@ -1,0 +1,409 @@
+#include "node/scans/roster.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/list.h"
+#include "base/memory.h"
+#include "promotion/scan_wanted.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/scans/scans.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SURVEY_EVERY_MS ((uint64_t)3600 * 1000)
+/* After a long survey, the next waits for this many times its duration. */
+#define SURVEY_REST    4u
+#define SURVEY_LONG_MS 2000u
+#define USERS_MAX      256u /* Repositories of one digest in a review; a survey finds the others. */
+#define STALE_MAX      256u /* Entries that one call may find out of date. */
+
+struct scan_roster *scan_roster_open(const struct scanner_record *scanner, uint64_t now_ms)
+{
+    struct scan_roster *roster = memory_zero(sizeof *roster);
+
+    list_init(&roster->link);
+    roster->name = bytes_to_string(scanner->name);
+    roster->tool = scanner->tool;
+    roster->opened_ms = now_ms;
+    roster->survey.is_wanted = true;
+    scan_line_init(&roster->line);
+    return roster;
+}
+
+void scan_roster_close(struct scan_roster *roster)
+{
+    list_remove(&roster->link);
+    scan_line_release(&roster->line);
+    free(roster->name);
+    free(roster);
+}
+
+static struct scan_context context_of(const struct scan_desk *desk)
+{
+    return (struct scan_context){desk->txn, desk->now_ms, desk->scanner.name,
+                                 desk->roster->line.database_ms};
+}
+
+static struct scan_entry *entry_of(struct list *link)
+{
+    return container_of(link, struct scan_entry, link);
+}
+
+/* --- single manifests ------------------------------------------------------------------------- */
+
+static void offer(const struct scan_desk *desk, const struct scan_need *need)
+{
+    struct scan_roster *roster = desk->roster;
+
+    if (!scan_line_offer(&roster->line, need, desk->now_ms)) {
+        roster->left_out[need->reason]++;
+    }
+}
+
+static void offer_cb(void *desk, const struct scan_need *need)
+{
+    offer(desk, need);
+}
+
+static bool is_needed(const struct scan_desk *desk, const struct scan_entry *entry)
+{
+    struct scan_context context = context_of(desk);
+    struct scan_image image = scan_entry_image(entry);
+    struct manifest_record manifest;
+    struct scan_need need;
+
+    return catalog_manifest(desk->txn, image.repository, image.digest, &manifest) == OK &&
+           scanner_covers(desk->txn, &desk->scanner, image.repository) &&
+           scan_need_for(&context, &image, entry->reason, &need);
+}
+
+size_t scan_roster_review(const struct scan_desk *desk, const struct digest *digest)
+{
+    struct scan_entry *entry = scan_line_find(&desk->roster->line, digest);
+    struct scan_context context = context_of(desk);
+    struct scan_desk copy = *desk;
+    struct bytes repository;
+    size_t work = 1, n_users = 0;
+
+    if (entry != NULL && entry->worker == NULL && !is_needed(desk, entry)) {
+        scan_line_drop(&desk->roster->line, entry);
+    }
+    CONTENT_USER_FOR_EACH (repository, desk->txn, digest) {
+        if (++n_users > USERS_MAX) {
+            scan_roster_want_survey(desk->roster);
+            break;
+        }
+        if (scanner_covers(desk->txn, &desk->scanner, repository)) {
+            work += scan_needs_each(&context, repository,
+                                    scan_reason_of_tags(desk->txn, repository), digest, offer_cb,
+                                    &copy);
+        }
+    }
+    return work;
+}
+
+/* The image may still need a scan for another reason, or in another repository. */
+static void reconsider(const struct scan_desk *desk, struct scan_entry *entry)
+{
+    struct digest digest = entry->digest;
+
+    scan_line_drop(&desk->roster->line, entry);
+    scan_roster_review(desk, &digest);
+}
+
+/* --- the survey ------------------------------------------------------------------------------- */
+
+void scan_roster_want_survey(struct scan_roster *roster)
+{
+    roster->survey.is_wanted = true;
+}
+
+static bool is_survey_wanted(const struct scan_roster *roster)
+{
+    bool runs_short = false;
+
+    for (size_t i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
+        runs_short |= roster->left_out[i] > 0 && roster->line.n_waiting[i] < SCAN_LINE_MAX / 2;
+    }
+    return runs_short || roster->survey.is_wanted ||
+           roster->survey.database_ms != roster->line.database_ms;
+}
+
+bool scan_roster_is_settled(const struct scan_roster *roster)
+{
+    return !roster->survey.is_running && !is_survey_wanted(roster);
+}
+
+static bool is_survey_due(const struct scan_roster *roster, uint64_t now_ms)
+{
+    const struct scan_survey *last = &roster->survey;
+    uint64_t took_ms = last->ended_ms > last->began_ms ? last->ended_ms - last->began_ms : 0;
+
+    if (now_ms >= last->ended_ms + SURVEY_EVERY_MS) {
+        return true;
+    }
+    return is_survey_wanted(roster) &&
+           (took_ms < SURVEY_LONG_MS || now_ms >= last->ended_ms + SURVEY_REST * took_ms);
+}
+
+static void survey_begin(struct scan_roster *roster, uint64_t now_ms)
+{
+    struct table_key start = roster->survey.next_start;
+
+    roster->survey = (struct scan_survey){.is_running = true,
+                                          .start = start,
+                                          .at = start,
+                                          .next_start_reason = SCAN_REASON_N,
+                                          .began_ms = now_ms,
+                                          .database_ms = roster->line.database_ms};
+    for (enum scan_reason i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
+        scan_line_doubt(&roster->line, i);
+    }
+}
+
+static void survey_end(struct scan_roster *roster, uint64_t now_ms)
+{
+    for (size_t i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
+        LIST_FOR_EACH (item, &roster->line.waiting[i]) {
+            if (!entry_of(item)->is_offered) {
+                scan_line_drop(&roster->line, entry_of(item));
+            }
+        }
+    }
+    memcpy(roster->left_out, roster->survey.left_out, sizeof roster->left_out);
+    roster->survey.is_running = false;
+    roster->survey.ended_ms = now_ms;
+}
+
+static void survey_offer_cb(void *data, const struct scan_need *need)
+{
+    const struct scan_desk *desk = data;
+    struct scan_survey *survey = &desk->roster->survey;
+
+    if (scan_line_offer(&desk->roster->line, need, desk->now_ms)) {
+        return;
+    }
+    survey->left_out[need->reason]++;
+    if (need->reason < survey->next_start_reason) {
+        survey->next_start_reason = need->reason;
+        survey->next_start = survey->at;
+    }
+}
+
+/* Go to the next manifest. False: the round is complete. */
+static bool survey_advance(struct scan_survey *survey, struct catalog_txn *txn)
+{
+    struct table_key next;
+
+    while (!table_first_key(
+        table_cursor_page(txn, TABLE_REPOSITORY_MANIFESTS, BYTES_NONE, table_key_view(&survey->at)),
+        &next)) {
+        if (survey->has_wrapped) {
+            return false;
+        }
+        survey->has_wrapped = true;
+        table_key_init(&survey->at);
+    }
+    survey->at = next;
+    return !survey->has_wrapped ||
+           bytes_compare(table_key_view(&next), table_key_view(&survey->start)) <= 0;
+}
+
+void scan_roster_survey(const struct scan_desk *desk, size_t work)
+{
+    struct scan_survey *survey = &desk->roster->survey;
+    struct scan_context context = context_of(desk);
+    struct scan_desk copy = *desk;
+    struct table_key judged = {0}; /* The repository that the next two are about. */
+    enum scan_reason of_tags = SCAN_REASON_OLD;
+    bool is_covered = false;
+
+    if (!survey->is_running && is_survey_due(desk->roster, desk->now_ms)) {
+        survey_begin(desk->roster, desk->now_ms);
+    }
+    for (size_t done = 0; survey->is_running && done < work; done++) {
+        struct bytes key, repository;
+        struct digest digest;
+
+        if (!survey_advance(survey, desk->txn)) {
+            survey_end(desk->roster, desk->now_ms);
+            return;
+        }
+        key = table_key_view(&survey->at);
+        repository = key_take_name(&key);
+        key_take_digest(&key, &digest);
+        if (!bytes_equal(repository, table_key_view(&judged))) {
+            judged = key_of_name(repository);
+            is_covered = scanner_covers(desk->txn, &desk->scanner, repository);
+            of_tags = scan_reason_of_tags(desk->txn, repository);
+        }
+        if (is_covered) {
+            done += scan_needs_each(&context, repository, of_tags, &digest, survey_offer_cb, &copy);
+        }
+    }
+}
+
+/* --- promotions and requests ------------------------------------------------------------------ */
+
+void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wanted)
+{
+    struct scan_image image = {wanted->repository, wanted->digest, wanted->platform};
+    struct scan_context context = context_of(desk);
+    struct scan_record row;
+    struct scan_need need;
+
+    /* Neither of these would end the wait, so the image would be scanned over and over. */
+    if ((context.database_ms != 0 && context.database_ms < wanted->database_from_ms) ||
+        (catalog_scan(desk->txn, image.digest, context.scanner, &row) == OK && row.has_failure &&
+         row.failure.time_ms >= wanted->since_ms)) {
+        return;
+    }
+    if (scan_need_for(&context, &image, SCAN_REASON_PROMOTION, &need)) {
+        if (need.database_from_ms < wanted->database_from_ms) {
+            need.database_from_ms = wanted->database_from_ms;
+        }
+        /* Without room, it comes with a later renewal. */
+        (void)scan_line_offer(&desk->roster->line, &need, desk->now_ms);
+    }
+}
+
+void scan_roster_end_unwanted(const struct scan_desk *desk)
+{
+    /* A review changes no other entry of this list. */
+    LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_PROMOTION]) {
+        if (!entry_of(item)->is_offered) {
+            reconsider(desk, entry_of(item));
+        }
+    }
+}
+
+bool scan_roster_request(const struct scan_desk *desk, const struct scan_image *image)
+{
+    struct scan_context context = context_of(desk);
+    struct scan_need need;
+
+    return scan_need_for(&context, image, SCAN_REASON_REQUEST, &need) &&
+           scan_line_offer(&desk->roster->line, &need, desk->now_ms);
+}
+
+/* --- work ------------------------------------------------------------------------------------- */
+
+/* A tool can only match a list that the same version made. The last try reads the layers, in case
+ * the list is the trouble. */
+static struct scan_job job_of(const struct scan_desk *desk, const struct scan_worker *worker,
+                              const struct scan_entry *entry)
+{
+    struct scan_job job = {.image = scan_entry_image(entry)};
+    struct scan_record row;
+
+    if (catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &row) == OK && row.has_result) {
+        job.fingerprint = row.result.fingerprint;
+        if (bytes_equal_string(row.result.tool_version, worker->tool_version) &&
+            entry->n_failed < SCAN_TRIES - 1) {
+            job.package_list = row.result.package_list;
+        }
+    }
+    return job;
+}
+
+/* What has failed before goes alone, so that it delays no other image. */
+static bool fits_batch(const struct scan_job *job, const struct scan_entry *entry)
+{
+    return job->package_list.algorithm != 0 && entry->n_failed == 0;
+}
+
+static size_t fill_batch(const struct scan_desk *desk, struct scan_worker *worker,
+                         enum scan_reason reason, struct scan_job jobs[SCAN_BATCH_MAX])
+{
+    struct scan_line *line = &desk->roster->line;
+    size_t n = 1, n_seen = 0;
+
+    LIST_FOR_EACH (item, &line->waiting[reason]) {
+        struct scan_entry *entry = entry_of(item);
+
+        if (n == SCAN_BATCH_MAX || ++n_seen > STALE_MAX) {
+            break;
+        }
+        jobs[n] = job_of(desk, worker, entry);
+        if (fits_batch(&jobs[n], entry) && entry->database_from_ms <= worker->database_ms &&
+            is_needed(desk, entry)) {
+            scan_line_claim(line, worker, entry, desk->now_ms);
+            n++;
+        }
+    }
+    return n;
+}
+
+size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker,
+                        struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more)
+{
+    struct scan_line *line = &desk->roster->line;
+
+    *has_more = false;
+    for (size_t i = 0; i < STALE_MAX; i++) {
+        struct scan_entry *entry = scan_line_first(line, worker);
+
+        if (entry == NULL) {
+            return 0;
+        }
+        if (is_needed(desk, entry)) {
+            jobs[0] = job_of(desk, worker, entry);
+            scan_line_claim(line, worker, entry, desk->now_ms);
+            return fits_batch(&jobs[0], entry) ? fill_batch(desk, worker, entry->reason, jobs) : 1;
+        }
+        reconsider(desk, entry);
+    }
+    *has_more = true;
+    return 0;
+}
+
+void scan_roster_done(const struct scan_desk *desk, const struct digest *digest)
+{
+    struct scan_line *line = &desk->roster->line;
+    struct scan_entry *entry = scan_line_find(line, digest);
+
+    if (entry != NULL) {
+        /* A newer database has come meanwhile. Only a survey sees the use of the image's index. */
+        if (entry->worker != NULL && entry->worker->database_ms < line->database_ms) {
+            scan_roster_want_survey(desk->roster);
+        }
+        scan_line_finish(line, entry, desk->now_ms);
+    }
+    scan_roster_review(desk, digest);
+}
+
+/* --- figures ---------------------------------------------------------------------------------- */
+
+struct scan_totals scan_roster_totals(const struct scan_roster *roster, uint64_t now_ms)
+{
+    const struct scan_line *line = &roster->line;
+    struct scan_totals totals = {.failed = line->n_waiting[SCAN_REASON_FAILED] +
+                                           roster->left_out[SCAN_REASON_FAILED],
+                                 .n_able = scan_line_count_able(line, now_ms)};
+
+    for (size_t i = 0; i < SCAN_REASON_FAILED; i++) {
+        totals.waiting += line->n_waiting[i] + roster->left_out[i];
+        if (line->n_waiting[i] > 0) {
+            uint64_t since_ms = entry_of(line->waiting[i].next)->since_ms;
+
+            if (totals.oldest_ms == 0 || since_ms < totals.oldest_ms) {
+                totals.oldest_ms = since_ms;
+            }
+        }
+    }
+    LIST_FOR_EACH (item, &line->workers) {
+        LIST_FOR_EACH (claim, &container_of(item, struct scan_worker, link)->claims) {
+            totals.running++;
+        }
+    }
+    if (line->asked_ms == 0) {
+        totals.absent_since_ms = roster->opened_ms;
+    } else if (line->asked_ms + SCAN_ABSENT_MS <= now_ms) {
+        totals.absent_since_ms = line->asked_ms;
+    }
+    return totals;
+}

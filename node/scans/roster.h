@@ -1,0 +1,108 @@
+#ifndef NODE_SCANS_ROSTER_H
+#define NODE_SCANS_ROSTER_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/list.h"
+#include "node/scans/line.h"
+#include "node/scans/need.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/table.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Keeps a scanner's line (line.h) in step with the catalog, and takes jobs from it.
+ *
+ * Single manifests are reviewed when they change. A survey walks all of them, in small steps: at
+ * the start, with a new database or setting, when the line runs short of what it had no room for,
+ * and once an hour, for pulls. The line may be out of date in between, so each image is checked
+ * again before a worker gets it. */
+
+struct scan_wanted;
+
+#define SCAN_BATCH_MAX 50u /* Package lists for one worker at a time. */
+
+struct scan_survey {
+    bool is_wanted, is_running, has_wrapped;
+    /* Keys of TABLE_REPOSITORY_MANIFESTS. It goes round from `start`, where the last one ran out of
+     * room, or the end of a large catalog would never have its turn. */
+    struct table_key start, at, next_start;
+    enum scan_reason next_start_reason;
+    uint64_t began_ms, ended_ms;
+    uint64_t database_ms;           /* With which it began. */
+    size_t left_out[SCAN_REASON_N]; /* So far. */
+};
+
+struct scan_roster {
+    struct list link; /* The owner's. */
+    char *name;
+    enum scanner_tool tool;
+    struct scan_line line;
+    /* Images for which the last survey had no room. One that several repositories or indexes have
+     * counts several times. */
+    size_t left_out[SCAN_REASON_N];
+    uint64_t opened_ms;
+    uint64_t wanted_database_ms; /* The owner's: with which promotions were last asked. */
+    struct scan_survey survey;
+};
+
+/* A roster at one moment, with its scanner's record. */
+struct scan_desk {
+    struct scan_roster *roster;
+    struct catalog_txn *txn;
+    struct scanner_record scanner;
+    uint64_t now_ms;
+};
+
+struct scan_roster *scan_roster_open(const struct scanner_record *scanner, uint64_t now_ms);
+void scan_roster_close(struct scan_roster *roster);
+
+/* --- following the catalog; a size_t is the work done, in manifests ----------------------------
+ */
+
+/* Changes were missed, or settings have changed. */
+void scan_roster_want_survey(struct scan_roster *roster);
+/* Go on with the survey, if one is due, for about this much work. */
+void scan_roster_survey(const struct scan_desk *desk, size_t work);
+/* Is no survey running or due? */
+bool scan_roster_is_settled(const struct scan_roster *roster);
+/* A manifest with this digest has come or gone, or one of its tags or leases. */
+size_t scan_roster_review(const struct scan_desk *desk, const struct digest *digest);
+
+/* To renew what promotions wait for: scan_line_doubt(), the first for each, then the second. */
+void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wanted);
+void scan_roster_end_unwanted(const struct scan_desk *desk);
+
+/* --- work ------------------------------------------------------------------------------------- */
+
+/* Somebody asks for a scan. False: too many requests wait. */
+bool scan_roster_request(const struct scan_desk *desk, const struct scan_image *image) MUST_USE;
+
+/* Valid as long as the desk. */
+struct scan_job {
+    struct scan_image image;
+    struct digest package_list; /* algorithm 0: read the layers. */
+    struct bytes fingerprint;   /* Of the last result; empty: none. */
+};
+
+/* Claim the worker's next jobs: one for layers, or several for package lists. Returns their number.
+ * *has_more: there is none so far, but another call may find one. */
+size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker,
+                        struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more);
+/* The image's result or failure is in the catalog. */
+void scan_roster_done(const struct scan_desk *desk, const struct digest *digest);
+
+/* --- figures ---------------------------------------------------------------------------------- */
+
+struct scan_totals {
+    uint64_t waiting, running, failed;
+    uint64_t oldest_ms;       /* Since when the longest wait has lasted; 0: nothing waits. */
+    uint64_t absent_since_ms; /* As in struct scan_place (queue.h). */
+    size_t n_able;            /* Workers that are present, and have a database. */
+};
+
+struct scan_totals scan_roster_totals(const struct scan_roster *roster, uint64_t now_ms);
+
+#endif
