@@ -349,6 +349,29 @@ static void test_list__stays_while_a_row_names_it(void **state)
     assert_true(outlasts_collection("newer"));
 }
 
+static bool is_replaceable(const char *content)
+{
+    struct digest digest = digest_of_text(content);
+    struct blob_record blob;
+    struct catalog_txn txn;
+
+    catalog_read(fixture.catalog, &txn);
+    assert_int_equal(catalog_blob(&txn, &digest, &blob), OK);
+    catalog_read_end(&txn);
+    return blob.is_replaceable;
+}
+
+static void test_list__is_replaceable_unless_a_repository_has_it(void **state)
+{
+    (void)state;
+    scan(&trivy, &web, "layer");
+    assert_false(is_replaceable("layer"));
+    scan(&trivy, &web, "list");
+    assert_true(is_replaceable("list"));
+    assert_int_equal(fixture_blob(&fixture, WEB, "list"), OK);
+    assert_false(is_replaceable("list"));
+}
+
 static void test_list__counts_for_no_quota(void **state)
 {
     struct usage before, after;
@@ -379,6 +402,7 @@ int main(void)
         TEST(test_row__ends_with_an_eviction),
         TEST(test_list__must_be_handed_in_for_that_image),
         TEST(test_list__stays_while_a_row_names_it),
+        TEST(test_list__is_replaceable_unless_a_repository_has_it),
         TEST(test_list__counts_for_no_quota),
     };
 

@@ -424,6 +424,9 @@ static void take_list(const struct command_context *context, struct unpacker *bo
     if (claim_check(txn, &list, claim.as_of_ms, outcome) &&
         write_quorum_check(txn, BYTES_NONE, &list, &claim, outcome)) {
         blob_register(txn, &list, size, (unsigned)slot, &claim, context->time_ms);
+        if (catalog_uses(txn, &list) == 0) {
+            blob_set_copies(txn, &list, 0, true);
+        }
         row = row_read(txn, digest, scanner);
         row.offered_list = list;
         row_write(txn, &row);

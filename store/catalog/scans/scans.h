@@ -15,7 +15,9 @@
  * whichever repositories have the image. A row is replaced, never emptied. It ends with the last
  * manifest of its digest, or with its scanner.
  *
- * A row keeps the image's package list: a blob of no repository, which counts for no quota. */
+ * A row keeps the image's package list: a blob of no repository, which counts for no quota. It has
+ * the cluster's number of copies, but is replaceable (store/catalog/content/holders.h): if all are
+ * lost, the layers are read again. */
 
 struct claim;
 struct command_id;
