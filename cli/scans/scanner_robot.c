@@ -8,6 +8,7 @@
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/report.h"
+#include "store/catalog/access/groups.h"
 #include "store/catalog/name.h"
 
 #include <string.h>
@@ -32,12 +33,13 @@ static int add_caller(const struct cli_client *client, json_t *body)
 {
     json_t *caller;
     int code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &caller);
+    const char *person = cli_text(caller, "person");
 
-    if (code == CLI_OK) {
-        const char *person = cli_text(caller, "person");
-
-        cli_add_text(body, "person", person[0] != '\0' ? person : cli_text(caller, "name"));
+    person = person[0] != '\0' ? person : cli_text(caller, "name");
+    if (code == CLI_OK && strcmp(person, SUBJECT_ANONYMOUS) == 0) {
+        code = cli_fail(CLI_USAGE, "--person is needed: the user who is responsible for the robot");
     }
+    cli_add_text(body, "person", person);
     json_decref(caller);
     return code;
 }
