@@ -1274,6 +1274,108 @@ paths:
       responses:
         '204': {description: It is no scanner any more}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/same:
+    post:
+      summary: Report that a newer database changes nothing for these images
+      description: >-
+        For a scanner's own account. The statement has the type urn:caisson:scan:same:v1 and up to 1,000 subjects, each
+        with the fingerprint from its job in annotations.findings. Its predicate has scanner.version and
+        scanner.db.lastUpdate. Images with another fingerprint are left out.
+      operationId: postScansSame
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, description: "A DSSE envelope with an in-toto statement, signed with the scanner's key"}
+      responses:
+        '200':
+          description: The number of results that have the new times
+          content:
+            application/json:
+              schema: {type: object, required: [renewed], properties: {renewed: {type: integer}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/{digest}/{scanner}:
+    parameters:
+      - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
+      - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
+    put:
+      summary: Hand in the result of a scan
+      description: >-
+        The statement is about the image, and has the type https://cosign.sigstore.dev/attestation/vuln/v1. Its predicate
+        has scanner (uri, version, db.lastUpdate, and the tool's JSON as result) and metadata (scanFinishedOn, system,
+        the number of packages, the digest of the packageList, and as nothing a reason why the result proves nothing).
+        403 for another key, image or tool; 409 if there is a result from a newer database.
+      operationId: putScan
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, description: "A DSSE envelope with an in-toto statement, signed with the scanner's key"}
+      responses:
+        '200':
+          description: The fingerprint of the findings
+          content:
+            application/json:
+              schema: {type: object, required: [findings], properties: {findings: {type: string}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/{digest}/{scanner}/packages:
+    parameters:
+      - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
+      - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
+    get:
+      summary: Get the package list that an image's result names
+      description: As it was handed in.
+      operationId: getScanPackages
+      tags: [Images]
+      x-caisson-right: login
+      responses:
+        '200':
+          description: The list
+          content: {application/gzip: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Hand in a package list, before the result that names it
+      description: At most 4 MiB. 409 unless a worker has a job for the image.
+      operationId: putScanPackages
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/gzip: {schema: {type: string, format: binary}}
+      responses:
+        '200':
+          description: Its digest
+          content:
+            application/json:
+              schema: {type: object, required: [packages], properties: {packages: {type: string}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/{digest}/{scanner}/failure:
+    parameters:
+      - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
+      - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
+    post:
+      summary: Give up a job
+      description: The image waits again. The third failure in a row is recorded, beside an older result.
+      operationId: postScanFailure
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, description: 'cause: a text; and, if known, tool_version and database_time (RFC 3339)'}
+      responses:
+        '200':
+          description: The tries that have failed in a row; 0 if no worker had the job
+          content:
+            application/json:
+              schema: {type: object, required: [tries, recorded], properties: {tries: {type: integer}, recorded: {type: boolean}}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/signing-keys:
     get:
       summary: List the known keys of other clusters

@@ -31,6 +31,7 @@
 #include "node/api/repositories/caches.h"
 #include "node/api/repositories/repositories.h"
 #include "node/api/retention/retention.h"
+#include "node/api/scans/intake.h"
 #include "node/api/scans/queue.h"
 #include "node/api/scans/scanners.h"
 #include "node/api/service/service.h"
@@ -102,6 +103,7 @@
     routes_scan_next, \
     routes_scan_queue, \
     routes_scanners, \
+    routes_scan_intake, \
     routes_tag_expiries, \
     routes_undelete, \
     routes_uploads, \

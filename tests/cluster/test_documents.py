@@ -152,7 +152,7 @@ def test_members_of_the_wrong_type_are_refused_by_name(cluster):
     seen, wrong = set(), []
     for pattern, methods in document["paths"].items():
         for method, call in methods.items():
-            if method == "parameters" or "requestBody" not in call:
+            if method == "parameters" or "application/json" not in call.get("requestBody", {}).get("content", {}):
                 continue
             schema = resolve(document, call["requestBody"]["content"]["application/json"]["schema"])
             if "properties" not in schema:  # Pipelines and drills: documents with their own tests.

@@ -16,7 +16,8 @@ import pip_tool  # noqa: E402
 PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages() if manual.steps_of(page).exists()]
 FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
 # Steps find these programs in the variables of their names.
-PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO}
+PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
+            "TRIVY": conda_tool.TRIVY}
 
 
 @pytest.mark.parametrize("page", [pytest.param(page, marks=() if page in FIRST_STEPS else pytest.mark.long)

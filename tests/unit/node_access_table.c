@@ -194,6 +194,11 @@ static const struct expected {
     {GET, "/api/v1/scanners", ACCESS_ADMIN},
     {GET, "/api/v1/scanners/{account}", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/scanners/{account}", ACCESS_ADMIN},
+    /* These check that the caller is the scanner. */
+    {POST, "/api/v1/scans/same", ACCESS_LOGIN},
+    {PUT, "/api/v1/scans/{digest}/{scanner}", ACCESS_LOGIN},
+    {GET | PUT, "/api/v1/scans/{digest}/{scanner}/packages", ACCESS_LOGIN},
+    {POST, "/api/v1/scans/{digest}/{scanner}/failure", ACCESS_LOGIN},
     {GET | POST, "/api/v1/retention-runs", ACCESS_ADMIN},
     {GET, "/api/v1/retention-why", ACCESS_LOGIN}, /* These check rights on the repository. */
     {GET | PUT | DELETE, "/api/v1/tag-ends", ACCESS_LOGIN},

@@ -1,0 +1,466 @@
+#include "node/api/scans/intake.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text/document.h"
+#include "base/text/letters.h"
+#include "node/api/operation.h"
+#include "node/content/blob_serve.h"
+#include "node/content/replicate.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/handler/at_leader.h"
+#include "node/http/handler/fresh.h"
+#include "node/http/response.h"
+#include "node/scans/queue.h"
+#include "promotion/evidence/scan_result.h"
+#include "promotion/evidence/signature.h"
+#include "promotion/view.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Changes go to the leader, which has the claims. A signed statement needs no claim, so that a
+ * change of leader does not waste it. */
+
+_Static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
+_Static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
+
+/* The state of every route here begins with this. */
+struct sender {
+    struct digest image; /* Algorithm 0: the route has none. */
+    /* As it was when the request began, for the command, which is refused if that has changed. */
+    enum scanner_tool tool;
+    uint8_t pem[SCANNER_KEY_MAX];
+    size_t pem_size;
+};
+
+static struct scan_queue *queue_of(const struct api_call *call)
+{
+    return call->worker->upkeep->scans;
+}
+
+static struct scanner_record scanner_of(const struct api_call *call)
+{
+    const struct sender *sender = call->state;
+
+    return (struct scanner_record){
+        .name = call->actor, .tool = sender->tool, .key = bytes_of(sender->pem, sender->pem_size)};
+}
+
+static enum error sender_find(struct exchange *exchange, struct catalog_txn *txn,
+                              struct sender *out, struct reason *why)
+{
+    struct bytes name = exchange_parameter(exchange, "scanner"), actor = exchange_actor(exchange);
+    struct bytes digest = exchange_parameter(exchange, "digest");
+    struct scanner_record scanner;
+
+    if (name.size > 0 && !bytes_equal(name, actor)) {
+        return fail(why, ERROR_DENIED, "only the scanner's own account may do this");
+    }
+    if (catalog_scanner(txn, actor, &scanner) != OK || scanner.tool == SCANNER_NO_TOOL) {
+        return fail(why, ERROR_DENIED,
+                    BYTES_FMT " is not a scanner with a tool: see `caisson scanner list`",
+                    BYTES_ARG(actor));
+    }
+    if (digest.size > 0 && digest_parse(digest, &out->image) != OK) {
+        return fail(why, ERROR_INVALID, "the path must have the digest of an image");
+    }
+    CHECK(scanner.key.size <= sizeof out->pem);
+    out->tool = scanner.tool;
+    out->pem_size = scanner.key.size;
+    memcpy(out->pem, scanner.key.data, scanner.key.size);
+    return OK;
+}
+
+static enum error sender_check(struct api_call *call)
+{
+    return sender_find(call->exchange, call->txn, call->state, call->why);
+}
+
+/* --- package lists ---------------------------------------------------------------------------- */
+
+struct list_state {
+    struct sender sender;
+    struct digest digest;
+    uint64_t size;
+    struct replicate replicate;
+};
+
+static enum error list_offer(struct api_call *call)
+{
+    const struct list_state *list = call->state;
+    const struct scanner_record scanner = scanner_of(call);
+    const struct claim claim = {list->replicate.holders, list->replicate.n_holders,
+                                list->replicate.as_of_ms};
+
+    command_scan_list(call->command, call->id, call->actor, &scanner, &list->sender.image,
+                      &list->digest, list->size, placement_slot_of_digest(&list->digest), &claim);
+    call->answer = json_pack("{s:o}", "packages", view_digest(&list->digest));
+    return OK;
+}
+
+static void list_stored_cb(struct replicate *request, enum error error, const struct reason *why)
+{
+    static const struct api_operation offer = {.state_size = sizeof(struct list_state),
+                                               .change = list_offer};
+    struct exchange *exchange = request->data;
+    struct list_state *list = exchange_data(exchange);
+
+    if (error == OK) {
+        api_continue(exchange, &offer, NULL, list);
+        free(list);
+    } else {
+        exchange_fail(exchange, error, why);
+    }
+    exchange_release(exchange);
+}
+
+/* A node never unpacks a list: only the scanner reads it, in its sandbox. */
+static void list_body_cb(struct exchange *exchange, struct bytes body)
+{
+    struct list_state *list = exchange_data(exchange);
+
+    if (!bytes_starts_with(body, BYTES_LITERAL("\x1f\x8b"))) {
+        exchange_fail(exchange, ERROR_INVALID,
+                      &(struct reason){"a package list must be compressed with gzip"});
+        return;
+    }
+    digest_of(DIGEST_SHA256, body, &list->digest);
+    list->size = body.size;
+    list->replicate.data = exchange;
+    exchange_hold(exchange);
+    replicate_start(exchange_worker(exchange), &list->replicate, BYTES_NONE, &list->digest, body,
+                    list_stored_cb);
+}
+
+static void list_put(struct exchange *exchange)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct list_state *list;
+    struct catalog_txn txn;
+    struct reason why;
+    enum error error;
+
+    if (goes_to_leader(exchange)) {
+        return;
+    }
+    list = memory_zero(sizeof *list);
+    exchange_set_data(exchange, list, free);
+    catalog_read(worker->catalog, &txn);
+    error = sender_find(exchange, &txn, &list->sender, &why);
+    catalog_read_end(&txn);
+    if (error != OK) {
+        exchange_fail(exchange, error, &why);
+    } else if (!scan_queue_is_claimed(worker->upkeep->scans, exchange_actor(exchange),
+                                      &list->sender.image)) {
+        exchange_fail_as(exchange, 409, "CONFLICT", NULL,
+                         "no worker has a job for this image: its time is over, or the leader has "
+                         "changed; ask for the next job");
+    } else {
+        exchange_read_body(exchange, SCAN_PACKAGES_MAX, list_body_cb);
+    }
+}
+
+static void list_serve(struct exchange *exchange)
+{
+    struct sender sender = {.pem_size = 0};
+    struct blob_record blob;
+    struct scan_record row;
+    struct catalog_txn txn;
+    struct reason why;
+    enum error error;
+
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    error = sender_find(exchange, &txn, &sender, &why);
+    if (error == OK && (catalog_scan(&txn, &sender.image, exchange_actor(exchange), &row) != OK ||
+                        !row.has_result || row.result.package_list.algorithm == 0 ||
+                        catalog_blob(&txn, &row.result.package_list, &blob) != OK)) {
+        error = fail(&why, ERROR_NOT_FOUND, "the scanner has no package list of this image");
+    }
+    catalog_read_end(&txn);
+    if (error == OK) {
+        blob_serve(exchange, &row.result.package_list, &blob, false);
+    } else {
+        exchange_fail(exchange, error, &why);
+    }
+}
+
+static void list_get(struct exchange *exchange)
+{
+    exchange_read_fresh(exchange, FRESH_LATEST, list_serve);
+}
+
+/* --- signed statements ------------------------------------------------------------------------ */
+
+struct signed_state {
+    struct sender sender;
+    struct bytes envelope; /* The exchange keeps it; data NULL: it was not read yet. */
+    /* Results of the work in the pool. */
+    enum error error;
+    struct reason why;
+    struct scan_reduced result;
+    struct scan_unchanged_list same;
+};
+
+static void signed_release(void *data)
+{
+    struct signed_state *state = data;
+
+    json_decref(state->result.details);
+    free(state->same.images);
+}
+
+/* In the pool: a report may have megabytes. */
+static void signed_read(void *data)
+{
+    struct signed_state *state = data;
+    const struct sender *sender = &state->sender;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+    json_t *statement = NULL;
+
+    state->error = signature_key_of_pem(bytes_of(sender->pem, sender->pem_size), key)
+                       ? scan_envelope_open(state->envelope, bytes_of(key, sizeof key), &statement,
+                                            &state->why)
+                       : fail(&state->why, ERROR_DENIED, "the scanner's key is not an Ed25519 key");
+    if (state->error == OK) {
+        state->error =
+            sender->image.algorithm != 0
+                ? scan_result_read(statement, &sender->image, &state->result, &state->why)
+                : scan_same_read(statement, &state->same, &state->why);
+    }
+    json_decref(statement);
+}
+
+/* Have the statement read in the pool, then let write make the command. */
+static enum error signed_change(struct api_call *call, api_step write)
+{
+    struct signed_state *state = call->state;
+
+    if (state->envelope.data == NULL) {
+        state->envelope = call->text.size > 0 ? call->text : BYTES_LITERAL("");
+        call->work = signed_read;
+        return OK;
+    }
+    return state->error == OK ? write(call) : fail(call->why, state->error, "%s", state->why.text);
+}
+
+static enum error result_write(struct api_call *call)
+{
+    const struct signed_state *state = call->state;
+    const struct scan_reduced *result = &state->result;
+    const struct scanner_record scanner = scanner_of(call);
+    char fingerprint[DIGEST_TEXT_MAX];
+    struct buffer details;
+    enum error error;
+
+    if (strcmp(result->tool, scanner_tool_names[scanner.tool]) != 0) {
+        return fail(call->why, ERROR_DENIED, "the report is by %s, but the scanner's tool is %s",
+                    result->tool, scanner_tool_names[scanner.tool]);
+    }
+    digest_format(&result->findings, fingerprint);
+    buffer_init(&details, SCAN_DETAILS_MAX);
+    json_write(&details, result->details);
+    error = buffer_status(&details);
+    if (error == OK) {
+        command_scan_result(
+            call->command, call->id, call->actor, &scanner, &state->sender.image,
+            &(struct kept_result){.tool_version = bytes_of_string(result->tool_version),
+                                  .database_ms = result->database_ms,
+                                  .system = bytes_of_string(result->system),
+                                  .n_packages = result->n_packages,
+                                  .details = buffer_view(&details),
+                                  .fingerprint = bytes_of_string(fingerprint),
+                                  .package_list = result->packages});
+    }
+    buffer_release(&details);
+    return error == OK ? OK : fail(call->why, error, "the findings are too long to keep");
+}
+
+static enum error result_change(struct api_call *call)
+{
+    return signed_change(call, result_write);
+}
+
+/* If a newer result came first, or the image is gone, the job is over all the same. */
+static enum error job_refused(struct api_call *call, const struct command_result *result)
+{
+    const struct sender *sender = call->state;
+
+    if (result->error == ERROR_CONFLICT || result->error == ERROR_MANIFEST_UNKNOWN) {
+        scan_queue_done(queue_of(call), call->actor, &sender->image);
+    }
+    return result->error;
+}
+
+static void result_answer(struct api_call *call)
+{
+    const struct signed_state *state = call->state;
+
+    scan_queue_done(queue_of(call), call->actor, &state->sender.image);
+    exchange_answer_json(call->exchange, 200,
+                         json_pack("{s:o}", "findings", view_digest(&state->result.findings)));
+}
+
+static enum error same_write(struct api_call *call)
+{
+    const struct scan_unchanged_list *same = &((struct signed_state *)call->state)->same;
+    const struct scanner_record scanner = scanner_of(call);
+    struct scan_renewal *images = memory_zero(same->n_images * sizeof *images);
+    char *texts = memory_alloc(same->n_images * DIGEST_TEXT_MAX);
+
+    for (size_t i = 0; i < same->n_images; i++) {
+        char *fingerprint = texts + i * DIGEST_TEXT_MAX;
+
+        digest_format(&same->images[i].findings, fingerprint);
+        images[i] = (struct scan_renewal){same->images[i].subject, bytes_of_string(fingerprint)};
+    }
+    command_scan_same(call->command, call->id, call->actor, &scanner,
+                      bytes_of_string(same->tool_version), same->database_ms, images,
+                      same->n_images);
+    free(images);
+    free(texts);
+    return OK;
+}
+
+static enum error same_change(struct api_call *call)
+{
+    return signed_change(call, same_write);
+}
+
+/* Keep the images that are up to date now. The others had other findings after all. */
+static enum error same_view(struct api_call *call)
+{
+    struct scan_unchanged_list *same = &((struct signed_state *)call->state)->same;
+    struct scan_record row;
+    size_t n = 0;
+
+    for (size_t i = 0; i < same->n_images; i++) {
+        if (catalog_scan(call->txn, &same->images[i].subject, call->actor, &row) == OK &&
+            row.has_result && row.result.database_ms >= same->database_ms) {
+            same->images[n++] = same->images[i];
+        }
+    }
+    same->n_images = n;
+    return OK;
+}
+
+static void same_answer(struct api_call *call)
+{
+    const struct scan_unchanged_list *same = &((struct signed_state *)call->state)->same;
+
+    for (size_t i = 0; i < same->n_images; i++) {
+        scan_queue_done(queue_of(call), call->actor, &same->images[i].subject);
+    }
+    exchange_answer_json(
+        call->exchange, 200,
+        json_pack("{s:I}", "renewed", (json_int_t)scan_same_count(call->result->body)));
+}
+
+/* --- failures --------------------------------------------------------------------------------- */
+
+#define FAILURE "the failure"
+
+struct failure_state {
+    struct sender sender;
+    unsigned n_tries;
+};
+
+static enum error failure_read(struct api_call *call, char cause[SCAN_CAUSE_MAX + 1],
+                               struct scan_failure *out)
+{
+    static const char *const members[] = {"cause", "tool_version", "database_time", NULL};
+    struct bytes time = BYTES_NONE;
+    const char *text = NULL;
+
+    if (api_check_members(call, FAILURE, members) != OK ||
+        document_string(call->body, FAILURE, "cause", &text, call->why) != OK ||
+        document_text(call->body, FAILURE, "tool_version", &out->tool_version, call->why) != OK ||
+        document_text(call->body, FAILURE, "database_time", &time, call->why) != OK) {
+        return ERROR_INVALID;
+    }
+    if (text == NULL || out->tool_version.size > SCAN_LABEL_MAX ||
+        (time.size > 0 && clock_parse(time, &out->database_ms) != OK)) {
+        return fail(call->why, ERROR_INVALID,
+                    "a failure needs a cause; tool_version may have %d characters, and "
+                    "database_time is a time of RFC 3339",
+                    SCAN_LABEL_MAX);
+    }
+    letters_copy(cause, SCAN_CAUSE_MAX + 1, text, strlen(text));
+    out->cause = bytes_of_string(cause);
+    return OK;
+}
+
+static enum error failure_change(struct api_call *call)
+{
+    struct failure_state *state = call->state;
+    const struct scanner_record scanner = scanner_of(call);
+    struct scan_failure failure = {.database_ms = 0};
+    char cause[SCAN_CAUSE_MAX + 1];
+
+    if (failure_read(call, cause, &failure) != OK) {
+        return ERROR_INVALID;
+    }
+    state->n_tries = scan_queue_fail(queue_of(call), call->actor, &state->sender.image);
+    if (state->n_tries >= SCAN_TRIES) {
+        command_scan_failure(call->command, call->id, call->actor, &scanner, &state->sender.image,
+                             &failure);
+    }
+    return OK;
+}
+
+static void failure_answer(struct api_call *call)
+{
+    const struct failure_state *state = call->state;
+
+    if (call->result != NULL) {
+        scan_queue_done(queue_of(call), call->actor, &state->sender.image);
+    }
+    exchange_answer_json(
+        call->exchange, 200,
+        json_pack("{s:i, s:b}", "tries", (int)state->n_tries, "recorded", call->result != NULL));
+}
+
+/* --- routes ----------------------------------------------------------------------------------- */
+
+static void run_at_leader(struct exchange *exchange)
+{
+    if (!goes_to_leader(exchange)) {
+        api_run(exchange);
+    }
+}
+
+/* Without dry runs: the steps change the queue, too. */
+#define LEADER_ROUTE(methods, pattern, ...)                                                        \
+    ROUTE_ROW(methods, pattern, ACCESS_LOGIN, run_at_leader,                                       \
+              (&(const struct api_operation){__VA_ARGS__}), false)
+
+const struct route routes_scan_intake[] = {
+    ROUTE(HTTP_PUT_, "/api/v1/scans/{digest}/{scanner}/packages", ACCESS_LOGIN, list_put),
+    ROUTE(HTTP_GET_, "/api/v1/scans/{digest}/{scanner}/packages", ACCESS_LOGIN, list_get),
+    LEADER_ROUTE(HTTP_PUT_, "/api/v1/scans/{digest}/{scanner}", .check = sender_check,
+                 .body = API_BODY_TEXT, .body_max = SCAN_ENVELOPE_MAX,
+                 .state_size = sizeof(struct signed_state), .state_release = signed_release,
+                 .change = result_change, .refused = job_refused, .then = result_answer),
+    LEADER_ROUTE(HTTP_POST_, "/api/v1/scans/same", .check = sender_check, .body = API_BODY_TEXT,
+                 .body_max = (size_t)1024 * 1024, .state_size = sizeof(struct signed_state),
+                 .state_release = signed_release, .change = same_change, .view = same_view,
+                 .then = same_answer),
+    LEADER_ROUTE(HTTP_POST_, "/api/v1/scans/{digest}/{scanner}/failure", .check = sender_check,
+                 .body = API_BODY_JSON, .state_size = sizeof(struct failure_state),
+                 .change = failure_change, .refused = job_refused, .then = failure_answer),
+    {0},
+};
