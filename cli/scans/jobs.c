@@ -34,7 +34,7 @@ struct job {
 /* --- requests --------------------------------------------------------------------------------- */
 
 /* A request that has to succeed. The caller releases the answer in any case. */
-static enum error demand(const struct scan_worker *worker, const struct endpoint_ask *ask,
+static enum error demand(const struct job_runner *worker, const struct endpoint_ask *ask,
                          const char *what, struct endpoint_answer *answer, struct reason *why)
 {
     enum error error;
@@ -48,7 +48,7 @@ static enum error demand(const struct scan_worker *worker, const struct endpoint
                : error;
 }
 
-static enum error send_bytes(const struct scan_worker *worker, const char *method, const char *path,
+static enum error send_bytes(const struct job_runner *worker, const char *method, const char *path,
                              const char *type, struct bytes body, const char *what,
                              struct reason *why)
 {
@@ -61,7 +61,7 @@ static enum error send_bytes(const struct scan_worker *worker, const char *metho
     return error;
 }
 
-enum error jobs_ask(const struct scan_worker *worker, const char *path, json_t *body,
+enum error jobs_ask(const struct job_runner *worker, const char *path, json_t *body,
                     const char *what, json_t **out, struct reason *why)
 {
     struct endpoint_ask ask = {.method = "GET", .path = path, .limit = ANSWER_MAX};
@@ -103,8 +103,8 @@ json_t *jobs_cause(const struct reason *why)
     return cause;
 }
 
-static enum error send_signed(const struct scan_worker *worker, const char *method,
-                              const char *path, const json_t *statement, struct reason *why)
+static enum error send_signed(const struct job_runner *worker, const char *method, const char *path,
+                              const json_t *statement, struct reason *why)
 {
     struct buffer envelope;
     enum error error;
@@ -151,7 +151,7 @@ static enum error read_job(const json_t *object, struct job *job, struct reason 
 }
 
 /* Hands in the package list, and sets its digest. */
-static enum error scan_layers(struct scan_worker *worker, struct job *job,
+static enum error scan_layers(struct job_runner *worker, struct job *job,
                               struct tool_result *result, struct reason *why)
 {
     char layout[PATH_MAX];
@@ -173,7 +173,7 @@ static enum error scan_layers(struct scan_worker *worker, struct job *job,
                       "the package list", why);
 }
 
-static enum error scan_packages(struct scan_worker *worker, const struct job *job,
+static enum error scan_packages(struct job_runner *worker, const struct job *job,
                                 struct tool_result *result, struct reason *why)
 {
     const struct endpoint_ask ask = {
@@ -194,7 +194,7 @@ static enum error scan_packages(struct scan_worker *worker, const struct job *jo
 }
 
 /* Hand in the result, unless a package list has the findings that the registry knows. */
-static enum error hand_in(const struct scan_worker *worker, const struct job *job,
+static enum error hand_in(const struct job_runner *worker, const struct job *job,
                           const struct tool_result *result, bool *is_same, struct reason *why)
 {
     const struct scan_run run = {.subject = job->digest,
@@ -224,7 +224,7 @@ static enum error hand_in(const struct scan_worker *worker, const struct job *jo
     return error;
 }
 
-static enum error run_job(struct scan_worker *worker, struct job *job, bool *is_same,
+static enum error run_job(struct job_runner *worker, struct job *job, bool *is_same,
                           struct reason *why)
 {
     uint64_t begun_ms = clock_monotonic_ms();
@@ -246,7 +246,7 @@ static enum error run_job(struct scan_worker *worker, struct job *job, bool *is_
 }
 
 /* Ends the claim. Without one, as after a change of leader, the try does not count. */
-static enum error report_failure(struct scan_worker *worker, const struct job *job,
+static enum error report_failure(struct job_runner *worker, const struct job *job,
                                  const struct reason *cause, struct reason *why)
 {
     char time[CLOCK_TEXT_MAX];
@@ -265,7 +265,7 @@ static enum error report_failure(struct scan_worker *worker, const struct job *j
 
 /* --- all jobs --------------------------------------------------------------------------------- */
 
-static enum error report_same(const struct scan_worker *worker, struct scan_unchanged_list *same,
+static enum error report_same(const struct job_runner *worker, struct scan_unchanged_list *same,
                               struct reason *why)
 {
     json_t *statement;
@@ -284,7 +284,7 @@ static enum error report_same(const struct scan_worker *worker, struct scan_unch
     return error;
 }
 
-enum error jobs_run(struct scan_worker *worker, const json_t *jobs, struct reason *why)
+enum error jobs_run(struct job_runner *worker, const json_t *jobs, struct reason *why)
 {
     size_t n = json_array_size(jobs) < SCAN_UNCHANGED_MAX ? json_array_size(jobs)
                                                           : SCAN_UNCHANGED_MAX;

@@ -33,7 +33,7 @@ static struct {
 } given;
 
 struct loop {
-    struct scan_worker worker;
+    struct job_runner worker;
     char name[HOST_SIZE + 16];
     char ca_file[PATH_MAX];
     json_t *settings;    /* Of the scanner, as last read. */
@@ -87,7 +87,7 @@ static enum error read_settings(struct loop *loop, struct reason *why)
 /* A database that cannot be loaded stops nothing: the registry shows why. */
 static void load_database(struct loop *loop)
 {
-    struct scan_worker *worker = &loop->worker;
+    struct job_runner *worker = &loop->worker;
     const char *name = cli_text(loop->settings, "database");
     uint64_t before_ms = worker->database.loaded.time_ms;
     struct reason why = {""};
@@ -128,7 +128,7 @@ static enum error look(struct loop *loop, struct reason *why)
 
 static json_t *question(const struct loop *loop)
 {
-    const struct scan_worker *worker = &loop->worker;
+    const struct job_runner *worker = &loop->worker;
     const struct reason *trouble = &loop->database_trouble;
     char time[CLOCK_TEXT_MAX];
 
@@ -258,7 +258,7 @@ static enum error write_ca(struct loop *loop, struct reason *why)
 
 static int start(struct loop *loop)
 {
-    struct scan_worker *worker = &loop->worker;
+    struct job_runner *worker = &loop->worker;
     struct reason why = {""};
     enum error error;
     int code;
