@@ -16,7 +16,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define ROUND_MS   60000u
+#define ROUND_MS 60000u
+/* A node's machine may die without closing its connections. */
+#define ASK_S      60u /* More than a request for jobs waits. */
+#define SEND_S     300u
 #define JSON_TYPE  "Content-Type: application/json"
 #define ANSWER_MAX ((size_t)1 << 20)
 
@@ -53,7 +56,7 @@ static enum error send_bytes(const struct job_runner *worker, const char *method
                              struct reason *why)
 {
     const struct endpoint_ask ask = {
-        .method = method, .path = path, .headers = {type}, .body = body};
+        .method = method, .path = path, .headers = {type}, .body = body, .timeout_s = SEND_S};
     struct endpoint_answer answer;
     enum error error = demand(worker, &ask, what, &answer, why);
 
@@ -64,7 +67,8 @@ static enum error send_bytes(const struct job_runner *worker, const char *method
 enum error jobs_ask(const struct job_runner *worker, const char *path, json_t *body,
                     const char *what, json_t **out, struct reason *why)
 {
-    struct endpoint_ask ask = {.method = "GET", .path = path, .limit = ANSWER_MAX};
+    struct endpoint_ask ask = {
+        .method = "GET", .path = path, .limit = ANSWER_MAX, .timeout_s = ASK_S};
     struct endpoint_answer answer;
     struct buffer text;
     enum error error;

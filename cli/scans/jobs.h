@@ -23,8 +23,8 @@ struct job_runner {
     struct tool tool;
     struct database database;
     uint64_t n_failed; /* Tries, of all jobs. */
-    /* Another thread is about to end the process. Requests then block: a scan that the signal cut
-     * short is no failure, and no new job may be claimed. */
+    /* Another thread is about to end the process. Requests then block, so that no new job is
+     * claimed. */
     atomic_bool is_leaving;
 };
 

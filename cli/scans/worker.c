@@ -160,6 +160,26 @@ static enum error run_round(struct loop *loop, bool *is_idle, struct reason *why
     return error;
 }
 
+/* Give up the claims, so that other workers need not wait for their end. */
+static void leave(const struct loop *loop)
+{
+    const struct cli_call call = {"POST", NEXT_PATH,
+                                  json_pack("{s:s, s:b}", "worker", loop->name, "leaving", true),
+                                  .is_quiet = true, .timeout_ms = LEAVE_MS};
+    struct cli_reply reply;
+
+    (void)!cli_request(&loop->worker.client, &call, &reply);
+    cli_reply_release(&reply);
+}
+
+static int end_with(const struct loop *loop, enum error error, const struct reason *why)
+{
+    if (error != ERROR_UNAUTHORIZED && error != ERROR_UNAVAILABLE) {
+        leave(loop);
+    }
+    return cli_fail_with(error, why);
+}
+
 /* Only a person can mend these. */
 static bool is_final(enum error error)
 {
@@ -177,7 +197,7 @@ static int run_for_ever(struct loop *loop)
         enum error error = run_round(loop, &is_idle, &why);
 
         if (is_final(error)) {
-            return cli_fail_with(error, &why);
+            return end_with(loop, error, &why);
         }
         if (error != OK) {
             cli_note("%s; trying again in %s", why.text, CLI_DURATION(pause_ms));
@@ -204,7 +224,7 @@ static int run_once(struct loop *loop)
     }
     n_failed = loop->worker.n_failed;
     if (error != OK) {
-        return cli_fail_with(error, &why);
+        return end_with(loop, error, &why);
     }
     if (n_failed > 0) {
         return cli_fail(CLI_FAILED, "%llu scan%s failed", (unsigned long long)n_failed,
@@ -215,21 +235,16 @@ static int run_once(struct loop *loop)
 
 /* --- start and stop --------------------------------------------------------------------------- */
 
-/* On a thread of its own, since the main one may be in a download or a scan for minutes. It gives
- * up the claims, so that other workers need not wait for their end. The sandbox and the temporary
- * files go with the process. */
+/* On a thread of its own, since the main one may be in a download or a scan for minutes. The
+ * sandbox and the temporary files go with the process. */
 static void wait_for_stop(void *data)
 {
     struct loop *loop = data;
-    struct cli_call call = {
-        .method = "POST", .path = NEXT_PATH, .is_quiet = true, .timeout_ms = LEAVE_MS};
-    struct cli_reply reply;
     int number;
 
     CHECK(sigwait(&loop->stops, &number) == 0);
     atomic_store(&loop->worker.is_leaving, true);
-    call.body = json_pack("{s:s, s:b}", "worker", loop->name, "leaving", true);
-    (void)!cli_request(&loop->worker.client, &call, &reply);
+    leave(loop);
     _exit(given.is_once ? 128 + number : CLI_OK);
 }
 

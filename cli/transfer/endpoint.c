@@ -188,6 +188,7 @@ static bool is_change(const struct endpoint_ask *ask)
 static void set_ask(struct blocking *http, const struct endpoint_ask *ask, struct sending *sending)
 {
     blocking_header(http, "Expect:");
+    curl_easy_setopt(http->easy, CURLOPT_TIMEOUT, (long)ask->timeout_s);
     for (size_t i = 0; i < 4 && ask->headers[i] != NULL; i++) {
         blocking_header(http, "%s", ask->headers[i]);
     }
