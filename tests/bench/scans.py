@@ -72,15 +72,15 @@ def databases(site, digests, core):
     site.push_database(scanning.Advisory("CVE-2026-99999", "rare", "1.0-2"))
     again_s, again_bytes, again_entries = timed_run(site, core)
     database_bytes = timed_run(site, core)[1]  # Each start of a worker loads it.
-    rows = [site.rows(digest) for digest in digests]
-    changed = sum("CVE-2026-99999" in json.dumps(row) for row in rows)
+    scans = [site.scans(digest) for digest in digests]
+    changed = sum("CVE-2026-99999" in json.dumps(one) for one in scans)
     assert changed == len(digests[::CHANGED]), f"{changed} images have the new advisory"
     return [["seconds for the first scans", f"{first_s:,.1f}", ""],
             ["seconds for a new database", f"{again_s:,.1f} ({again_s / first_s:.2f})", "0.20"],
             ["MB of layers read, first scans / new database",
              f"{(first_bytes - database_bytes) / 1e6:,.0f} / {(again_bytes - database_bytes) / 1e6:g}", "0 for the second"],
             ["log entries, first scans / new database", f"{first_entries:,} / {again_entries:,}", ""],
-            ["rows in the catalog", f"{sum(map(len, rows)):,}", f"{len(digests):,}"]]
+            ["rows in the catalog", f"{sum(len(one['reports']) for one in scans):,}", f"{len(digests):,}"]]
 
 
 def beside_worker(options, site, core):

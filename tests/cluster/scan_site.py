@@ -4,9 +4,12 @@ import itertools
 import os
 import re
 import subprocess
+import sys
 
 import caisson
-import scanning
+
+sys.path.insert(0, str(caisson.ROOT / "tests/lib"))
+import scanning  # noqa: E402
 
 _numbers = itertools.count(1)
 
@@ -70,11 +73,18 @@ class Site:
             finally:
                 process.kill()
 
-    def rows(self, digest):
-        """What the registry has about an image, from this scanner."""
-        answer = self.cluster.call(self.node, f"/api/v1/scans/{digest}?repository={self.repository}")
+    def scans(self, digest):
+        """What the registry knows about an image: "reports", "failures", and the "list" of findings."""
+        answer = self.cluster.call(self.node,
+                                   f"/api/v1/repositories/{self.repository}/images/{digest}?vulnerabilities=list")
         caisson.expect(answer, 200)
-        return [row for row in answer.json()["scans"] if row["scanner"] == self.name]
+        return answer.json()["vulnerabilities"]
+
+    def found(self, digest):
+        """The CVEs of an image's one result; None while it has none."""
+        scans = self.scans(digest)
+        assert len(scans["reports"]) <= 1, scans
+        return {one["id"] for one in scans["list"]} if scans["reports"] else None
 
     def layer_bytes(self):
         """Bytes of blobs that the workers' node has sent, to anybody."""

@@ -9,8 +9,7 @@ import signal
 import pytest
 
 import caisson
-import scanning
-from scan_site import Site
+from scan_site import Site, scanning
 
 pytestmark = pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
 
@@ -29,13 +28,6 @@ def site(node, tmp_path):
     made = Site(node, tmp_path)
     yield made
     node.call(1, f"/api/v1/scanners/{made.name}", "DELETE")
-
-
-def found(site, digest):
-    """The CVEs of an image's one row; None while it has no result."""
-    rows = site.rows(digest)
-    assert len(rows) <= 1
-    return set(re.findall(r"CVE-\d+-\d+", json.dumps(rows))) if rows and rows[0].get("time") else None
 
 
 def descendants(pid):
@@ -88,7 +80,7 @@ def scans_and_matches_again(site):
     bad = site.push("1", docker_image())
     zlib = site.push("2", scanning.image(scanning.GOOD, packages={"zlib": "1.2-1"}))
     assert site.once().count(": scanned ") == 2
-    assert (found(site, bad), found(site, zlib)) == ({scanning.CVE}, set())
+    assert (site.found(bad), site.found(zlib)) == ({scanning.CVE}, set())
 
     for tag in "12":
         site.command("lease", "create", f"{site.repository}:{tag}", "--holder", "tests")
@@ -97,7 +89,7 @@ def scans_and_matches_again(site):
     output = site.once()
     matching = site.layer_bytes() - before
     assert "1 image: the same findings" in output and f"{zlib[:19]}: other findings" in output
-    assert (found(site, bad), found(site, zlib)) == ({scanning.CVE}, {NEW.id})
+    assert (site.found(bad), site.found(zlib)) == ({scanning.CVE}, {NEW.id})
 
     assert len(site.once().splitlines()) == 1, "only the line about the database"
     assert site.layer_bytes() - before == 2 * matching, "both runs read only the database"
@@ -127,8 +119,8 @@ def test_a_scanner_that_misbehaves_fails_only_its_image(site, how, cause):
     order = re.findall(r"@(sha256:\w+): ", output)
     assert order.count(hostile[:19]) == 3 and order.index(other[:19]) <= 1, "the other waits for one try at most"
     assert "3 scans failed" in output
-    assert found(site, other) == {scanning.CVE} and found(site, hostile) is None
-    assert cause in json.dumps(site.rows(hostile))
+    assert site.found(other) == {scanning.CVE} and site.found(hostile) is None
+    assert cause in site.scans(hostile)["failures"][0]["cause"]
 
 
 @pytest.mark.parametrize("keys, code, words", [
@@ -143,7 +135,7 @@ def test_a_wrong_file_fails_no_image(site, keys, code, words):
     digest = site.push("1", scanning.image(seed=words))
     site.set(**keys)
     assert words in site.once(code)
-    assert site.rows(digest) == []
+    assert site.scans(digest)["waiting"] == 1
 
 
 def test_without_a_database_it_says_why_and_scans_nothing(site):
@@ -151,7 +143,7 @@ def test_without_a_database_it_says_why_and_scans_nothing(site):
     caisson.expect(site.cluster.call(1, f"/v2/db/{site.name}/manifests/2", "DELETE"), 202)
     assert f"db/{site.name}:2" in site.once(1)
     assert f"db/{site.name}:2" in site.command("scan", "list")
-    assert site.rows(digest) == []
+    assert site.scans(digest)["waiting"] == 1
 
 
 def test_a_stopped_worker_gives_its_image_back_and_a_killed_one_leaves_nothing(site, tmp_path):
@@ -163,11 +155,11 @@ def test_a_stopped_worker_gives_its_image_back_and_a_killed_one_leaves_nothing(s
             worker.send_signal(number)
             assert worker.wait(60) == (-number if number == signal.SIGKILL else 0)
         caisson.wait_until(lambda: not state_of(scanner)[1] and not list(site.scratch.iterdir()), 20, "all is gone")
-    assert site.rows(digest) == []
+    assert site.scans(digest)["waiting"] == 1
 
     other = site.push("2", scanning.image(seed="beside a claim"))
     site.once()
-    assert found(site, other) == {scanning.CVE}
+    assert site.found(other) == {scanning.CVE}
 
 
 @pytest.mark.long
@@ -182,14 +174,14 @@ def test_a_worker_outlasts_its_leader_and_all_nodes(fresh_cluster, tmp_path):
         os.kill(scanner, signal.SIGUSR1)
         caisson.wait_until(lambda: not state_of(scanner)[1], 20, "the end of the first scan")
         os.kill(held(worker), signal.SIGUSR1)  # The new leader knows no claim, and gives the job again.
-        caisson.wait_until(lambda: found(site, digest) == {scanning.CVE}, 30, "the result")
+        caisson.wait_until(lambda: site.found(digest) == {scanning.CVE}, 30, "the result")
 
         for number in {1, 2, 3} - {leader}:
             cluster.kill(number)
         cluster.start()
         later = site.push("2", scanning.image(scanning.GOOD))
-        caisson.wait_until(lambda: found(site, later) == set(), 60, "the worker goes on")
-    assert site.log.read_text().count(": scanned ") <= 2 and found(site, digest) == {scanning.CVE}
+        caisson.wait_until(lambda: site.found(later) == set(), 60, "the worker goes on")
+    assert site.log.read_text().count(": scanned ") <= 2 and site.found(digest) == {scanning.CVE}
 
 
 @pytest.mark.long
@@ -200,15 +192,15 @@ def test_another_worker_finishes_what_a_killed_one_began(fresh_cluster, tmp_path
     site = Site(cluster, tmp_path, tool, program)
     older = site.push("1", scanning.image(scanning.GOOD))
     site.once()
-    was = site.rows(older)
+    was = site.scans(older)
     with site.worker() as worker:
         caisson.wait_until(lambda: "with the database" in site.log.read_text(), 60, "the worker is ready")
         digest = site.push("2", scanning.image(zeros_mib=64))
-        caisson.wait_until(lambda: list(site.scratch.glob("*/*/oci-layout")) or found(site, digest), 30, "a scan")
+        caisson.wait_until(lambda: list(site.scratch.glob("*/*/oci-layout")) or site.found(digest), 30, "a scan")
         worker.kill()
     for number in (1, 2, 3):
         cluster.kill(number)
     cluster.start()
     site.once()
-    assert found(site, digest) == {scanning.CVE} and site.rows(older) == was
+    assert site.found(digest) == {scanning.CVE} and site.scans(older) == was
     assert len(cluster.state_hashes()) == 1
