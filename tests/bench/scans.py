@@ -25,7 +25,8 @@ def base_layer(megabytes):
     """(A layer of that size, its diff_id): files that gzip shrinks to two fifths, as it does those of a system."""
     size, source = int(megabytes * 1e6 * 2.5 / FILES), random.Random(1)
     letters = bytes(b"etaoin\n"[i % 7] for i in range(256))
-    plain = scanning.tar_of({f"usr/share/{i % 50}/{i}": source.randbytes(size).translate(letters) for i in range(FILES)})
+    plain = scanning.tar_of({f"usr/share/{i % 50}/{i}": source.randbytes(size).translate(letters)
+                             for i in range(FILES)})
     return gzip.compress(plain, 1, mtime=0), scanning.digest_of(plain)
 
 
@@ -35,22 +36,17 @@ def push_images(site, options):
     base, diff_id = base_layer(options.image_mb)
     site.cluster.push_blob(site.node, site.repository, base)
     packages, digests = {f"library{i}": "1.0-1" for i in range(PACKAGES - 1)}, []
+    descriptor = {"mediaType": scanning.LAYER, "digest": scanning.digest_of(base), "size": len(base)}
     for i in range(options.images):
         config, layer = scanning.image(seed=i, packages=packages | ({} if i % CHANGED else {"rare": "1.0-1"})).blobs
         config = json.loads(config)
         config["rootfs"]["diff_ids"].insert(0, diff_id)
         config = json.dumps(config).encode()
-        whole = scanning.artifact(config, [base, layer]) if i == 0 else over(whole, config, layer)
-        digests.append(site.push(f"v{i}", whole))
+        manifest = json.loads(scanning.artifact(config, [layer]).manifest)
+        manifest["layers"].insert(0, descriptor)
+        digests.append(site.push(f"v{i}", scanning.Artifact(manifest, (config, layer))))
         site.command("lease", "create", f"{site.repository}:v{i}", "--holder", "bench")
     return digests, len(base)
-
-
-def over(other, config, layer):
-    """An image on the base of another, which is not hashed and pushed again."""
-    manifest = json.loads(scanning.artifact(config, [layer]).manifest)
-    manifest["layers"].insert(0, json.loads(other.manifest)["layers"][0])
-    return scanning.Artifact(manifest, (config, layer))
 
 
 def on_core(core):
@@ -78,7 +74,7 @@ def databases(site, digests, core):
     return [["seconds for the first scans", f"{first_s:,.1f}", ""],
             ["seconds for a new database", f"{again_s:,.1f} ({again_s / first_s:.2f})", "0.20"],
             ["MB of layers read, first scans / new database",
-             f"{(first_bytes - database_bytes) / 1e6:,.0f} / {(again_bytes - database_bytes) / 1e6:g}", "0 for the second"],
+             f"{(first_bytes - database_bytes) / 1e6:,.0f} / {(again_bytes - database_bytes) / 1e6:g}", "any / 0"],
             ["log entries, first scans / new database", f"{first_entries:,} / {again_entries:,}", ""],
             ["rows in the catalog", f"{sum(len(one['reports']) for one in scans):,}", f"{len(digests):,}"]]
 
@@ -126,7 +122,7 @@ def bench_scans(options, say):
         site = Site(cluster, place, program=program, node=follower)
         digests, size = push_images(site, options)
         lines = databases(site, digests, max(cores))
-        site.command("scanner", "delete", site.name, "--yes")
+        site.close()
         lines += beside_worker(options, Site(cluster, place, program=program, node=follower, covers=site.name),
                                max(cores))
     say("## Scans")

@@ -31,6 +31,10 @@ class Site:
                      "--repositories", f"{covers or self.name}/**", "--worker-file", self.file)
         self.set(program=program)
 
+    def close(self):
+        """Its results go with it; they would show beside those of other scanners."""
+        self.command("scanner", "delete", self.name, "--yes")
+
     def command(self, *arguments):
         """Runs a command as the administrator; returns its output."""
         user, password = self.cluster.admin
@@ -84,7 +88,7 @@ class Site:
         """The CVEs of an image's one result; None while it has none."""
         scans = self.scans(digest)
         assert len(scans["reports"]) <= 1, scans
-        return {one["id"] for one in scans["list"]} if scans["reports"] else None
+        return {one["vulnerability"] for one in scans["list"]} if scans["reports"] else None
 
     def layer_bytes(self):
         """Bytes of blobs that the workers' node has sent, to anybody."""

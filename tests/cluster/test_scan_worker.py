@@ -25,9 +25,8 @@ def node(binary):
 
 @pytest.fixture
 def site(node, tmp_path):
-    made = Site(node, tmp_path)
-    yield made
-    node.call(1, f"/api/v1/scanners/{made.name}", "DELETE")
+    with contextlib.closing(Site(node, tmp_path)) as made:
+        yield made
 
 
 def descendants(pid):
@@ -104,13 +103,13 @@ def test_images_are_scanned_once_and_matched_again(site):
 @pytest.mark.long
 @pytest.mark.parametrize("tool", scanning.TOOLS)
 def test_the_same_with_a_real_scanner(node, tmp_path, tool):
-    scans_and_matches_again(Site(node, tmp_path, tool, scanning.program(tool)))
+    with contextlib.closing(Site(node, tmp_path, tool, scanning.program(tool))) as site:
+        scans_and_matches_again(site)
 
 
 @pytest.mark.parametrize("how, cause", [
-    ("fail", "the stand-in gives up"), ("silent", "nothing"), pytest.param("flood", "more than", marks=pytest.mark.long),
-    pytest.param("fill", "No space left", marks=pytest.mark.long),
-    pytest.param("hang", "5s", marks=pytest.mark.long)])
+    ("fail", "the stand-in gives up"), ("silent", "nothing"), ("fill", "No space left"),
+    pytest.param("flood", "more than", marks=pytest.mark.long), pytest.param("hang", "5s", marks=pytest.mark.long)])
 def test_a_scanner_that_misbehaves_fails_only_its_image(site, how, cause):
     site.set(max_scratch="8MiB", timeout="5s" if how == "hang" else "8m")
     hostile = site.push("1", scanning.image(misbehave=how))
@@ -142,7 +141,7 @@ def test_without_a_database_it_says_why_and_scans_nothing(site):
     digest = site.push("1", scanning.image(seed="no database"))
     caisson.expect(site.cluster.call(1, f"/v2/db/{site.name}/manifests/2", "DELETE"), 202)
     assert f"db/{site.name}:2" in site.once(1)
-    assert f"db/{site.name}:2" in site.command("scan", "list")
+    assert f"db/{site.name}:2" in site.cluster.call(1, "/api/v1/scans").body.decode()
     assert site.scans(digest)["waiting"] == 1
 
 
