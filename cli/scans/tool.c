@@ -116,8 +116,9 @@ static const struct tool_driver drivers[] = {
     /* The registry judges the database's age, and its digest was checked when it was loaded. */
     {.name = "grype",
      .uri = "pkg:github/anchore/grype",
-     .environment = WORDS("HOME=/tmp", "GRYPE_DB_CACHE_DIR=" DATABASE, "GRYPE_DB_AUTO_UPDATE=false",
-                          "GRYPE_CHECK_FOR_APP_UPDATE=false", "GRYPE_DB_VALIDATE_AGE=false",
+     .environment = WORDS("HOME=/tmp", ("GRYPE_DB_CACHE_DIR=" DATABASE),
+                          "GRYPE_DB_AUTO_UPDATE=false", "GRYPE_CHECK_FOR_APP_UPDATE=false",
+                          "GRYPE_DB_VALIDATE_AGE=false",
                           "GRYPE_DB_VALIDATE_BY_HASH_ON_START=false"),
      .version = WORDS("version", "--output=json"),
      .status = WORDS("db", "status", "--output=json"),
@@ -410,8 +411,8 @@ enum error tool_scan_packages(const struct tool *tool, struct tool_database *dat
     begin(result);
     buffer_init(&text, PACKAGE_LIST_MAX);
     error = package_list_unpack(packages, &text, why);
-    if (error == OK && (error = package_list_read(buffer_view(&text), &list, why)) != OK) {
-        reason_prefix(why, "cannot read the package list");
+    if (error == OK && package_list_read(buffer_view(&text), &list, NULL) != OK) {
+        error = fail(why, ERROR_INVALID, "the package list is not CycloneDX");
     }
     if (error == OK) {
         error = match(tool, database, buffer_view(&text), 0, &result->report, why);
