@@ -152,6 +152,8 @@ static const struct answer_form forms[] = {
     ONE("scrub/*", "pass"),
     LIST("scanners", "scanners"),
     ONE("scanners/*", "name"),
+    LIST("scans", "scanners"),
+    {"POST", "/api/v1/scans/request", "scans", true, NULL, NULL},
     LIST("search", "tags"),
     ONE("settings", "copies"),
     ONE("signing-key", "key"),

@@ -1274,6 +1274,128 @@ paths:
       responses:
         '204': {description: It is no scanner any more}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans:
+    get:
+      summary: Show the workers, the images that wait for a scan, and the failures
+      description: >-
+        The leader answers. Images are listed if the caller may pull them; workers, to their scanner's account and with
+        the right audit.
+      operationId: getScans
+      tags: [Images]
+      x-caisson-right: login
+      parameters:
+        - {name: n, in: query, description: 'Waiting images, and failures, shared among the scanners', schema: {type: integer, default: 50, maximum: 300}}
+      responses:
+        '200':
+          description: The queue
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [scanners, workers, waiting, failures]
+                properties:
+                  scanners:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, tool, workers, absent_since, database_time, database_is_old, waiting, running, failed, oldest, counting, more]
+                      description: >-
+                        Totals. workers have a database and have asked within 10 minutes. counting means that the totals
+                        are not final; more, that the lists are cut
+                  workers:
+                    type: array
+                    items:
+                      type: object
+                      required: [scanner, name, state, tool_version, database_time, database_error, asked]
+                      description: 'state is idle, scanning, no database or absent'
+                  waiting:
+                    type: array
+                    items:
+                      type: object
+                      required: [scanner, repository, digest, platform, reason, since, tries, state, position, wait_seconds]
+                      description: >-
+                        In their order. state is running or waiting; reason is promotion, request, new, production,
+                        stage, pulled or old. wait_seconds is an estimate, and null without a worker
+                  failures:
+                    type: array
+                    items: {type: object, required: [scanner, repository, digest, platform, time, cause]}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/next:
+    post:
+      summary: Ask for the next jobs of a scan worker
+      description: >-
+        For a scanner's own account. The jobs are that worker's for 10 minutes, or until it asks again. A worker without
+        a database gets none. With {"worker", "leaving": true} it only gives up its jobs.
+      operationId: postScansNext
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: >-
+                worker (a name of its own), tool_version, database_time (RFC 3339, or null), database_error (or null),
+                and wait (seconds, at most 60)
+      responses:
+        '200':
+          description: One job that reads layers, or up to 50 that read package lists
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [jobs]
+                properties:
+                  jobs:
+                    type: array
+                    items:
+                      type: object
+                      required: [repository, digest, platform, read, findings, until]
+                      properties:
+                        read: {type: string, enum: [layers, packages]}
+                        key: {type: string, description: 'For layers: a bearer token for this image alone'}
+                        packages: {type: string, description: 'For packages: the digest of the list'}
+                        findings: {type: string, nullable: true, description: The fingerprint of the last result}
+        '204': {description: Nothing waits for this worker}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/scans/request:
+    post:
+      summary: Have an image scanned before all others but those of promotions
+      description: >-
+        Needs the right to pull it. To wait for the end, repeat the request with the since of its first answer; a new
+        leader only knows of requests that are repeated.
+      operationId: postScansRequest
+      tags: [Images]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [repository, digest]
+              properties:
+                repository: {type: string}
+                digest: {type: string, description: Of an image or an index}
+                since: {type: string, description: Scans after this time count}
+      responses:
+        '200':
+          description: One entry for each scanner and platform
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [since, scans]
+                properties:
+                  since: {type: string}
+                  scans:
+                    type: array
+                    items:
+                      type: object
+                      required: [scanner, repository, digest, platform, state]
+                      description: 'state is waiting or running (with position and wait_seconds), done, or failed (with cause)'
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/scans/same:
     post:
       summary: Report that a newer database changes nothing for these images

@@ -9,6 +9,7 @@
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/keys.h"
 #include "cli/doctor/machine.h"
+#include "cli/doctor/scans.h"
 #include "cli/doctor/webhooks.h"
 #include "cli/installed.h"
 #include "cli/options.h"
@@ -41,8 +42,8 @@ static const char *const usage =
     "ports, certificates, disk, limits, clock, names, and whether the members that\n"
     "it joins can be reached. Then it asks the cluster, if this machine has a node\n"
     "or --server names one: members, clocks, disks, content, quotas, versions; as an\n"
-    "administrator also directories, issuers, remotes and webhooks. The first line\n"
-    "says whether all is well. It changes nothing.\n"
+    "administrator also directories, issuers, remotes, scanners and webhooks. The\n"
+    "first line says whether all is well. It changes nothing.\n"
     "Exit codes: 0 all is well; 1 it is not.\n"
     "\n"
     "Examples:\n"
@@ -175,6 +176,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         findings_ask(client, "/api/v1/access/failures", failures_find, out);
         findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
         findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
+        findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
         findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
         findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
         findings_ask(client, "/api/v1/access/keys", person_keys_find, out);

@@ -114,8 +114,7 @@ static void note_change(void *data, const struct change *change)
 
     queue->has_new_settings |= table == TABLE_SCANNERS || table == TABLE_RULES ||
                                table == TABLE_CACHES || table == TABLE_REMOTES;
-    queue->has_new_wishes |= table == TABLE_PROMOTIONS || table == TABLE_PIPELINES ||
-                             table == TABLE_SCANS;
+    queue->has_new_wishes |= table == TABLE_PROMOTIONS || table == TABLE_PIPELINES;
     if (change->manifest.algorithm == 0 ||
         (n > 0 && digest_equal(changed_at(queue, n - 1), &change->manifest))) {
         return;

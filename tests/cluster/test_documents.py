@@ -93,6 +93,7 @@ GOOD = {
     "importIntoStage": {"from": "moved/a", "repository": "prod/a"},
     "putScanner": {"name": "somebody", "tool": "trivy", "key": "x", "repositories": ["x/**"], "database": "x/db:2",
                    "database_max_age": "1d"},
+    "postScansRequest": {"repository": "dev/a", "digest": DIGEST, "since": "2026-01-01T00:00:00Z"},
     "putMirror": {"follow": "http://127.0.0.1:1", "credentials": "x", "repositories": ["x/**"],
                   "tags": {"match": ["#.#"], "deny": ["*-rc*"], "newest": 5}, "platforms": ["linux/amd64"],
                   "every": "1h", "budget": 50},

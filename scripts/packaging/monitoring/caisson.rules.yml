@@ -123,6 +123,27 @@ groups:
         annotations:
           summary: "The webhook {{ $labels.webhook }} is {{ $value | humanizeDuration }} behind"
           action: "caisson webhook show {{ $labels.webhook }} says why: it fails, is paused, or is too slow."
+      - alert: CaissonScannerAbsent
+        expr: max by (scanner) (caisson_scan_workers) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scanner {{ $labels.scanner }} has no worker with a database: nothing is scanned"
+          action: "caisson scan list says when workers last asked, and why they have no database."
+      - alert: CaissonScanDatabaseOld
+        expr: max by (scanner) (caisson_scan_database_age_seconds > caisson_scan_database_max_age_seconds)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The database of the scanner {{ $labels.scanner }} is {{ $value | humanizeDuration }} old"
+          action: "caisson scan list says whether workers refuse a newer one. Otherwise check its remote, or push one."
+      - alert: CaissonScansLate
+        expr: max by (scanner) (caisson_scan_oldest_wait_seconds) > 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "An image has waited for the scanner {{ $labels.scanner }} for {{ $value | humanizeDuration }}"
+          action: Start more workers, or give the scanner fewer repositories.
       - alert: CaissonDirectorySilent
         expr: sum by (source) (increase(caisson_source_logins_total{result="silent"}[10m])) > 0
         for: 5m

@@ -1,0 +1,369 @@
+/* Which images wait for a scan, in which order, and what becomes of claims. */
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "node/scans/roster.h"
+#include "promotion/scan_wanted.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/pins.h"
+#include "store/catalog/content/pulls.h"
+#include "tests/lib/registry_scan_fixture.h"
+
+#define DEV   "dev/shop/web"
+#define PROD  "prod/shop/web"
+#define OTHER "other/web"
+
+static struct catalog_fixture *fixture;
+static struct catalog_txn txn;
+static struct scan_desk desk;
+static struct scan_roster *roster;
+static struct buffer command;
+static struct command_id id;
+static struct scan_job jobs[SCAN_BATCH_MAX];
+static uint64_t database_ms; /* Of the worker. */
+static const char *version;
+
+#define APPLY(encoder, ...)                                                                        \
+    (command = fixture_command(), id = fixture_id(fixture),                                        \
+     encoder(&command, &id, text_of("ann"), __VA_ARGS__),                                          \
+     assert_int_equal(fixture_apply(fixture, &command), OK))
+
+/* --- helpers ---------------------------------------------------------------------------------- */
+
+/* The roster with the catalog as it is now; valid until the next call. */
+static const struct scan_desk *now(void)
+{
+    if (desk.txn != NULL) {
+        catalog_read_end(&txn);
+    }
+    catalog_read(fixture->catalog, &txn);
+    desk = (struct scan_desk){.txn = &txn, .now_ms = fixture->time_ms};
+    assert_int_equal(catalog_scanner(&txn, text_of("trivy"), &desk.scanner), OK);
+    roster = roster != NULL ? roster : scan_roster_open(&desk.scanner, desk.now_ms);
+    desk.roster = roster;
+    return &desk;
+}
+
+/* Returns the number of steps. */
+static size_t settle(void)
+{
+    size_t n = 0;
+
+    for (now(); !scan_roster_is_settled(roster); n++) {
+        scan_roster_survey(&desk, 100);
+    }
+    return n;
+}
+
+static size_t take(const char *name)
+{
+    struct scan_greeting greeting = {text_of(name), text_of(version), BYTES_NONE, database_ms};
+    struct scan_worker *worker = scan_line_greet(&now()->roster->line, &greeting, fixture->time_ms);
+    bool has_more;
+
+    settle();
+    return scan_roster_take(&desk, worker, jobs, &has_more);
+}
+
+static void assert_next(const char *worker, const struct digest *digest)
+{
+    assert_int_equal(take(worker), 1);
+    assert_true(digest_equal(jobs[0].image.digest, digest));
+}
+
+static const char *reason_of(const struct digest *digest)
+{
+    const struct scan_entry *entry = scan_line_find(&roster->line, digest);
+
+    return entry != NULL ? scan_reason_name(entry->reason) : "none";
+}
+
+static void finish(struct digest digest)
+{
+    static const uint64_t holders[] = {1, 2};
+    const struct claim claim = {holders, 2, fixture->time_ms};
+    struct kept_result result = {.tool_version = text_of(version),
+                                 .database_ms = database_ms,
+                                 .details = text_of("{}"),
+                                 .fingerprint = text_of("clean"),
+                                 .package_list = digest_of_text("list")};
+
+    now();
+    APPLY(command_scan_list, &desk.scanner, &digest, &result.package_list, 4, 0, &claim);
+    APPLY(command_scan_result, &desk.scanner, &digest, &result);
+    scan_roster_done(now(), &digest);
+}
+
+static void lease(const char *repository, const struct digest *digest)
+{
+    APPLY(command_pin_put, &(struct pin){.repository = text_of(repository),
+                                         .holder = text_of("eu"),
+                                         .digest = *digest});
+}
+
+static void want(const struct digest *digest, uint64_t since_ms, uint64_t database_from_ms)
+{
+    scan_line_doubt(&now()->roster->line, SCAN_REASON_PROMOTION);
+    if (digest != NULL) {
+        scan_roster_want(&desk, &(struct scan_wanted){.repository = text_of(DEV),
+                                                      .digest = digest,
+                                                      .platform = "",
+                                                      .since_ms = since_ms,
+                                                      .database_from_ms = database_from_ms});
+    }
+    scan_roster_end_unwanted(&desk);
+}
+
+static int set_up(void **state)
+{
+    shop_setup(state);
+    fixture = *state;
+    fixture_set_level(fixture, LEVEL_GUARANTEES);
+    scanner_cover(fixture, "**");
+    database_ms = 1000;
+    version = "1";
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    now(); /* A test may have failed before its first. */
+    catalog_read_end(&txn);
+    desk.txn = NULL;
+    scan_roster_close(roster);
+    roster = NULL;
+    return shop_teardown(state);
+}
+
+/* --- tests ------------------------------------------------------------------------------------ */
+
+static void test_need__follows_use_and_only_use_brings_an_image_back(void **state)
+{
+    struct digest prod = runnable_image(fixture, PROD, "prod", "1"), fresh;
+    struct digest dev = runnable_image(fixture, DEV, "dev", "1");
+    struct digest untagged = runnable_image(fixture, DEV, "untagged", NULL);
+    struct digest leased = runnable_image(fixture, OTHER, "leased", NULL);
+    struct digest pulled = runnable_image(fixture, OTHER, "pulled", "1");
+    const struct digest *all[] = {&prod, &leased, &dev, &pulled, &untagged, &fresh};
+    const char *first[] = {"production", "production", "stage", "pulled", "old", "new"};
+    const char *again[] = {"production", "production", "stage", "pulled", "none", "none"};
+
+    (void)state;
+    guard(fixture, "");
+    fixture->time_ms += SCAN_NEW_MS;
+    fresh = runnable_image(fixture, OTHER, "fresh", "2");
+    lease(OTHER, &leased);
+    APPLY(command_remote_used, fixture->time_ms, &(struct content_name){text_of(OTHER), pulled}, 1);
+    assert_next("a", &fresh);
+    for (size_t i = 0; i < 6; i++) {
+        assert_string_equal(reason_of(all[i]), first[i]);
+        finish(*all[i]);
+    }
+    assert_int_equal(take("a"), 0);
+    database_ms++;
+    assert_int_equal(take("a"), 2);
+    for (size_t i = 0; i < 6; i++) {
+        assert_string_equal(reason_of(all[i]), again[i]);
+    }
+    assert_int_not_equal(jobs[1].package_list.algorithm, 0);
+    assert_true(bytes_equal_string(jobs[1].fingerprint, "clean"));
+    version = "2";
+    assert_int_equal(take("a"), 1);
+    assert_int_equal(jobs[0].package_list.algorithm, 0);
+    database_ms--;
+    assert_int_equal(take("behind"), 0);
+}
+
+static void test_index__has_a_job_for_each_platform_that_runs(void **state)
+{
+    struct digest amd, arm, index = runnable_index(fixture, OTHER, &amd, &arm);
+
+    (void)state;
+    settle();
+    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).waiting, 2);
+    assert_string_equal(scan_line_find(&roster->line, &arm)->platform, "linux/arm64");
+    finish(amd);
+    finish(arm);
+    database_ms++;
+    assert_int_equal(take("a"), 0);
+    lease(OTHER, &index);
+    scan_roster_review(now(), &index);
+    assert_int_equal(take("a"), 2);
+}
+
+static void test_order__promotions_first_and_nothing_starves(void **state)
+{
+    struct digest old = runnable_image(fixture, OTHER, "old", NULL), fresh[5];
+
+    (void)state;
+    fixture->time_ms += SCAN_NEW_MS;
+    settle();
+    for (size_t i = 0; i < 5; i++) {
+        fresh[i] = runnable_image(fixture, DEV, (char[]){(char)('a' + i), 0}, NULL);
+        scan_roster_review(now(), &fresh[i]);
+    }
+    assert_true(scan_roster_request(now(), &(struct scan_image){text_of(DEV), &fresh[2], ""}));
+    assert_next("a", &fresh[2]);
+    assert_next("b", &fresh[0]);
+    assert_next("c", &fresh[1]);
+    want(&fresh[4], 0, 0);
+    assert_next("d", &fresh[4]);
+    assert_next("e", &old);
+    want(&fresh[3], 0, 0);
+    want(NULL, 0, 0);
+    assert_string_equal(reason_of(&fresh[3]), "new");
+}
+
+static void test_promotion__gets_no_scan_that_cannot_help(void **state)
+{
+    struct digest image = runnable_image(fixture, DEV, "web", NULL);
+
+    (void)state;
+    assert_next("a", &image);
+    finish(image);
+    want(&image, 0, database_ms + 1);
+    assert_int_equal(take("a"), 0);
+    scanner_give_up(fixture, &image, "it hangs");
+    want(&image, 0, 0);
+    assert_int_equal(take("a"), 0);
+    want(&image, fixture->time_ms + 1, 0);
+    assert_next("a", &image);
+}
+
+static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **state)
+{
+    struct digest bad = runnable_image(fixture, DEV, "bad", NULL);
+    struct digest good = runnable_image(fixture, DEV, "good", NULL);
+    struct scan_entry *entry;
+
+    (void)state;
+    lease(DEV, &bad);
+    lease(DEV, &good);
+    finish(bad);
+    finish(good);
+    database_ms++;
+    assert_int_equal(take("a"), 2);
+    entry = scan_line_find(&roster->line, &bad);
+    assert_int_equal(scan_line_fail(&roster->line, entry), 1);
+    assert_next("a", &bad); /* Which gives up the other. */
+    assert_int_equal(scan_line_fail(&roster->line, entry), 2);
+    assert_next("a", &good);
+    finish(good);
+    assert_next("a", &bad);
+    assert_int_equal(jobs[0].package_list.algorithm, 0);
+    assert_int_equal(scan_line_fail(&roster->line, entry), SCAN_TRIES);
+    scanner_give_up(fixture, &bad, "it hangs");
+    scan_roster_done(now(), &bad);
+    assert_int_equal(take("a"), 0);
+    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).failed, 1);
+    database_ms = fixture->time_ms + 1;
+    assert_int_equal(take("a"), 2);
+}
+
+static void test_claim__ends_with_its_time_and_counts_as_a_try(void **state)
+{
+    struct digest image = runnable_image(fixture, DEV, "web", NULL);
+
+    (void)state;
+    for (unsigned i = 0; i < SCAN_TRIES; i++) {
+        assert_next((char[]){(char)('a' + i), 0}, &image);
+        scan_line_expire(&roster->line, fixture->time_ms + SCAN_CLAIM_MS - 1);
+        assert_int_equal(take("other"), 0);
+        assert_true(list_is_empty(&roster->line.lost));
+        fixture->time_ms += SCAN_CLAIM_MS;
+        scan_line_expire(&roster->line, fixture->time_ms);
+    }
+    assert_int_not_equal(scan_roster_totals(roster, fixture->time_ms).absent_since_ms, 0);
+    assert_int_equal(take("other"), 0);
+    assert_true(scan_line_find(&roster->line, &image)->is_lost);
+}
+
+static void test_job__is_checked_against_the_catalog(void **state)
+{
+    struct digest moved = runnable_image(fixture, DEV, "moved", NULL);
+    struct digest gone = runnable_image(fixture, DEV, "gone", NULL);
+
+    (void)state;
+    settle();
+    runnable_image(fixture, OTHER, "moved", NULL);
+    assert_int_equal(fixture_delete_manifest(fixture, DEV, &moved), OK);
+    assert_int_equal(fixture_delete_manifest(fixture, DEV, &gone), OK);
+    assert_next("a", &moved);
+    assert_true(bytes_equal_string(jobs[0].image.repository, OTHER));
+    assert_int_equal(take("b"), 0);
+    scanner_cover(fixture, "dev/**");
+    assert_int_equal(take("a"), 0);
+}
+
+/* The platforms of an index have no use of their own. */
+static void test_database__that_comes_during_a_scan_is_not_missed(void **state)
+{
+    struct digest amd, arm, index = runnable_index(fixture, OTHER, &amd, &arm);
+
+    (void)state;
+    lease(OTHER, &index);
+    finish(arm);
+    assert_next("slow", &amd);
+    database_ms++;
+    assert_next("quick", &arm);
+    finish(arm);
+    database_ms--;
+    finish(amd);
+    database_ms++;
+    assert_next("quick", &amd);
+}
+
+static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **state)
+{
+    struct digest last = runnable_image(fixture, PROD, "last", NULL);
+    const struct reference parts[] = {
+        {REFERENCE_CONFIG, digest_of_text("config"), 6, .is_runnable = true},
+        {REFERENCE_LAYER, digest_of_text("layer"), 5, .is_runnable = true}};
+    struct list *waiting;
+
+    (void)state;
+    runnable_image(fixture, DEV, "first", NULL);
+    for (unsigned i = 1; i < SCAN_LINE_MAX; i++) {
+        char name[16];
+        struct manifest_put put;
+
+        snprintf(name, sizeof name, "%u", i);
+        put = fixture_put_of(DEV, name);
+        put.references = parts;
+        put.n_references = 2;
+        fixture->is_followed = i + 1 < SCAN_LINE_MAX;
+        assert_int_equal(fixture_put(fixture, &put), OK);
+    }
+    assert_true(settle() >= SCAN_LINE_MAX / 100);
+    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).waiting, SCAN_LINE_MAX + 1);
+    assert_string_equal(reason_of(&last), "none");
+    assert_int_equal(settle(), 0);
+    /* These are needed again, as after the next database. */
+    waiting = &roster->line.waiting[SCAN_REASON_NEW];
+    while (roster->line.n_waiting[SCAN_REASON_NEW] >= SCAN_LINE_MAX / 2) {
+        scan_line_drop(&roster->line, container_of(waiting->next, struct scan_entry, link));
+    }
+    settle();
+    assert_string_equal(reason_of(&last), "new");
+    assert_int_equal(roster->line.n_waiting[SCAN_REASON_NEW], SCAN_LINE_MAX);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_need__follows_use_and_only_use_brings_an_image_back),
+        TEST(test_index__has_a_job_for_each_platform_that_runs),
+        TEST(test_order__promotions_first_and_nothing_starves),
+        TEST(test_promotion__gets_no_scan_that_cannot_help),
+        TEST(test_failure__goes_alone_and_last_and_ends_with_the_layers),
+        TEST(test_claim__ends_with_its_time_and_counts_as_a_try),
+        TEST(test_job__is_checked_against_the_catalog),
+        TEST(test_database__that_comes_during_a_scan_is_not_missed),
+        TEST(test_survey__has_small_steps_bounded_memory_and_goes_round),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
