@@ -5166,6 +5166,16 @@ components:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion
           items: {type: string}
+        scan:
+          type: object
+          description: Of the scans that the gate waits for, the one that will take longest. Only in explainPromotion
+          required: [scanner, is_running, position, wait_seconds, absent_since]
+          properties:
+            scanner: {type: string}
+            is_running: {type: boolean}
+            position: {type: integer, description: '1: it is next; 0: it is running, or waits for a newer database'}
+            wait_seconds: {type: integer, nullable: true, description: An estimate}
+            absent_since: {type: string, nullable: true, description: 'No worker has asked since this time'}
         ready_at: {type: string, format: date-time}
         evidence:
           type: array

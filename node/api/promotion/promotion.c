@@ -1,37 +1,8 @@
 #include "node/api/promotion/promotion.h"
 
-#include "base/error.h"
 #include "node/api/operation.h"
-#include "node/api/promotion/visible.h"
-#include "node/core/log_time.h"
 #include "node/core/route.h"
-#include "promotion/evaluate.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/record/promotion.h"
-#include "promotion/view.h"
-
-/* Only the gates, with a summary. */
-static enum error promotion_explain(struct api_call *call)
-{
-    uint64_t now_ms = agreed_time_ms(call->worker);
-    struct evaluation evaluation;
-    struct promotion promotion;
-
-    if (promotion_load(call->txn, call->name, &promotion) == OK) {
-        if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
-            evaluate_stored(call->txn, &promotion, now_ms, &evaluation);
-            call->answer =
-                json_pack("{s:o, s:s, s:s, s:o, s:o, s:o}", "id", view_text(promotion.id), "state",
-                          view_state(&promotion, &evaluation), "code", evaluation.code, "summary",
-                          view_summary(&promotion, &evaluation), "plan_hash",
-                          view_digest(&promotion.plan_hash), "gates",
-                          view_gates_in_full(call->txn, &promotion, now_ms, &evaluation));
-            promotion_hide_texts(call->exchange, call->txn, &promotion, call->answer);
-        }
-        promotion_release(&promotion);
-    }
-    return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
-}
 
 const struct route routes_promotion[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/pipelines", ACCESS_LOGIN, .view = pipeline_list),
@@ -53,7 +24,7 @@ const struct route routes_promotion[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/promotions", ACCESS_LOGIN, .view = promotion_list),
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/promotions/{id}", ACCESS_LOGIN, promotion_get),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/promotions/{id}/explain", ACCESS_LOGIN,
-              .view = promotion_explain),
+              .view = promotion_explain, .then = promotion_explain_answer),
     ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/promotions/{id}/approvals", ACCESS_APPROVE,
                        promotion_post_approval),
     ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/promotions/{id}/overrides", ACCESS_APPROVE,

@@ -96,6 +96,8 @@ enum error policy_change_check_name(struct api_call *call) MUST_USE;
 enum error policy_change_post(struct api_call *call) MUST_USE;
 enum error policy_change_post_view(struct api_call *call) MUST_USE;
 enum error promotion_list(struct api_call *call) MUST_USE;
+enum error promotion_explain(struct api_call *call) MUST_USE;
+void promotion_explain_answer(struct api_call *call);
 enum error receipt_make_key(struct api_call *call) MUST_USE;
 enum error receipt_get(struct api_call *call) MUST_USE;
 enum error stage_import_post(struct api_call *call) MUST_USE;

@@ -1,0 +1,161 @@
+"""Promotions that wait for the registry's scanner, what `why` says of them, and who hears of later results."""
+import functools
+import os
+import sys
+import uuid
+
+import pytest
+
+import caisson
+from scan_site import Site
+from test_promotion import API, ask, new_user, put_json
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import scanning  # noqa: E402
+from scan_worker import Finding, ScanWorker  # noqa: E402
+
+SCAN = {"id": "scan", "type": "vulnerabilities", "max": {"high": 0}}
+BAD = [Finding(scanning.CVE)]
+
+
+class Shop:
+    """A pipeline from dev to prod, whose keys name a scanner."""
+
+    def __init__(self, cluster):
+        self.cluster, self.name = cluster, "p" + uuid.uuid4().hex[:8]
+        self.follower = cluster.leader() % 3 + 1
+
+    def guard(self, scanner, *gates):
+        caisson.expect(put_json(self.cluster, 1, f"/api/v1/pipelines/{self.name}", {
+            "keys": {"registry": {"scanner": scanner}}, "stages": [
+                {"name": "dev", "repos": f"dev/{self.name}/*", "write": "open"},
+                {"name": "prod", "repos": f"prod/{self.name}/*", "write": "promotion-only", "from": "dev",
+                 "gates": [SCAN, *gates]}]}), 200)
+
+    def push(self, tag, image=None):
+        return scanning.push(self.cluster, f"dev/{self.name}/web:{tag}", image or scanning.image(seed=self.name + tag))
+
+    def request(self, tag):
+        answer = ask(self.cluster, 1, self.name, "dev", "prod", tag, wait=0)
+        assert answer.status in (200, 202), answer
+        return answer.json()["id"]
+
+    def why(self, promotion):
+        answer = self.cluster.call(self.follower, f"{API}/{promotion}/explain")
+        caisson.expect(answer, 200)
+        return next(gate for gate in answer.json()["gates"] if gate["id"] == "scan")
+
+    def wait_committed(self, promotion):
+        assert self.cluster.call(1, f"{API}/{promotion}?wait=50").json()["state"] == "committed"
+
+    def events(self, kind, auth=True):
+        """From all pages: the cluster is shared."""
+        found, after = [], ""
+        while True:
+            page = self.cluster.call(1, f"/api/v1/events?events={kind}&repositories=*/{self.name}/*{after}",
+                                     auth=auth).json()
+            found += [event["data"] for event in page["events"]]
+            if not page["more"]:
+                return found
+            after = f"&after={page['last']}"
+
+
+@pytest.fixture
+def shop(cluster):
+    made = Shop(cluster)
+    yield made
+    cluster.call(1, f"/api/v1/pipelines/{made.name}", "DELETE")
+
+
+@pytest.fixture
+def worker(cluster, shop):
+    with ScanWorker(cluster, f"*/{shop.name}/*") as made:
+        yield made
+
+
+def test_why_tells_the_place_in_the_queue_and_the_promotion_goes_on(cluster, shop, worker, run):
+    cli = functools.partial(run, env={**os.environ, "CAISSON_URL": cluster.url(shop.follower),
+                                      "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]})
+    shop.guard(worker.name)
+    other = shop.push("0")
+    digest, promotion = shop.push("1"), shop.request("1")
+    gate = shop.why(promotion)
+    assert (gate["result"], gate["code"]) == ("pending", "SCAN_WAITING") and gate["scan"]["absent_since"]
+    assert "SCANNER_ABSENT" in cli("promotion", "why", promotion).stdout
+
+    database_time, worker.database_time = worker.database_time, None
+    assert worker.next() == []
+    caisson.wait_until(lambda: "number 1 in the queue" in shop.why(promotion)["detail"], 50, "the first place")
+    worker.database_time = database_time
+    job = worker.job_for(digest)
+    assert shop.why(promotion)["scan"]["is_running"]
+    worker.do(job)
+    shop.wait_committed(promotion)
+
+    promotion = shop.request("0")
+    for _ in range(3):
+        worker.job_for(other)
+        caisson.expect(worker.fail(other, "no space left"), 200)
+    gate = shop.why(promotion)
+    assert gate["code"] == "SCAN_FAILED" and "no space left" in gate["detail"]
+    assert cli(*gate["fix"].partition("caisson ")[2].split()).returncode == 0
+    worker.do(worker.job_for(other))
+    shop.wait_committed(promotion)
+
+
+def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
+    shop.guard(worker.name, {"id": "two", "type": "approvals", "rules": [{"min": 2}]})
+    ann, ben = (new_user(cluster, person + shop.name, f"prod/{shop.name}/**") for person in ("ann", "ben"))
+
+    def approve(person, promotion):
+        caisson.expect(put_json(cluster, 1, f"{API}/{promotion}/approvals", {"decision": "approve"}, "POST",
+                                auth=person), 200)
+
+    digests = [shop.push(tag) for tag in "123"]
+    for digest in digests:
+        worker.scan(digest)
+    promotions = [shop.request(tag) for tag in "123"]
+    for promotion in promotions[:2]:
+        approve(ann, promotion)
+        approve(ben, promotion)
+        shop.wait_committed(promotion)
+    approve(ann, promotions[2])
+
+    worker.new_database()
+    for digest in digests:
+        worker.scan(digest, BAD)
+    assert [(one["stage"], one["details"]["vulnerability"]) for one in shop.events("vulnerability.found")] == [
+        ("dev", scanning.CVE), ("prod", scanning.CVE)]
+    assert [one["stage"] for one in shop.events("vulnerability.found", ann)] == ["prod"]
+    caisson.wait_until(lambda: any(scanning.CVE in one["details"]["text"] for one in shop.events("promotion.refused")),
+                       50, "the refusal")
+
+    worker.scan(digests[2])
+    approve(ben, promotions[2])
+    shop.wait_committed(promotions[2])
+
+
+@pytest.mark.long
+@pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
+@pytest.mark.parametrize("tool", scanning.TOOLS)
+def test_real_scanners_open_and_close_the_gate(cluster, shop, tmp_path, tool):
+    site = Site(cluster, tmp_path, tool, scanning.program(tool), covers=f"dev/{shop.name}")
+    good = scanning.image(scanning.GOOD, shop.name)
+    images = {"good": good,
+              "mixed": scanning.index(good, scanning.image(seed=shop.name, architecture="arm64"),
+                                      scanning.attestation()),
+              "scratch": scanning.image(None, shop.name),
+              "unknown": scanning.image(seed=shop.name, system="nobodys 1")}
+    try:
+        shop.guard(site.name)
+        for tag, image in images.items():
+            shop.push(tag, image)
+        asked = {tag: shop.request(tag) for tag in images}
+        assert shop.why(asked["good"])["code"] == "SCAN_WAITING"
+        site.once()
+        shop.wait_committed(asked["good"])
+        gate = shop.why(asked["mixed"])
+        assert gate["result"] == "fail" and "linux/arm64" in gate["detail"] and scanning.CVE in gate["detail"]
+        assert [shop.why(asked[tag])["code"] for tag in ("scratch", "unknown")] == ["SCAN_EMPTY"] * 2
+    finally:
+        cluster.call(1, f"/api/v1/scanners/{site.name}", "DELETE")
