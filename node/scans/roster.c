@@ -190,7 +190,7 @@ static void survey_offer_cb(void *data, const struct scan_need *need)
     survey->left_out[need->reason]++;
     if (need->reason < survey->next_start_reason) {
         survey->next_start_reason = need->reason;
-        survey->next_start = survey->at;
+        survey->next_start = survey->before;
     }
 }
 
@@ -208,6 +208,7 @@ static bool survey_advance(struct scan_survey *survey, struct catalog_txn *txn)
         survey->has_wrapped = true;
         table_key_init(&survey->at);
     }
+    survey->before = survey->at;
     survey->at = next;
     return !survey->has_wrapped ||
            bytes_compare(table_key_view(&next), table_key_view(&survey->start)) <= 0;

@@ -29,6 +29,7 @@ struct scan_survey {
     /* Keys of TABLE_REPOSITORY_MANIFESTS. It goes round from `start`, where the last one ran out of
      * room, or the end of a large catalog would never have its turn. */
     struct table_key start, at, next_start;
+    struct table_key before; /* The key before at: a round begins after its start. */
     enum scan_reason next_start_reason;
     uint64_t began_ms, ended_ms;
     uint64_t database_ms;           /* With which it began. */

@@ -138,9 +138,19 @@ static int tear_down(void **state)
 
 /* --- tests ------------------------------------------------------------------------------------ */
 
+/* While the pipeline has no such stage. */
+static struct digest push_to_prod(void)
+{
+    assert_int_equal(shop_pipeline(fixture, "shop",
+                                   "{\"pipeline\":\"shop\",\"stages\":[{\"name\":\"dev\","
+                                   "\"repos\":\"dev/shop/*\",\"write\":\"open\"}]}"),
+                     OK);
+    return runnable_image(fixture, PROD, "prod", "1");
+}
+
 static void test_need__follows_use_and_only_use_brings_an_image_back(void **state)
 {
-    struct digest prod = runnable_image(fixture, PROD, "prod", "1"), fresh;
+    struct digest prod = push_to_prod(), fresh;
     struct digest dev = runnable_image(fixture, DEV, "dev", "1");
     struct digest untagged = runnable_image(fixture, DEV, "untagged", NULL);
     struct digest leased = runnable_image(fixture, OTHER, "leased", NULL);
@@ -316,7 +326,7 @@ static void test_database__that_comes_during_a_scan_is_not_missed(void **state)
 
 static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **state)
 {
-    struct digest last = runnable_image(fixture, PROD, "last", NULL);
+    struct digest last = runnable_image(fixture, "walked/last", "last", NULL);
     const struct reference parts[] = {
         {REFERENCE_CONFIG, digest_of_text("config"), 6, .is_runnable = true},
         {REFERENCE_LAYER, digest_of_text("layer"), 5, .is_runnable = true}};
