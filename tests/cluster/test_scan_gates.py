@@ -52,7 +52,7 @@ class Shop:
         """From all pages: the cluster is shared."""
         found, after = [], ""
         while True:
-            page = self.cluster.call(1, f"/api/v1/events?events={kind}&repositories=*/{self.name}/*{after}",
+            page = self.cluster.call(1, f"/api/v1/event-log?events={kind}&repositories=*/{self.name}/*{after}",
                                      auth=auth).json()
             found += [event["data"] for event in page["events"]]
             if not page["more"]:
@@ -98,9 +98,28 @@ def test_why_tells_the_place_in_the_queue_and_the_promotion_goes_on(cluster, sho
         caisson.expect(worker.fail(other, "no space left"), 200)
     gate = shop.why(promotion)
     assert gate["code"] == "SCAN_FAILED" and "no space left" in gate["detail"]
-    assert cli(*gate["fix"].partition("caisson ")[2].split()).returncode == 0
+    assert cli(*gate["fix"].partition("caisson ")[2].split(), "--wait", "0").returncode == 3
     worker.do(worker.job_for(other))
     shop.wait_committed(promotion)
+
+
+def test_scan_show_exits_with_0_only_if_the_results_cover_the_image(cluster, shop, worker, run):
+    def show(*more):
+        return run("scan", "show", f"dev/{shop.name}/web:1", *more, env={
+            **os.environ, "CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0],
+            "CAISSON_PASSWORD": cluster.admin[1]})
+
+    digest = shop.push("1")
+    assert show().returncode == 3 and "not scanned yet" in show().stderr
+    for _ in range(3):
+        worker.job_for(digest)
+        caisson.expect(worker.fail(digest, "no space left"), 200)
+    assert show().returncode == 1 and "no space left" in show().stderr
+    worker.new_database()
+    worker.scan(digest, BAD)
+    done = show()
+    assert done.returncode == 0 and all(word in done.stdout for word in (worker.name, scanning.CVE, "FIXED IN")), done
+    assert show("-q").stdout == scanning.CVE + "\n"
 
 
 def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
@@ -108,8 +127,8 @@ def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
     ann, ben = (new_user(cluster, person + shop.name, f"prod/{shop.name}/**") for person in ("ann", "ben"))
 
     def approve(person, promotion):
-        caisson.expect(put_json(cluster, 1, f"{API}/{promotion}/approvals", {"decision": "approve"}, "POST",
-                                auth=person), 200)
+        answer = put_json(cluster, 1, f"{API}/{promotion}/approvals", {"decision": "approve"}, "POST", auth=person)
+        assert answer.status in (200, 202), answer
 
     digests = [shop.push(tag) for tag in "123"]
     for digest in digests:

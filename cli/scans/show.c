@@ -1,0 +1,105 @@
+/* `caisson scan show`: who has scanned an image, and all that they found. */
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/repositories/vulnerabilities.h"
+#include "cli/table.h"
+
+#include <stdint.h>
+
+static const struct cli_column report_columns[] = {
+    {.heading = "SCANNER", .key = "signer"},
+    {.heading = "PLATFORM", .key = "platform", .absent = "-"},
+    {.heading = "SYSTEM", .key = "system", .absent = "-"},
+    {.heading = "SCANNED", .key = "time", .cell = cli_cell_age, .absent = "-"},
+    {.heading = "DATABASE", .key = "database_time", .cell = cli_cell_age, .absent = "-"},
+    {.heading = "FOUND", .cell = cli_cell_report},
+    {0},
+};
+
+static void print_scan(const json_t *scan)
+{
+    const json_t *reports = json_object_get(scan, "reports"), *list = json_object_get(scan, "list");
+    const json_t *one;
+    size_t i;
+
+    if (cli_is_quiet()) {
+        json_array_foreach(list, i, one)
+        {
+            cli_line("%s", cli_text(one, "vulnerability"));
+        }
+        return;
+    }
+    if (json_array_size(reports) > 0) {
+        cli_table_list(report_columns, reports);
+    }
+    if (json_array_size(list) > 0) {
+        cli_line("%s", "");
+        cli_vulnerabilities_print(list, SIZE_MAX);
+    }
+}
+
+/* A list that may be short of findings must not pass for a clean one. */
+static int conclude(const struct cli_image *image, const json_t *scan)
+{
+    const char *gap = cli_vulnerabilities_gap(scan);
+    const json_t *failure;
+    size_t i;
+
+    json_array_foreach(json_object_get(scan, "failures"), i, failure)
+    {
+        cli_note("%s failed: %s", cli_text(failure, "signer"), cli_text(failure, "cause"));
+    }
+    if (gap == NULL) {
+        return CLI_OK;
+    }
+    return cli_fail(json_member_int(scan, "waiting", 0) > 0 ? CLI_WAITING : CLI_FAILED,
+                    "%s: %s; see `caisson scan list`", CLI_IMAGE_TEXT(image), gap);
+}
+
+static int run_show(const struct cli_args *args)
+{
+    struct cli_call call = {.method = "GET"};
+    struct cli_image image;
+    json_t *answer = NULL;
+    int code = cli_image_locate(args->client, args->items[0], &image);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    call.path = CLI_PATH("/api/v1/repositories/%s/images/%s?vulnerabilities=list", image.repository,
+                         image.digest);
+    code = cli_fetch(args->client, &call, &answer);
+    if (code == CLI_OK) {
+        const json_t *scan = json_object_get(answer, "vulnerabilities");
+
+        if (json_is_object(scan)) {
+            (cli_wants_data() ? cli_print_data : print_scan)(scan);
+        }
+        code = conclude(&image, scan);
+    }
+    json_decref(answer);
+    return code;
+}
+
+static const struct cli_action show_action = {run_show, {1, 1, "name one image"}};
+
+const struct cli_command cli_scan_show_commands[] = {
+    {"scan show", CLI_NEW, "show an image's vulnerabilities, and the versions that fix them",
+     "Usage: caisson scan show IMAGE\n"
+     "\n"
+     "Shows the results of the registry's scanners and the verified reports that are\n"
+     "attached, then their findings, the worst first.\n"
+     "Exit codes: 0 the results cover the image, whatever was found; 1 they do not;\n"
+     "3 a scan has yet to end.\n"
+     "\n"
+     "Example:\n"
+     "  caisson scan show dev/shop/web:1.0\n",
+     &show_action},
+    {0},
+};
