@@ -90,7 +90,7 @@ static int run_show(const struct cli_args *args)
 static const struct cli_action show_action = {run_show, {1, 1, "name one image"}};
 
 const struct cli_command cli_scan_show_commands[] = {
-    {"scan show", CLI_NEW, "show an image's vulnerabilities, and the versions that fix them",
+    {"scan show", CLI_NEW, "show an image's vulnerabilities and their fixes",
      "Usage: caisson scan show IMAGE\n"
      "\n"
      "Shows the results of the registry's scanners and the verified reports that are\n"
