@@ -169,6 +169,7 @@ static const json_t *first_in_state(const json_t *answer, const char *state)
 static bool describe_wait(const json_t *answer, struct reason *out)
 {
     const json_t *scan = first_in_state(answer, "waiting");
+    const json_t *running = first_in_state(answer, "running");
     uint64_t wait_ms = (uint64_t)json_member_int(scan, "wait_seconds", 0) * 1000;
 
     if (scan != NULL && wait_ms == 0) {
@@ -178,10 +179,10 @@ static bool describe_wait(const json_t *answer, struct reason *out)
         snprintf(out->text, sizeof out->text, "place %" PRId64 " in the queue of %s, about %s",
                  json_member_int(scan, "position", 0), cli_text(scan, "scanner"),
                  CLI_DURATION(wait_ms));
-    } else if ((scan = first_in_state(answer, "running")) != NULL) {
-        snprintf(out->text, sizeof out->text, "%s is scanning it", cli_text(scan, "scanner"));
+    } else if (running != NULL) {
+        snprintf(out->text, sizeof out->text, "%s is scanning it", cli_text(running, "scanner"));
     }
-    return scan != NULL;
+    return scan != NULL || running != NULL;
 }
 
 /* *answer: the last one, or NULL; it stays while the cluster elects a leader. */
@@ -200,9 +201,10 @@ static int ask(const struct cli_client *client, const struct cli_image *image, j
         code = CLI_OK;
     } else if (code != CLI_OK && call.is_quiet) {
         cli_note("%s", reply.why.text);
-    } else if (code == CLI_OK && (code = cli_reply_check(&reply)) == CLI_OK) {
+    } else if (code == CLI_OK) {
+        code = cli_reply_check(&reply);
         json_decref(*answer);
-        *answer = json_incref(reply.body);
+        *answer = code == CLI_OK ? json_incref(reply.body) : NULL;
     }
     cli_reply_release(&reply);
     return code;

@@ -380,7 +380,10 @@ json_t *findings_list(struct exchange *exchange, struct catalog_txn *txn,
         }
     }
     finish_image(&listing);
-    *last = range.is_over && !listing.is_full ? (struct digest){0} : listing.subject;
+    *last = listing.subject;
+    if (range.is_over && !listing.is_full) {
+        *last = (struct digest){0};
+    }
     json_decref(listing.matches);
     json_decref(listing.known);
     pipeline_release(listing.pipeline);
