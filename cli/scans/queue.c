@@ -7,6 +7,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/cluster/local_change.h"
 #include "cli/image_argument.h"
 #include "cli/output.h"
 #include "cli/place.h"
@@ -248,6 +249,10 @@ static int run_scan(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
     }
     code = cli_image_locate(args->client, args->items[0], &image);
+    if (code == CLI_OK && args->is_dry_run) {
+        return cli_show_local_dry_run("scan", CLI_IMAGE_TEXT(&image), NULL,
+                                      json_pack("{s:s}", "digest", image.digest));
+    }
     code = code != CLI_OK ? code : ask(args->client, &image, &answer);
     while (code == CLI_OK && describe_wait(answer, &why) &&
            clock_monotonic_ms() - began_ms < wait_ms) {
@@ -298,6 +303,6 @@ const struct cli_command cli_scan_queue_commands[] = {
      "\n"
      "Example:\n"
      "  caisson scan run dev/shop/web:1.0\n",
-     CLI_ACTION(run_scan, {1, 1, "name one image"}, run_options)},
+     CLI_ACTION(run_scan, {1, 1, "name one image"}, run_options, .changes = true)},
     {0},
 };

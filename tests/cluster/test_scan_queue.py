@@ -56,6 +56,7 @@ def test_a_promotion_goes_first_and_the_list_shows_what_each_may_see(cluster, wo
             {"name": "prod", "repos": f"prod/{name}/*", "write": "promotion-only", "from": "dev",
              "gates": [{"id": "scan", "type": "vulnerabilities", "max": {"high": 0}}]}]}), 200)
     secret, asked, promoted = push(worker, "1", "secret"), push(worker, "2"), push(worker, "3")
+    assert secret in run(cluster, "scan", "run", f"dev/{name}/secret:1", "--dry-run")  # It keeps its place below.
     assert "has no worker" in run(cluster, "scan", "run", f"dev/{name}/web:2", "--wait", "0", code=3)
     promotion = ask(cluster, 1, name, "dev", "prod", "3", wait=0).json()["id"]
     order = [(promoted, "promotion", 1), (asked, "request", 2), (secret, "new", 3)]
