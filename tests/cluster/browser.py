@@ -45,6 +45,12 @@ const isShown = (one) => (one.closest("select") ?? one)
     if (found || performance.now() > end) done(found); else setTimeout(look, 30);
 })();
 """
+# Empties the page only once it has left the previous view, which may draw itself until then.
+GO = """
+const [address, done] = arguments;
+addEventListener("hashchange", () => done(document.querySelector("main").replaceChildren()), {once: true});
+location.hash = address;
+"""
 
 
 def axe():
@@ -154,7 +160,7 @@ class Browser:
         if self.script("return location.hash") == address:
             self.open(address)
             return self.until(css, text)
-        self.script("document.querySelector('main').replaceChildren(); location.hash = arguments[0]", address)
+        self.driver.execute_async_script(GO, address)
         return self.until(css, text)
 
     def press(self, css, text=""):

@@ -50,7 +50,7 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     page.until("tbody tr", "CVE-2026-1111 critical libssl3 3.0.11 3.0.12")
     assert page.texts(".lead .count") == ["1 critical", "1 medium", "1 low"]  # Once for both platforms.
     page.go("#/search?q=libssl3", "tbody tr", "test/shop/api:2.1.0")
-    assert page.texts("tbody th") == ["dev/shop/api:2.1.0", "test/shop/api:2.1.0"]
+    assert page.texts("tbody th") == ["test/shop/api:2.1.0", "dev/shop/api:2.1.0"]  # The later stage first.
     (scanned, _) = shop.do("GET", "/repositories/test/shop/api/images/2.1.0")["platforms"]
     page.go(f"#/image/test/shop/api@{scanned['digest']}")
     page.until(".list li", "scan for vulnerabilities")
