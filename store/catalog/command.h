@@ -145,6 +145,7 @@ struct unpacker;
     X(COMMAND_SCANNER_PUT, 210, "scanner.put")                                                     \
     X(COMMAND_SCAN_RECORD, 211, "scan.record")                                                     \
     X(COMMAND_SCAN_SAME, 212, "scan.same")                                                         \
+    X(COMMAND_STATISTICS_ADD, 220, "statistics.add")                                               \
     X(COMMAND_PIPELINE_PUT, 100, "pipeline.put")                                                   \
     X(COMMAND_PIPELINE_DELETE, 101, "pipeline.delete")                                             \
     X(COMMAND_PROMOTION_CREATE, 110, "promotion.create")                                           \

@@ -124,7 +124,8 @@ struct unpacker;
     X(TABLE_WEBHOOK_STATES, "webhook-states")                                                      \
     X(TABLE_AWAITED, "awaited-approvals")                                                          \
     X(TABLE_STAGE_RECEIPTS, "stage-receipts")                                                      \
-    X(TABLE_SCANS, "scans")
+    X(TABLE_SCANS, "scans")                                                                        \
+    X(TABLE_STATISTICS, "statistics")
 
 enum table {
 #define X(id, name) id,
