@@ -5176,6 +5176,7 @@ components:
             position: {type: integer, description: '1: it is next; 0: it is running, or waits for a newer database'}
             wait_seconds: {type: integer, nullable: true, description: An estimate}
             absent_since: {type: string, nullable: true, description: 'No worker has asked since this time'}
+        by_scanner: {type: boolean, description: 'It fails by the verdict of one of the registry''s scanners'}
         ready_at: {type: string, format: date-time}
         evidence:
           type: array

@@ -188,6 +188,9 @@ json_t *view_gates(const struct evaluation *evaluation)
         if (gate->result != GATE_PASS && gate->result != GATE_OVERRIDDEN) {
             json_object_set_new(value, "fix", view_text(bytes_of_string(gate->next)));
         }
+        if (gate->result == GATE_FAIL && gate->is_by_scanner) {
+            json_object_set_new(value, "by_scanner", json_true());
+        }
         if (gate->ready_ms != 0) {
             json_object_set_new(value, "ready_at", view_time(gate->ready_ms));
         }

@@ -11,6 +11,7 @@
 #include "cli/promotion/ids.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "cli/respell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -103,25 +104,64 @@ static bool lacks_receipts(const json_t *promotion)
     return json_is_true(json_object_get(promotion, "receipts_pending"));
 }
 
-/* Poll until the promotion is closed and has its receipts, without which a deployment would be
- * refused, or until the time is up. *promotion is replaced by the latest document. */
+/* The gate that blocks an open promotion, or NULL. A scanner's verdict goes before others. */
+static const json_t *blocking_gate(const json_t *promotion)
+{
+    const json_t *gates = json_object_get(promotion, "gates"), *first = NULL;
+
+    for (size_t i = 0; i < json_array_size(gates) && !cli_promotion_is_closed(promotion); i++) {
+        const json_t *gate = json_array_get(gates, i);
+
+        if (json_is_true(json_object_get(gate, "by_scanner"))) {
+            return gate;
+        }
+        if (first == NULL && strcmp(cli_text(gate, "result"), "fail") == 0) {
+            first = gate;
+        }
+    }
+    return first;
+}
+
+/* A closed promotion still needs its receipts, without which a deployment would be refused. A gate
+ * that fails may pass in a moment, when a signature arrives; but a scanner has had its say. */
+static bool is_worth_waiting(const json_t *promotion)
+{
+    return cli_promotion_is_closed(promotion)
+               ? lacks_receipts(promotion)
+               : !json_is_true(json_object_get(blocking_gate(promotion), "by_scanner"));
+}
+
+/* Say at once what would otherwise show only when the time is up. False: nothing blocks. */
+static bool report_block(const json_t *promotion)
+{
+    const json_t *gate = blocking_gate(promotion);
+
+    if (gate != NULL) {
+        cli_note("still waiting, though the gate %s fails: %s", cli_text(gate, "id"),
+                 CLI_RESPELLED(cli_text(gate, "detail")));
+    }
+    return gate != NULL;
+}
+
+/* Poll while that is worth it, until the time is up. *promotion is replaced by the latest
+ * document. */
 static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
     const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
     uint64_t began_ms = clock_monotonic_ms();
     unsigned n_quick = 0;
-    bool has_failed = false;
+    bool has_failed = false, has_told = false;
 
     if (!cli_is_id(cli_text(*promotion, "id"))) {
         return;
     }
-    while ((!cli_promotion_is_closed(*promotion) || lacks_receipts(*promotion)) &&
-           clock_monotonic_ms() - began_ms < wait_ms) {
+    while (is_worth_waiting(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
         struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
         const char *waits = lacks_receipts(*promotion) ? "its receipts"
                                                        : CLI_PROMOTION_WAITS(*promotion);
         struct cli_reply reply;
 
+        has_told = has_told || report_block(*promotion);
         progress_wait(began_ms, "%.*s waits for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
         usleep(lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS ? QUICK_US : POLL_US);

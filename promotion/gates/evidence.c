@@ -179,6 +179,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     out.code = "";
     out.text[0] = out.next[0] = '\0';
     out.n_evidence = 0;
+    out.is_by_scanner = false;
     one.item = walk->item;
     one.is_index = manifest->is_index;
     one.platform = manifest->platform;

@@ -96,6 +96,7 @@ static void judge_result(struct evidence_case *one, const struct registry_scan *
         snprintf(one->name + used, sizeof one->name - used, ", scanned by %s", scan->scanner);
         scan_judge(one, &fact, vex);
         one->name[used] = '\0';
+        one->out->is_by_scanner = one->out->result == GATE_FAIL;
         tally->n_counted++;
     }
     json_decref(details);
@@ -110,6 +111,7 @@ static void fail_given_up(struct evidence_case *one, const struct registry_scan 
              BYTES_ARG(one->item->source), digest);
     evidence_fail(one, "SCAN_FAILED", next, "%s could not scan it: %.*s", scan->scanner,
                   BYTES_ARG(scan->row.failure.cause));
+    one->out->is_by_scanner = true;
 }
 
 void registry_scans_judge(struct evidence_case *one, struct vex *vex, struct registry_tally *out)
@@ -223,6 +225,7 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
                       "attach a signed report of a tool that knows what is in it, or override the "
                       "gate",
                       "%s, so its result says nothing", tally->nothing);
+        one->out->is_by_scanner = true;
     } else if (tally->n_counted + tally->n_awaited > 0) {
         evidence_fail(one, "SCAN_MISSING",
                       "attach a scan report by another of the gate's signers; the promotion then "

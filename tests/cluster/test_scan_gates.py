@@ -103,6 +103,22 @@ def test_why_tells_the_place_in_the_queue_and_the_promotion_goes_on(cluster, sho
     shop.wait_committed(promotion)
 
 
+def test_a_verdict_ends_the_wait_and_other_failures_are_told_at_once(cluster, shop, worker, run):
+    def promote(tag, wait):
+        return run("promote", f"dev/{shop.name}/web:{tag}", "--wait", wait, env={
+            **os.environ, "CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0],
+            "CAISSON_PASSWORD": cluster.admin[1]})
+
+    shop.guard(worker.name)
+    worker.scan(shop.push("1"), BAD)
+    done = promote("1", "1h")
+    assert done.returncode == 2 and scanning.CVE in done.stdout and "still waiting" not in done.stderr, done
+
+    shop.guard("nobody")
+    done = promote("1", "1s")
+    assert done.returncode == 2 and done.stderr.count("the gate scan fails") == 1, done
+
+
 def test_scan_show_exits_with_0_only_if_the_results_cover_the_image(cluster, shop, worker, run):
     def show(*more):
         return run("scan", "show", f"dev/{shop.name}/web:1", *more, env={
