@@ -119,14 +119,33 @@ static bool is_system(const json_t *component)
     return has(component, "type", "operating-system");
 }
 
+static bool is_type_of_system(const char *type)
+{
+    return type != NULL && (strcmp(type, "deb") == 0 || strcmp(type, "rpm") == 0 ||
+                            strcmp(type, "apk") == 0 || strcmp(type, "alpm") == 0);
+}
+
 static bool is_of_system(const json_t *component)
 {
     const char *text = json_member_string(component, "purl");
     struct package_url url;
 
-    return text != NULL && package_url_read(text, &url) &&
-           (strcmp(url.type, "deb") == 0 || strcmp(url.type, "rpm") == 0 ||
-            strcmp(url.type, "apk") == 0 || strcmp(url.type, "alpm") == 0);
+    return text != NULL && package_url_read(text, &url) && is_type_of_system(url.type);
+}
+
+/* In an image that names no system, Grype gives such a package no URL. */
+static bool needs_system(const json_t *component)
+{
+    const json_t *property;
+    size_t i;
+
+    json_array_foreach(json_object_get(component, "properties"), i, property)
+    {
+        if (has(property, "name", "syft:package:type")) {
+            return is_type_of_system(json_member_string(property, "value"));
+        }
+    }
+    return is_of_system(component);
 }
 
 static bool is_unmatchable(const json_t *component)
@@ -152,9 +171,9 @@ void package_list_summarize(const json_t *list, struct package_summary *out)
                  version != NULL ? version : "");
         controls_hide(out->system);
     }
-    out->is_system_unknown = find(list, is_of_system) != NULL
-                                 ? system == NULL
-                                 : system != NULL && find(list, is_unmatchable) != NULL;
+    out->is_system_unknown = system == NULL ? find(list, needs_system) != NULL
+                                            : find(list, is_of_system) == NULL &&
+                                                  find(list, is_unmatchable) != NULL;
 }
 
 /* --- probes ----------------------------------------------------------------------------------- */

@@ -69,10 +69,12 @@ def test_what_cannot_be_judged_does_not_look_clean(site):
 @pytest.mark.parametrize("site", REAL, indirect=True)
 def test_jars_and_broken_layers(site):
     java = site.push("java", scanning.image(None, files={"cart-1.0.jar": jar()}))
+    nameless = site.push("nameless", scanning.image(system="", files={"cart-1.0.jar": jar()}))
     config, layer = scanning.image(seed="cut").blobs
     cut = site.push("cut", scanning.artifact(config, [layer[:100]]))
     site.once(1)
     assert site.found(java) == set() and not nothing(site, java)
+    assert "does not know the image's system" in nothing(site, nameless), "the jar must not hide libssl3"
     assert "unexpected EOF" in cause(site, cut)
 
 

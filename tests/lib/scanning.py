@@ -111,7 +111,8 @@ def _system_files(libssl3, system, architecture, packages):
     status = "".join(f"Package: {package}\nStatus: install ok installed\nArchitecture: {architecture}\n"
                      f"Source: {'openssl' if package == 'libssl3' else package}\nVersion: {version}\n\n"
                      for package, version in {"libssl3": libssl3, **packages}.items())
-    files = {"etc/os-release": f'ID={name}\nVERSION_ID="{release}"\n'.encode(), "var/lib/dpkg/status": status.encode()}
+    files = {"etc/os-release": f'ID={name}\nVERSION_ID="{release}"\n'.encode()} if name else {}
+    files["var/lib/dpkg/status"] = status.encode()
     if name == "debian":
         files["etc/debian_version"] = f"{release}.1\n".encode()
     return files

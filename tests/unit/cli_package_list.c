@@ -11,6 +11,8 @@
     "\", \"version\": \"3\"}"
 #define PACKAGE(url) "{\"type\": \"library\", \"purl\": \"pkg:" url "\"}"
 #define NO_URL       "{\"type\": \"library\", \"name\": \"zlib\"}"
+#define OF_GRYPE(type)                                                                             \
+    "{\"properties\": [{\"name\": \"syft:package:type\", \"value\": \"" type "\"}]}"
 
 static json_t *read_list(const char *text)
 {
@@ -50,6 +52,8 @@ static void test_package_list_summarize__tells_unknown_systems(void **state)
         {LIST(SYSTEM("a", "none") "," NO_URL "," PACKAGE("golang/a@1")), "", 1, true},
         {LIST(SYSTEM("a", "\\u001b[2J") "," NO_URL), "?[2J 3", 0, true},
         {LIST(PACKAGE("deb/libssl3@1")), "", 1, true},
+        {LIST(OF_GRYPE("deb") "," PACKAGE("golang/a@1")), "", 1, true},
+        {LIST(OF_GRYPE("binary") "," PACKAGE("golang/a@1")), "", 1, false},
     };
 
     (void)state;
