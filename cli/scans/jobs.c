@@ -249,6 +249,23 @@ static enum error run_job(struct job_runner *worker, struct job *job, bool *is_s
     return error;
 }
 
+/* A worker that can scan nothing would have every image recorded as failed. Its files may have been
+ * cleaned away, or its tool replaced by one that cannot read the loaded database. */
+static enum error check_self(const struct job_runner *worker, struct reason *why)
+{
+    char directory[PATH_MAX];
+    enum error error = scratch_make(directory, why);
+
+    scratch_remove(directory);
+    if (error == OK) {
+        error = tool_database_check(&worker->tool, &worker->database.loaded, why);
+    }
+    if (error != OK) {
+        reason_prefix(why, "this worker can no longer scan");
+    }
+    return error == OK ? OK : ERROR_UNSUPPORTED;
+}
+
 /* Ends the claim. Without one, as after a change of leader, the try does not count. */
 static enum error report_failure(struct job_runner *worker, const struct job *job,
                                  const struct reason *cause, struct reason *why)
@@ -303,7 +320,8 @@ enum error jobs_run(struct job_runner *worker, const json_t *jobs, struct reason
 
         error = read_job(json_array_get(jobs, i), &job, why);
         if (error == OK && run_job(worker, &job, &is_same, &cause) != OK) {
-            error = report_failure(worker, &job, &cause, why);
+            error = check_self(worker, why);
+            error = error != OK ? error : report_failure(worker, &job, &cause, why);
         } else if (is_same) {
             same.images[same.n_images++] = (struct scan_unchanged){job.digest, job.findings};
         }

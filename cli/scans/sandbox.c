@@ -297,6 +297,11 @@ static enum error explain(const struct run *run, int status, struct reason *why)
         return fail(why, ERROR_IO, "%s filled its disk of %s: %s", name, CLI_SIZE(run->limits.disk),
                     line);
     }
+    /* bubblewrap passes signals on as a shell does. */
+    if (WEXITSTATUS(status) == 128 + SIGKILL) {
+        return fail(why, ERROR_IO, "%s was killed, probably because its machine ran out of memory",
+                    name);
+    }
     return fail(why, ERROR_IO, "%s failed with exit code %d%s%s", name, WEXITSTATUS(status),
                 line[0] != '\0' ? ": " : "", line);
 }

@@ -20,6 +20,8 @@
 #define PROBES_MAX 256u        /* So many are remembered; images can name any system. */
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
+#define FINDS_NOTHING "it finds nothing in packages of %s that are known to be bad"
+
 /* --- the drivers ------------------------------------------------------------------------------ */
 
 struct tool_driver {
@@ -295,22 +297,34 @@ static enum error must_know(const struct tool *tool, struct tool_database *datab
     }
     package_list_summarize(list, &summary);
     json_decref(list);
-    return fail(why, ERROR_INVALID, "it finds nothing in packages of %s that are known to be bad",
-                summary.system);
+    return fail(why, ERROR_INVALID, FINDS_NOTHING, summary.system);
+}
+
+enum error tool_database_check(const struct tool *tool, const struct tool_database *database,
+                               struct reason *why)
+{
+    struct buffer debian;
+    json_t *report;
+    enum error error;
+
+    buffer_init(&debian, PROBE_MAX);
+    package_list_probe_debian(&debian);
+    error = match(tool, database, buffer_view(&debian), 0, &report, why);
+    if (error == OK && tool->driver->has_findings(report) == 0) {
+        error = fail(why, ERROR_INVALID, FINDS_NOTHING, "debian 12");
+    }
+    json_decref(report);
+    buffer_release(&debian);
+    return error;
 }
 
 static enum error check_systems(const struct tool *tool, struct tool_database *database,
                                 const struct tool_database *earlier, struct reason *why)
 {
+    enum error error = tool_database_check(tool, database, why);
     const json_t *was_known;
-    struct buffer debian;
     const char *probe;
-    enum error error;
 
-    buffer_init(&debian, PROBE_MAX);
-    package_list_probe_debian(&debian);
-    error = must_know(tool, database, buffer_string(&debian), why);
-    buffer_release(&debian);
     json_object_foreach(earlier->probes, probe, was_known)
     {
         if (error == OK && json_is_true(was_known)) {

@@ -57,6 +57,9 @@ const char *const *tool_database_files(const struct tool *tool, const char **fol
  * Debian 12, or for a system that the earlier database was seen to know. */
 enum error tool_database_open(const struct tool *tool, struct tool_database *database,
                               const struct tool_database *earlier, struct reason *why) MUST_USE;
+/* Does it still find the packages of Debian 12 bad? This runs the tool each time. */
+enum error tool_database_check(const struct tool *tool, const struct tool_database *database,
+                               struct reason *why) MUST_USE;
 
 /* Scan the one image of an OCI layout: a folder with oci-layout, index.json and blobs/. The caller
  * releases result in any case. */

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/durable.h"
 #include "base/json.h"
+#include "base/random.h"
 #include "cli/answers.h"
 #include "cli/backup/scratch.h"
 #include "cli/cli.h"
@@ -26,6 +27,7 @@
 #define PAUSE_MAX_MS 30000u
 #define LEAVE_MS     3000u
 #define HOST_SIZE    48
+#define MARK_SIZE    2 /* Random bytes in a name. */
 
 static struct {
     const char *config;
@@ -34,7 +36,7 @@ static struct {
 
 struct loop {
     struct job_runner worker;
-    char name[HOST_SIZE + 16];
+    char name[HOST_SIZE + 32];
     char ca_file[PATH_MAX];
     json_t *settings;    /* Of the scanner, as last read. */
     uint64_t look_at_ms; /* Monotonic. */
@@ -248,13 +250,15 @@ static void wait_for_stop(void *data)
     _exit(given.is_once ? 128 + number : CLI_OK);
 }
 
+/* Workers of one name end each other's claims, and containers may share host name and pid. */
 static void name_worker(struct loop *loop)
 {
-    char host[HOST_NAME_MAX + 1] = "";
+    char host[HOST_NAME_MAX + 1] = "", mark[2 * MARK_SIZE + 1];
 
     (void)gethostname(host, sizeof host - 1);
-    snprintf(loop->name, sizeof loop->name, "%.*s-%ld", HOST_SIZE,
-             cli_is_plain(host, "", sizeof host) ? host : "worker", (long)getpid());
+    random_hex(mark, MARK_SIZE);
+    snprintf(loop->name, sizeof loop->name, "%.*s-%ld-%s", HOST_SIZE,
+             cli_is_plain(host, "", sizeof host) ? host : "worker", (long)getpid(), mark);
 }
 
 /* libcurl wants the CA in a file. */

@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 
 import pytest
@@ -80,6 +81,8 @@ def scans_and_matches_again(site):
     zlib = site.push("2", scanning.image(scanning.GOOD, packages={"zlib": "1.2-1"}))
     assert site.once().count(": scanned ") == 2
     assert (site.found(bad), site.found(zlib)) == ({scanning.CVE}, set())
+    row, = site.command("image", "list", site.repository, "--cve", scanning.CVE).splitlines()[1:]
+    assert scanning.FIXED in row and f"{site.repository}:2" in row, "the version with the fix, and the release"
 
     for tag in "12":
         site.command("lease", "create", f"{site.repository}:{tag}", "--holder", "tests")
@@ -135,6 +138,18 @@ def test_a_wrong_file_fails_no_image(site, keys, code, words):
     site.set(**keys)
     assert words in site.once(code)
     assert site.scans(digest)["waiting"] == 1
+
+
+@pytest.mark.parametrize("lost", ["*", "*/*/db"])
+def test_a_worker_that_has_lost_its_files_fails_no_image(site, lost):
+    with site.worker() as worker:
+        caisson.wait_until(lambda: "with the database" in site.log.read_text(), 60, "the worker is ready")
+        shutil.rmtree(next(site.scratch.glob(lost)))  # As a cleaner of /var/tmp does.
+        digest = site.push("1", scanning.image(seed=lost))
+        caisson.wait_until(lambda: worker.poll() is not None or site.scans(digest)["failures"], 60, "an end")
+        assert worker.poll() == 1 and "can no longer scan" in site.log.read_text()
+    site.once()
+    assert site.found(digest) == {scanning.CVE}
 
 
 def test_without_a_database_it_says_why_and_scans_nothing(site):

@@ -166,6 +166,8 @@ static void test_sandbox_run__names_the_cause(void **state)
     assert_string_equal(why.text, "bash failed with exit code 3: * last line?");
     assert_int_equal(RUN("seq -s: 5000 >&2; exit 1", .start_ms = 0), ERROR_IO);
     assert_says(":4999:5000");
+    assert_int_equal(RUN("kill -KILL $$", .start_ms = 0), ERROR_IO);
+    assert_says("was killed");
     assert_int_equal(RUN("true", .program = "/no/such/program"), ERROR_UNSUPPORTED);
     assert_says("/no/such/program");
 }

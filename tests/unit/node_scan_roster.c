@@ -357,6 +357,11 @@ static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **st
     settle();
     assert_string_equal(reason_of(&last), "new");
     assert_int_equal(roster->line.n_waiting[SCAN_REASON_NEW], SCAN_LINE_MAX);
+    /* A promotion goes first, however full the line is. */
+    assert_int_equal(take("a"), 1);
+    last = runnable_image(fixture, DEV, "promoted", NULL);
+    want(&last, 0, 0);
+    assert_next("a", &last);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
