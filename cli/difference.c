@@ -1,5 +1,6 @@
 #include "cli/difference.h"
 
+#include "base/bytes.h"
 #include "base/controls.h"
 #include "base/memory.h"
 #include "cli/answers.h"
@@ -169,12 +170,23 @@ static void compare_change(struct visitor *visitor, const json_t *change)
 
 /* --- uses ------------------------------------------------------------------------------------- */
 
+/* The line breaks of PEM mean nothing, and would show as '?'. */
+static void join_pem(char *text)
+{
+    if (bytes_starts_with(bytes_of_string(text), BYTES_LITERAL("-----BEGIN "))) {
+        for (char *at = strchr(text, '\n'); at != NULL; at = strchr(at, '\n')) {
+            *at = at[1] != '\0' ? ' ' : '\0';
+        }
+    }
+}
+
 static void print_value(struct visitor *visitor, char sign, const char *path, const json_t *value,
                         bool is_item)
 {
     char *text = text_of(value), *place = memory_string(path);
 
     (void)is_item;
+    join_pem(text);
     controls_hide(text);
     controls_hide(place);
     fprintf(visitor->to, "    %c %s: %s\n", sign, place, text);

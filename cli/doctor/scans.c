@@ -47,8 +47,8 @@ static void find_one(const json_t *answer, const json_t *scanner, struct finding
 
     if (troubled != NULL) {
         findings_add(out, n_workers == 0 ? FINDING_BAD : FINDING_SOON, "scanner",
-                     "the worker %s of %s cannot load its database: %s", cli_text(troubled, "name"),
-                     name, cli_text(troubled, "database_error"));
+                     "the worker %s of %s: %s", cli_text(troubled, "name"), name,
+                     cli_text(troubled, "database_error"));
         findings_fix(out, "caisson scanner show %s names the database.", name);
     } else if (n_workers == 0) {
         findings_add(out, age_of(scanner, "absent_since") >= ABSENT_MS ? FINDING_BAD : FINDING_SOON,

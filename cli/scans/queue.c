@@ -227,7 +227,7 @@ static int conclude(const struct cli_image *image, const json_t *answer)
                         cli_text(failed, "cause"));
     }
     if (describe_wait(answer, &state)) {
-        return cli_fail(CLI_WAITING, "%s is not scanned yet: %s; see `caisson scan list`",
+        return cli_fail(CLI_WAITING, "the scan of %s has yet to end: %s; see `caisson scan list`",
                         CLI_IMAGE_TEXT(image), state.text);
     }
     if (!cli_wants_data() && !cli_is_quiet()) {

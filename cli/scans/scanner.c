@@ -77,7 +77,8 @@ static int read_key(const struct setting_call *call, json_t *body)
         return given.key_file == NULL || cli_add_pem(body, "key", given.key_file) ? CLI_OK
                                                                                   : CLI_USAGE;
     }
-    if (!call->args->is_dry_run && worker_file_prepare(given.worker_file, &why) != OK) {
+    if ((call->args->is_dry_run ? worker_file_check_new(given.worker_file, &why)
+                                : worker_file_prepare(given.worker_file, &why)) != OK) {
         return cli_fail(CLI_FAILED, "%s", why.text);
     }
     buffer_init(&pem, SCANNER_KEY_MAX);
@@ -172,6 +173,18 @@ static int write_worker_file(const char *name, const json_t *key)
     return CLI_OK;
 }
 
+/* "ghcr.io/aquasecurity/trivy-db:2", as in Trivy's manual, is a valid name here, too. */
+static void note_host(const char *database)
+{
+    size_t n = strcspn(database, "/");
+
+    if (database[n] == '/' && memchr(database, '.', n) != NULL) {
+        cli_note("The database is read from this registry, not from the host %.*s. To get it from "
+                 "there, name it through a remote: see `caisson remote create --help`.",
+                 (int)n, database);
+    }
+}
+
 /* The scanner first: it is the change that may be refused, or that is asked about. */
 static int change_all(const struct cli_args *args, int (*change)(const struct cli_args *args))
 {
@@ -185,6 +198,9 @@ static int change_all(const struct cli_args *args, int (*change)(const struct cl
         return cli_fail(CLI_USAGE, "--person and --for are for the robot of --worker-file");
     }
     code = change(args);
+    if (code == CLI_OK && given.database != NULL) {
+        note_host(given.database);
+    }
     if (code == CLI_OK) {
         code = scanner_robot_apply(&made.robot, args, &key);
         code = code != CLI_OK || key == NULL ? code : write_worker_file(args->items[0], key);

@@ -58,8 +58,15 @@ static int conclude(const struct cli_image *image, const json_t *scan)
     if (gap == NULL) {
         return CLI_OK;
     }
-    return cli_fail(json_member_int(scan, "waiting", 0) > 0 ? CLI_WAITING : CLI_FAILED,
-                    "%s: %s; see `caisson scan list`", CLI_IMAGE_TEXT(image), gap);
+    if (json_member_int(scan, "waiting", 0) > 0) {
+        return cli_fail(CLI_WAITING, "%s: %s; see `caisson scan list`", CLI_IMAGE_TEXT(image), gap);
+    }
+    /* Nothing waits, so the queue has no answer; a request makes a scan, or says why not. */
+    if (json_array_size(json_object_get(scan, "reports")) == 0) {
+        return cli_fail(CLI_FAILED, "%s: %s; try `caisson scan run %s`", CLI_IMAGE_TEXT(image), gap,
+                        CLI_IMAGE_TEXT(image));
+    }
+    return cli_fail(CLI_FAILED, "%s: %s", CLI_IMAGE_TEXT(image), gap);
 }
 
 static int run_show(const struct cli_args *args)

@@ -36,12 +36,9 @@ static const char *part_of(const char *path, char *(*part)(char *path), char cop
     return part(copy);
 }
 
-enum error worker_file_prepare(const char *path, struct reason *why)
+enum error worker_file_check_new(const char *path, struct reason *why)
 {
-    char copy[PATH_MAX];
-    const char *directory = part_of(path, dirname, copy);
     struct stat status;
-    enum error error;
 
     if (lstat(path, &status) == 0) {
         return fail(why, ERROR_EXISTS, "%s exists, and may be the only copy of a key: move it away",
@@ -50,7 +47,16 @@ enum error worker_file_prepare(const char *path, struct reason *why)
     if (errno != ENOENT || path[0] == '\0' || path[strlen(path) - 1] == '/') {
         return fail_errno(why, errno != ENOENT ? errno : EISDIR, "cannot write '%s'", path);
     }
-    error = durable_make_directory(directory, why);
+    return OK;
+}
+
+enum error worker_file_prepare(const char *path, struct reason *why)
+{
+    char copy[PATH_MAX];
+    const char *directory = part_of(path, dirname, copy);
+    enum error error = worker_file_check_new(path, why);
+
+    error = error != OK ? error : durable_make_directory(directory, why);
     return error == OK && access(directory, W_OK | X_OK) != 0
                ? fail_errno(why, errno, "cannot write %s", path)
                : error;

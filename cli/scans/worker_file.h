@@ -34,8 +34,10 @@ struct worker_file {
     const char *ca_file; /* Of the client, until it is written. */
 };
 
-/* Make the file's directory, and see that it can be written, before anything is changed in the
- * registry. ERROR_EXISTS: there is such a file; it may be the only copy of a key. */
+/* Changes nothing. ERROR_EXISTS: there is such a file; it may be the only copy of a key. */
+enum error worker_file_check_new(const char *path, struct reason *why) MUST_USE;
+/* The same; then make the file's directory, and see that it can be written, before anything is
+ * changed in the registry. */
 enum error worker_file_prepare(const char *path, struct reason *why) MUST_USE;
 /* A file for the client's registry, with a new key pair. Appends the public key as PEM. The client
  * must outlive it. */

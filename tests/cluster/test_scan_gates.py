@@ -130,7 +130,7 @@ def test_scan_show_exits_with_0_only_if_the_results_cover_the_image(cluster, sho
     for _ in range(3):
         worker.job_for(digest)
         caisson.expect(worker.fail(digest, "no space left"), 200)
-    assert show().returncode == 1 and "no space left" in show().stderr
+    assert show().returncode == 1 and "no space left" in show().stderr and "scan run" in show().stderr
     worker.new_database()
     worker.scan(digest, BAD)
     done = show()

@@ -59,9 +59,11 @@ def test_one_command_makes_the_scanner_its_robot_and_the_file(cluster, name, tmp
     assert settings(cluster, name).json() == {**shown, "database": f"{name}/other:1"}
     assert cluster.call(2, f"/v2/{name}/other/tags/list", auth=auth).status == 404
     assert f"{name}/other:1" in run(cluster, "scanner", "list")
+    assert "through a remote" in run(cluster, "scanner", "update", name, "--database", "db.example/db:2", "--dry-run")
 
     # A new file ends both secrets of the old one, and never overwrites it.
-    assert "exists" in run(cluster, "scanner", "update", name, "--worker-file", str(path), code=1)
+    for dry in ([], ["--dry-run"]):
+        assert "exists" in run(cluster, "scanner", "update", name, "--worker-file", str(path), *dry, code=1)
     run(cluster, "scanner", "update", name, "--worker-file", str(tmp_path / "new.yaml"))
     assert settings(cluster, name, auth).status == 401
     assert settings(cluster, name, login_of(tmp_path / "new.yaml")).json()["key"] != shown["key"]

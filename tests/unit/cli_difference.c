@@ -52,6 +52,8 @@ static void test_difference__nothing_that_may_matter_is_left_out(void **state)
     check("{}", "{\"allow\":[]}", "    + allow: []\n", false);
     check("{}", "{\"gates\":[{\"id\":\"a\"}]}", "    + gates: a\n", false);
     check("{}", "{\"text\":\"a\\n    + b\"}", "    + text: a?    + b\n", false);
+    check("{}", "{\"key\":\"-----BEGIN K-----\\nAA\\n-----END K-----\\n\"}",
+          "    + key: -----BEGIN K----- AA -----END K-----\n", false);
 }
 
 int main(void)

@@ -341,8 +341,8 @@ static enum error request_post(struct api_call *call)
     return json_array_size(request.scans) > 0
                ? OK
                : fail(call->why, ERROR_INVALID,
-                      "there is nothing to scan: it is no image that runs, and no index of one "
-                      "that is here");
+                      "there is nothing to scan: it is a chart or other data, or a remote has "
+                      "fetched none of its platforms: pull it first");
 }
 
 const struct route routes_scan_queue[] = {
