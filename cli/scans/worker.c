@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/random.h"
 #include "cli/answers.h"
-#include "cli/backup/scratch.h"
 #include "cli/cli.h"
 #include "cli/options.h"
 #include "cli/quantity.h"
@@ -15,8 +14,10 @@
 #include "cli/scans/jobs.h"
 #include "cli/transfer/endpoint.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -37,7 +38,7 @@ static struct {
 struct loop {
     struct job_runner worker;
     char name[HOST_SIZE + 32];
-    char ca_file[PATH_MAX];
+    char ca_file[32];
     json_t *settings;    /* Of the scanner, as last read. */
     uint64_t look_at_ms; /* Monotonic. */
     /* Why the database is not the one that its name stands for; "": it is. */
@@ -261,18 +262,17 @@ static void name_worker(struct loop *loop)
              cli_is_plain(host, "", sizeof host) ? host : "worker", (long)getpid(), mark);
 }
 
-/* libcurl wants the CA in a file. */
+/* libcurl wants the CA in a file. This one is in memory, where no cleaner of /var/tmp finds it, and
+ * stays open until the exit. */
 static enum error write_ca(struct loop *loop, struct reason *why)
 {
-    char directory[PATH_MAX];
-    enum error error = scratch_make(directory, why);
+    int file = memfd_create("ca", MFD_CLOEXEC);
 
-    if (error == OK) {
-        snprintf(loop->ca_file, sizeof loop->ca_file, "%.4000s/ca.pem", directory);
-        error =
-            durable_write(directory, "ca.pem", 0600, bytes_of_string(loop->worker.file.ca), why);
+    if (file < 0) {
+        return fail_errno(why, errno, "make a file for the CA");
     }
-    return error;
+    snprintf(loop->ca_file, sizeof loop->ca_file, "/proc/self/fd/%d", file);
+    return durable_write_at(file, bytes_of_string(loop->worker.file.ca), 0, why);
 }
 
 static int start(struct loop *loop)

@@ -10,6 +10,7 @@ import signal
 import pytest
 
 import caisson
+import test_tls
 from scan_site import Site, scanning
 
 pytestmark = pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
@@ -150,6 +151,15 @@ def test_a_worker_that_has_lost_its_files_fails_no_image(site, lost):
         assert worker.poll() == 1 and "can no longer scan" in site.log.read_text()
     site.once()
     assert site.found(digest) == {scanning.CVE}
+
+
+def test_the_ca_in_the_file_needs_no_temporary_file(binary, run, tmp_path):
+    with test_tls.running(tmp_path, binary) as node:
+        (tmp_path / "worker.yaml").write_text(json.dumps({
+            "scanner": "nobody", "server": f"https://127.0.0.1:{node.port}", "password": "x", "private_key": "ab" * 32,
+            "ca": (tmp_path / "certificate.pem").read_text()}))
+        done = run("scan", "worker", "--config", tmp_path / "worker.yaml", "--once", env={"TMPDIR": "/nowhere"})
+    assert "the scanner's settings" in done.stderr and "certificate" not in done.stderr, done
 
 
 def test_without_a_database_it_says_why_and_scans_nothing(site):
