@@ -19,6 +19,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -291,9 +292,9 @@ json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
 {
     struct sum sum = {.reading = {.scan = scan, .take = sum_report}};
     json_t *counts, *document;
-    bool is_whole;
+    bool is_covered = has_keys(scan) || has_scanner(scan), is_whole;
 
-    if (!has_keys(scan) && !has_scanner(scan)) {
+    if (!is_covered && table_count(scan->txn, TABLE_SCANS) == 0) {
         return json_null();
     }
     sum.reports = json_array();
@@ -316,6 +317,11 @@ json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
         json_object_set_new(counts, severity_names[i],
                             json_integer((json_int_t)(n > sum.most[i] ? n : sum.most[i])));
         json_decref(sum.entries[i]);
+    }
+    /* Without a scanner here, it may still have been scanned in another repository. */
+    if (!is_covered && json_array_size(sum.reports) == 0) {
+        json_decref(document);
+        return json_null();
     }
     return document;
 }

@@ -24,8 +24,8 @@ struct image_scan {
     size_t cost;   /* Grows with each call, by about the bytes that it read. */
 };
 
-/* The schema Vulnerabilities of docs/openapi.yaml; null if neither keys nor scanners apply. The
- * caller owns it. */
+/* The schema Vulnerabilities of docs/openapi.yaml; null if neither keys nor scanners apply, and it
+ * has no result. The caller owns it. */
 json_t *image_scan_json(struct image_scan *scan, const struct digest *root);
 
 /* Who has found a vulnerability, and so can tell where it is not. */

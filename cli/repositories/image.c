@@ -126,14 +126,25 @@ static int list_images(const struct cli_client *client, const char *repository)
     return code;
 }
 
+static bool is_cut(const json_t *finding)
+{
+    return json_is_true(json_object_get(finding, "is_cut"));
+}
+
+static void version_cell(struct cli_table *table, const json_t *finding)
+{
+    cli_table_cell(table, "%s",
+                   is_cut(finding) ? "(list cut)" : cli_text_or(finding, "version", "-"));
+}
+
 static void print_findings(const json_t *document)
 {
     static const struct cli_column columns[] = {
         {"IMAGE", NULL, name_cell},
-        {"VULNERABILITY", "vulnerability"},
-        {"SEVERITY", "severity"},
+        {"VULNERABILITY", "vulnerability", .blank = "-"},
+        {"SEVERITY", "severity", .blank = "-"},
         {"PACKAGE", "package", .blank = "-"},
-        {"VERSION", "version", .blank = "-"},
+        {"VERSION", NULL, version_cell},
         {"FIXED IN", "fixed_in", .blank = "-"},
         {"STAGE", "stage", .blank = "-"},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-"},
@@ -149,11 +160,12 @@ static int list_findings(const struct cli_client *client, const char *repository
 {
     json_t *document, *wanted = json_array(), *finding;
     struct buffer path;
+    int64_t n_cut = 0;
     size_t i;
     int code;
 
     buffer_init(&path, CLI_URL_MAX);
-    buffer_append_string(&path, "/api/v1/findings?");
+    buffer_append_string(&path, "/api/v1/findings?installed=true");
     add_query(&path, "cve", given.cve);
     add_query(&path, "package", given.package);
     code = fetch_query(client, &path, &document);
@@ -162,12 +174,19 @@ static int list_findings(const struct cli_client *client, const char *repository
         if ((repository[0] == '\0' || strcmp(cli_text(finding, "repository"), repository) == 0) &&
             (!given.is_untagged || json_array_size(json_object_get(finding, "tags")) == 0)) {
             json_array_append(wanted, finding);
+            n_cut += is_cut(finding);
         }
     }
     if (code == CLI_OK) {
         findings_sort(wanted);
         json_object_set(document, "findings", wanted);
         cli_list_print(document, print_findings);
+    }
+    if (code == CLI_OK && n_cut > 0) {
+        code = cli_fail(CLI_FAILED,
+                        "the list of packages is cut for %lld image%s, which may have %s or more "
+                        "versions of it: look into them with the scanner itself",
+                        (long long)n_cut, cli_plural(n_cut), given.package);
     }
     json_decref(wanted);
     json_decref(document);
@@ -302,7 +321,7 @@ const struct cli_command cli_image_commands[] = {
      "\n"
      "  --untagged       only images without a tag\n"
      "  --cve ID         images with this vulnerability\n"
-     "  --package NAME   images with a vulnerability in this package\n"
+     "  --package NAME   images with this package, vulnerable or not\n"
      "\n"
      "The last two need no REPOSITORY. They read the results of the registry's\n"
      "scanners and the reports that a pipeline has verified, so an image without any\n"

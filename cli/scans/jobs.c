@@ -208,6 +208,7 @@ static enum error hand_in(const struct job_runner *worker, const struct job *job
                                  .database_ms = worker->database.loaded.time_ms,
                                  .system = result->system,
                                  .n_packages = result->n_packages,
+                                 .installed = result->installed,
                                  .nothing = result->nothing,
                                  .packages = job->packages,
                                  .report = result->report};

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/package_url.h"
+#include "promotion/evidence/scan_result.h"
 
 #include <stdio.h>
 #include <zlib.h>
@@ -174,6 +175,82 @@ void package_list_summarize(const json_t *list, struct package_summary *out)
     out->is_system_unknown = system == NULL ? find(list, needs_system) != NULL
                                             : find(list, is_of_system) == NULL &&
                                                   find(list, is_unmatchable) != NULL;
+}
+
+/* --- names and versions ----------------------------------------------------------------------- */
+
+static void append_plain(struct buffer *line, struct bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        buffer_append_byte(line, text.data[i] >= ' ' ? text.data[i] : (uint8_t)'?');
+    }
+}
+
+/* Lists take apart what reports name "@babel/core" and "org.apache.logging.log4j:log4j-core". */
+static void write_installed(const json_t *component, struct buffer *line)
+{
+    struct bytes group = json_member_bytes(component, "group");
+    struct bytes name = json_member_bytes(component, "name");
+
+    if (group.size > 0 && !bytes_starts_with(name, BYTES_LITERAL("@"))) {
+        append_plain(line, group);
+        buffer_append_string(line, group.data[0] == '@' ? "/" : ":");
+    }
+    append_plain(line, name);
+    buffer_append_string(line, "\t");
+    append_plain(line, json_member_bytes(component, "version"));
+    buffer_append_string(line, "\n");
+}
+
+/* Append the packages of the system, or the others. False: some did not fit. */
+static bool add_installed(const json_t *list, bool of_system, json_t *seen, struct buffer *out)
+{
+    const json_t *component;
+    bool is_whole = true;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "components"), i, component)
+    {
+        struct buffer line;
+
+        if ((json_member_string(component, "purl") == NULL && !is_unmatchable(component)) ||
+            json_member_bytes(component, "name").size == 0 ||
+            is_of_system(component) != of_system) {
+            continue;
+        }
+        buffer_init(&line, SCAN_INSTALLED_MAX);
+        write_installed(component, &line);
+        if (buffer_status(&line) != OK || json_object_get(seen, buffer_string(&line)) == NULL) {
+            bool fits = buffer_status(&line) == OK &&
+                        out->size + line.size + strlen(SCAN_INSTALLED_CUT) <= SCAN_INSTALLED_MAX;
+
+            if (fits) {
+                json_object_set_new(seen, buffer_string(&line), json_true());
+                buffer_append(out, buffer_view(&line));
+            }
+            is_whole = is_whole && fits;
+        }
+        buffer_release(&line);
+    }
+    return is_whole;
+}
+
+char *package_list_installed(const json_t *list)
+{
+    json_t *seen = json_object();
+    struct buffer lines;
+    bool is_whole;
+    char *text;
+
+    buffer_init(&lines, SCAN_INSTALLED_MAX);
+    is_whole = add_installed(list, true, seen, &lines);
+    if (!add_installed(list, false, seen, &lines) || !is_whole) {
+        buffer_append_string(&lines, SCAN_INSTALLED_CUT);
+    }
+    text = bytes_to_string(buffer_view(&lines));
+    buffer_release(&lines);
+    json_decref(seen);
+    return text;
 }
 
 /* --- probes ----------------------------------------------------------------------------------- */

@@ -32,6 +32,10 @@ struct package_summary {
 
 void package_list_summarize(const json_t *list, struct package_summary *out);
 
+/* Their names and versions, as promotion/evidence/scan_result.h describes them: each once, and
+ * those of the system first. The caller frees it. */
+char *package_list_installed(const json_t *list);
+
 /* A scanner finds nothing, and does not say why, if its database lacks a system. A probe shows
  * that: a list with the system of another list, and ancient versions of packages that have
  * advisories in every system. Appends the probe; nothing if list has no packages of a system. */

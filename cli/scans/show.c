@@ -9,6 +9,7 @@
 #include "cli/report.h"
 #include "cli/repositories/vulnerabilities.h"
 #include "cli/table.h"
+#include "promotion/evidence/severity.h"
 
 #include <stdint.h>
 
@@ -48,9 +49,17 @@ static void print_scan(const json_t *scan)
 static int conclude(const struct cli_image *image, const json_t *scan)
 {
     const char *gap = cli_vulnerabilities_gap(scan);
+    int64_t n_unlisted = -(int64_t)json_array_size(json_object_get(scan, "list"));
     const json_t *failure;
     size_t i;
 
+    for (i = 0; i < SEVERITIES; i++) {
+        n_unlisted += json_member_int(json_object_get(scan, "counts"), severity_names[i], 0);
+    }
+    if (n_unlisted > 0) {
+        cli_note("%lld more finding%s only counted: a long report keeps the names of the worst",
+                 (long long)n_unlisted, n_unlisted == 1 ? " is" : "s are");
+    }
     json_array_foreach(json_object_get(scan, "failures"), i, failure)
     {
         cli_note("%s failed: %s", cli_text(failure, "signer"), cli_text(failure, "cause"));

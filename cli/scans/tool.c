@@ -11,6 +11,7 @@
 #include "promotion/evidence/scan_result.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -366,6 +367,7 @@ static enum error judge(const struct tool *tool, struct tool_database *database,
     package_list_summarize(list, &summary);
     snprintf(result->system, sizeof result->system, "%s", summary.system);
     result->n_packages = summary.n_packages;
+    result->installed = package_list_installed(list);
     buffer_init(&probe, PACKAGE_LIST_MAX);
     package_list_probe(list, &probe);
     if (probe.size > 0) {
@@ -443,5 +445,7 @@ void tool_result_release(struct tool_result *result)
 {
     json_decref(result->report);
     result->report = NULL;
+    free(result->installed);
+    result->installed = NULL;
     buffer_release(&result->packages);
 }

@@ -41,6 +41,7 @@ struct tool_result {
     struct buffer packages;       /* The package list, in gzip. Only of tool_scan_image(). */
     char system[TOOL_SYSTEM_MAX]; /* "debian 12.1"; "": none. */
     uint64_t n_packages;
+    char *installed;     /* package_list_installed(). */
     const char *nothing; /* Why the report proves nothing although there are packages; or NULL. */
 };
 

@@ -18,7 +18,8 @@
 /* The predicates:
  *
  *   a result:  {"scanner": {"uri", "version", "db": {"lastUpdate"}, "result": the tool's JSON},
- *               "metadata": {"scanFinishedOn", "system", "packages", "packageList", "nothing"}}
+ *               "metadata": {"scanFinishedOn", "system", "packages", "installed", "packageList",
+ *                            "nothing"}}
  *   the same:  {"scanner": {"version", "db": {"lastUpdate"}}}, and each subject has
  *              "annotations": {"findings": fingerprint} */
 
@@ -119,12 +120,13 @@ json_t *scan_result_statement(const struct scan_run *run)
     }
     PRE(tool->name != NULL);
     return json_pack(
-        "{s:s, s:[o], s:s, s:{s:{s:s, s:s, s:{s:o}, s:o}, s:{s:o, s:s, s:I, s:o*, s:s*}}}", "_type",
-        STATEMENT_TYPE, "subject", subject_json(&run->subject), "predicateType", SCAN_RESULT_TYPE,
-        "predicate", "scanner", "uri", tool->uri, "version", run->tool_version, "db", "lastUpdate",
-        time_json(run->database_ms), "result", copy_members(run->report, tool->members), "metadata",
-        "scanFinishedOn", time_json(run->finished_ms), "system", run->system, "packages",
-        (json_int_t)run->n_packages, "packageList", digest_json(&run->packages), "nothing",
+        "{s:s, s:[o], s:s, s:{s:{s:s, s:s, s:{s:o}, s:o}, s:{s:o, s:s, s:I, s:s*, s:o*, s:s*}}}",
+        "_type", STATEMENT_TYPE, "subject", subject_json(&run->subject), "predicateType",
+        SCAN_RESULT_TYPE, "predicate", "scanner", "uri", tool->uri, "version", run->tool_version,
+        "db", "lastUpdate", time_json(run->database_ms), "result",
+        copy_members(run->report, tool->members), "metadata", "scanFinishedOn",
+        time_json(run->finished_ms), "system", run->system, "packages", (json_int_t)run->n_packages,
+        "installed", run->installed, "packageList", digest_json(&run->packages), "nothing",
         run->nothing);
 }
 
@@ -243,6 +245,14 @@ static enum error read_metadata(const json_t *metadata, struct scan_reduced *out
         (digest_parse(json_member_bytes(metadata, "packageList"), &out->packages) != OK ||
          out->packages.algorithm != DIGEST_SHA256)) {
         return fail(why, ERROR_INVALID, "metadata.packageList must be a SHA-256 digest");
+    }
+    out->installed = json_member_bytes(metadata, "installed");
+    if (out->installed.size > SCAN_INSTALLED_MAX) {
+        return fail(why, ERROR_INVALID, "metadata.installed may have at most %zu KiB",
+                    SCAN_INSTALLED_MAX >> 10);
+    }
+    if (out->installed.size == 0 && n_packages > 0) {
+        out->installed = BYTES_LITERAL(SCAN_INSTALLED_CUT);
     }
     out->n_packages = (uint64_t)n_packages;
     copy_label(out->system, SCAN_LABEL_MAX, json_member_bytes(metadata, "system"));

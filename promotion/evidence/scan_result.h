@@ -21,6 +21,11 @@
 #define SCAN_UNCHANGED_MAX 1000                      /* Images in one statement. */
 #define SCAN_LABEL_MAX     64                        /* Of a tool's version, and of a system. */
 
+/* The packages of an image, for searches: lines of "NAME\tVERSION\n", which have no other control
+ * characters. If some did not fit, the last line is SCAN_INSTALLED_CUT. */
+#define SCAN_INSTALLED_MAX ((size_t)128 * 1024)
+#define SCAN_INSTALLED_CUT "\t\n"
+
 /* --- a result --------------------------------------------------------------------------------- */
 
 /* One run of a scanner. Everything is borrowed. */
@@ -31,6 +36,7 @@ struct scan_run {
     uint64_t finished_ms, database_ms;
     const char *system;     /* "debian 12"; "": none. */
     uint64_t n_packages;    /* 0: the result is about nothing. */
+    const char *installed;  /* Their names and versions, as above; NULL: unknown. */
     const char *nothing;    /* Another reason why the result proves nothing; NULL: none. */
     struct digest packages; /* SHA-256 of the package list, as gzip; algorithm 0: none. */
     const json_t *report;   /* The tool's own JSON. */
@@ -45,6 +51,7 @@ struct scan_reduced {
     char tool[SCAN_LABEL_MAX + 1], tool_version[SCAN_LABEL_MAX + 1], system[SCAN_LABEL_MAX + 1];
     uint64_t finished_ms, database_ms, n_packages;
     struct digest packages; /* Algorithm 0: none. */
+    struct bytes installed; /* Borrowed from the statement. */
     json_t *details;        /* As in facts (report.c). The caller's (json_decref). */
     struct digest findings; /* scan_fingerprint() of the details. */
 };

@@ -4,11 +4,15 @@
 #include "base/json.h"
 #include "base/text/letters.h"
 #include "promotion/evidence/scan_list.h"
+#include "promotion/evidence/scan_result.h"
 #include "promotion/evidence/severity.h"
+#include "promotion/view.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+
+#define VERSIONS_MAX 50u /* Of one package in one image. */
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
@@ -111,10 +115,35 @@ bool scan_query_read(struct bytes id, struct bytes package, struct scan_query *o
         return false;
     }
     letters_to_capitals(out->id);
+    out->is_for_installed = false;
     return id.size + package.size > 0;
 }
 
+static struct bytes without_group(struct bytes name)
+{
+    size_t start = (size_t)(bytes_find(name, ':') + 1);
+
+    return bytes_slice(name, start, name.size);
+}
+
+static bool is_wanted_package(const struct scan_query *query, struct bytes name)
+{
+    struct bytes wanted = bytes_of_string(query->package);
+
+    return wanted.size == 0 || bytes_equal(name, wanted) ||
+           (query->is_for_installed &&
+            (bytes_equal(without_group(name), wanted) || bytes_equal(name, without_group(wanted))));
+}
+
 /* --- the quick test --------------------------------------------------------------------------- */
+
+static bool may_have_package(const struct scan_query *query, struct bytes text)
+{
+    struct bytes name = without_group(bytes_of_string(query->package));
+
+    return name.size == 0 ||
+           (text.size > 0 && memmem(text.data, text.size, name.data, name.size) != NULL);
+}
 
 static bool has_text(struct bytes text, const char *part, size_t size)
 {
@@ -125,7 +154,7 @@ static bool has_text(struct bytes text, const char *part, size_t size)
         return true;
     }
     /* Most ids end in digits, which have no letter case. */
-    if (isdigit((unsigned char)part[0])) {
+    if (strspn(part, "0123456789") == size) {
         return memmem(text.data, text.size, part, size) != NULL;
     }
     for (; found + size <= end; found++) {
@@ -143,8 +172,7 @@ bool scan_query_may_match(const struct scan_query *query, struct bytes facts)
     /* Long reports store the prefixes of ids separately. */
     const char *end = query->id + scan_id_prefix(query->id);
 
-    return has_text(facts, end, strlen(end)) &&
-           has_text(facts, query->package, strlen(query->package));
+    return has_text(facts, end, strlen(end)) && may_have_package(query, facts);
 }
 
 /* --- matches ---------------------------------------------------------------------------------- */
@@ -192,10 +220,9 @@ static void add(const struct search *search, json_t *value)
 static void take_entry(void *data, const struct scan_entry *entry)
 {
     const struct search *search = data;
-    const char *package = search->query->package;
 
     if (is_wanted(search, entry->id) &&
-        (package[0] == '\0' || strcmp(entry->package, package) == 0)) {
+        is_wanted_package(search->query, bytes_of_string(entry->package))) {
         add(search, scan_entry_json(entry));
     }
 }
@@ -229,4 +256,60 @@ void scan_query_match(const struct scan_query *query, const json_t *details, jso
 
     scan_each(details, take_entry, &search);
     take_unnamed(&search);
+}
+
+/* --- installed packages ----------------------------------------------------------------------- */
+
+/* Take the text before the separator, or all of it. */
+static struct bytes take_field(struct bytes *rest, uint8_t separator)
+{
+    ptrdiff_t at = bytes_find(*rest, separator);
+    struct bytes field = at >= 0 ? bytes_slice(*rest, 0, (size_t)at) : *rest;
+
+    *rest = bytes_slice(*rest, field.size + 1, rest->size);
+    return field;
+}
+
+static json_t *field_json(struct bytes field)
+{
+    return field.size > 0 ? view_text(bytes_slice(field, 0, SCAN_QUERY_MAX)) : json_null();
+}
+
+static void add_installed(json_t *list, struct bytes name, struct bytes version, bool is_cut)
+{
+    json_t *value = json_pack("{s:n, s:o, s:o, s:n, s:b, s:n, s:o*}", "vulnerability", "package",
+                              field_json(name), "version", field_json(version), "severity",
+                              "is_fixable", 0, "fixed_in", "is_cut", is_cut ? json_true() : NULL);
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach(list, i, entry)
+    {
+        if (json_equal(json_object_get(entry, "version"), json_object_get(value, "version")) &&
+            json_is_true(json_object_get(entry, "is_cut")) == is_cut) {
+            json_decref(value);
+            return;
+        }
+    }
+    json_array_append_new(list, value);
+}
+
+void scan_query_match_installed(const struct scan_query *query, struct bytes installed,
+                                json_t *list)
+{
+    struct bytes rest = may_have_package(query, installed) ? installed : BYTES_NONE;
+    size_t n = 0;
+
+    while (rest.size > 0 && n <= VERSIONS_MAX) {
+        struct bytes version = take_field(&rest, '\n');
+        struct bytes name = take_field(&version, '\t');
+
+        if (name.size > 0 && is_wanted_package(query, name) && ++n <= VERSIONS_MAX) {
+            add_installed(list, name, version, false);
+        }
+    }
+    if (n > VERSIONS_MAX || bytes_equal_string(installed, SCAN_INSTALLED_CUT) ||
+        bytes_ends_with(installed, BYTES_LITERAL("\n" SCAN_INSTALLED_CUT))) {
+        add_installed(list, bytes_of_string(query->package), BYTES_NONE, true);
+    }
 }

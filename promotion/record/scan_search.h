@@ -32,6 +32,9 @@ json_t *scan_entry_json(const struct scan_entry *entry);
 struct scan_query {
     char id[SCAN_QUERY_MAX + 1];      /* The vulnerability's, in capitals; "": any. */
     char package[SCAN_QUERY_MAX + 1]; /* As the report has it; "": any. */
+    /* Search for the package itself, also where it has no vulnerability. "log4j-core" and
+     * "org.apache.logging.log4j:log4j-core" are then the same, since scanners differ in that. */
+    bool is_for_installed;
 };
 
 /* Returns false if a text is too long, or both are empty. */
@@ -42,5 +45,10 @@ bool scan_query_may_match(const struct scan_query *query, struct bytes facts);
 
 /* Append each matching entry of the fact's details that is not yet in the list, as JSON. */
 void scan_query_match(const struct scan_query *query, const json_t *details, json_t *list);
+/* Then the same for the packages that a scanner saw (promotion/evidence/scan_result.h): an entry
+ * without a vulnerability for each version that the list lacks, and one with "is_cut" and no
+ * version if there may be more. */
+void scan_query_match_installed(const struct scan_query *query, struct bytes installed,
+                                json_t *list);
 
 #endif

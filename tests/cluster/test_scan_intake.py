@@ -7,6 +7,7 @@ import pytest
 
 import caisson
 from caches import APP, Remote, promote
+from command import run
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
@@ -110,6 +111,38 @@ def test_a_list_is_kept_and_matched_again(worker):
     assert worker.same({digest: findings}).json() == {"renewed": 1}
     assert worker.next() == []
     assert worker.put_result(digest, older).status == 409
+
+
+def test_a_package_is_found_before_it_has_a_vulnerability(cluster, worker):
+    def rows(code):
+        shown = run(cluster, "image", "list", web, "--package", package, code=code)
+        return sorted(line.split()[:5] for line in shown.splitlines() if line.startswith(web))
+
+    package, web = f"lib{worker.name}", f"{worker.name}/web"
+    bad, good, other = (push(worker, tag).digest for tag in "123")
+    worker.scan(bad, [Finding("CVE-2026-1", package=package, version="1.0")], installed=f"{package}\t1.0\n")
+    worker.scan(good, installed=f"zlib\t1\n{package}\t1.1\n")
+    worker.scan(other, installed=f"{package}-dev\t1.1\n")
+    assert rows(0) == [[f"{web}:1", "CVE-2026-1", "high", package, "1.0"], [f"{web}:2", "-", "-", package, "1.1"]]
+    path, found, last = f"/api/v1/findings?package={package}", [], ""
+    assert [one["digest"] for one in cluster.call(1, path).json()["findings"]] == [bad]
+    while last is not None:
+        page = cluster.call(1, f"{path}&installed=true&n=1&last={last}").json()
+        found, last = found + [one["digest"] for one in page["findings"]], page["last"]
+    assert found == sorted([bad, good])
+    assert cluster.call(1, f"{path}&installed=true", auth=worker.auth).json()["findings"] == []
+
+    assert worker.put_result(other, worker.statement(other, installed="a\t1\n" * 40_000)).status == 400
+    worker.scan(other, installed="a\t1\n" * 32_000 + "\t\n")
+    assert rows(1)[2] == [f"{web}:3", "-", "-", package, "(list"]
+
+
+def test_scan_show_has_the_result_of_any_copy_and_says_what_it_leaves_out(cluster, worker):
+    image = push(worker)
+    worker.scan(image.digest, [Finding(f"CVE-2026-{n}", "low", f"lib{n}") for n in range(8000)] + BAD)
+    scanning.push(cluster, f"not-{worker.name}/web:1", image)
+    shown = run(cluster, "scan", "show", f"not-{worker.name}/web:1")
+    assert scanning.CVE in shown and "more findings are only counted" in shown
 
 
 def test_the_third_failure_is_recorded(cluster, worker):

@@ -94,6 +94,10 @@ def scans_and_matches_again(site):
     assert "1 image: the same findings" in output and f"{zlib[:19]}: other findings" in output
     assert (site.found(bad), site.found(zlib)) == ({scanning.CVE}, {NEW.id})
 
+    listed = json.loads(site.command("image", "list", site.repository, "--package", "libssl3", "-o", "json"))
+    assert {(one["digest"], one["version"], one["vulnerability"]) for one in listed["findings"]} == \
+        {(bad, scanning.BAD, scanning.CVE), (zlib, scanning.GOOD, None)}
+
     assert len(site.once().splitlines()) == 1, "only the line about the database"
     assert site.layer_bytes() - before == 2 * matching, "both runs read only the database"
     assert not list(site.scratch.iterdir())

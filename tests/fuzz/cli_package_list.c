@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "cli/scans/package_list.h"
 
+#include <stdlib.h>
+
 #define LIMIT ((size_t)4 << 20)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -27,6 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(control_find(bytes_of_string(summary.system)).size == 0);
         package_list_probe(list, &probe);
         CHECK(strlen(buffer_string(&probe)) == probe.size); /* It is used as a key. */
+        free(package_list_installed(list));
         json_decref(list);
     }
     buffer_release(&probe);

@@ -125,7 +125,8 @@ class ScanWorker:
 
     def statement(self, digest, findings=(), **metadata):
         """findings None: the scanner understood nothing."""
-        known = {"system": "", "packages": 0} if findings is None else {"system": "debian 12", "packages": 103}
+        known = {"system": "", "packages": 0} if findings is None else {
+            "system": "debian 12", "packages": 103, "installed": "base-files\t12.4\n"}
         return {"_type": "https://in-toto.io/Statement/v1", "subject": [_subject(digest)], "predicateType": RESULT,
                 "predicate": {"scanner": {"uri": URIS[self.tool], **self._scanner(),
                                           "result": report(self.tool, findings)},

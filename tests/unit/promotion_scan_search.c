@@ -102,9 +102,51 @@ static void test_scan_search__looks_quickly_first(void **state)
     assert_false(scan_query_may_match(&query, bytes_of_string(report)));
     assert_true(scan_query_read(BYTES_NONE, BYTES_LITERAL("busybox"), &query));
     assert_false(scan_query_may_match(&query, bytes_of_string(report)));
+    assert_true(scan_query_read(BYTES_LITERAL("GHSA-7rjr-3q55-vv33"), BYTES_NONE, &query));
+    assert_true(scan_query_may_match(&query, BYTES_LITERAL("\"GHSA-7rjr-3q55-vv33 log4j\"")));
     assert_false(scan_query_read(BYTES_NONE, BYTES_NONE, &query));
     memset(longer, 'x', sizeof longer);
     assert_false(scan_query_read(bytes_of(longer, sizeof longer), BYTES_NONE, &query));
+}
+
+/* The number of entries in the report and among the installed packages. */
+static size_t search_installed(const char *package, const char *installed, bool is_cut)
+{
+    json_t *details = json_loads(report, 0, NULL), *list = json_array();
+    struct scan_query query;
+    size_t n;
+
+    assert_true(scan_query_read(BYTES_NONE, bytes_of_string(package), &query));
+    query.is_for_installed = true;
+    scan_query_match(&query, details, list);
+    scan_query_match_installed(&query, bytes_of_string(installed), list);
+    scan_query_match_installed(&query, bytes_of_string(installed), list); /* Of another scanner. */
+    n = json_array_size(list);
+    assert_int_equal(json_is_true(json_object_get(json_array_get(list, n - 1), "is_cut")), is_cut);
+    json_decref(list);
+    json_decref(details);
+    return n;
+}
+
+static void test_scan_search__finds_installed_packages(void **state)
+{
+    struct buffer many;
+
+    (void)state;
+    assert_int_equal(search_installed("openssl", "openssl\t3.0.1\n", false), 2);
+    assert_int_equal(search_installed("org:openssl", "openssl\t3.0.1\nopenssl\t1.1\n", false), 3);
+    assert_int_equal(search_installed("log4j", "a:log4j\t2\nlog4j-api\t3\nb\tlog4j\n", false), 1);
+    assert_int_equal(search_installed("b:log4j", "a:log4j\t2\n", false), 0);
+    assert_int_equal(search_installed("a", "\n\t\t\na\t\n", false), 1);
+    assert_int_equal(search_installed("a", "a", false), 1);
+    assert_int_equal(search_installed("a", "b\t1\n\t\n", true), 1);
+    assert_int_equal(search_installed("a", "\t\n", true), 1);
+    buffer_init(&many, 4096);
+    for (int i = 0; i < 100; i++) {
+        buffer_print(&many, "a\t%d\n", i);
+    }
+    assert_int_equal(search_installed("a", buffer_string(&many), true), 51);
+    buffer_release(&many);
 }
 
 static void note_fix(void *data, const struct scan_entry *entry)
@@ -154,6 +196,7 @@ int main(void)
         cmocka_unit_test(test_scan_search__finds_a_vulnerability_by_any_of_its_names),
         cmocka_unit_test(test_scan_search__finds_what_a_long_report_keeps_in_short),
         cmocka_unit_test(test_scan_search__finds_a_package),
+        cmocka_unit_test(test_scan_search__finds_installed_packages),
         cmocka_unit_test(test_scan_search__looks_quickly_first),
         cmocka_unit_test(test_scan_each__has_the_fixed_versions_of_the_most_severe),
     };

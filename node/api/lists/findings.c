@@ -52,6 +52,7 @@ struct listing {
     struct pipeline *pipeline; /* The last one needed. */
     /* The current image. All before it are listed. */
     struct digest subject;
+    bool is_begun; /* And not yet finished. */
     json_t *matches;
     json_t *known; /* For each match, the time of the database by which it was found. */
     json_t *list;
@@ -155,19 +156,37 @@ static void add_findings(struct listing *listing, struct bytes repository)
         const struct scan_witness witness = {
             json_member_bytes(match, "found_by"),
             (uint64_t)json_integer_value(json_array_get(listing->known, i))};
+        const char *id = json_member_string(match, "vulnerability");
         json_t *finding = json_copy(match);
 
         json_object_update(finding, place);
-        json_object_set_new(
-            finding, "mended_by",
-            listing->cost + mending_cost(mending) > 4 * COST_MAX
-                ? json_null()
-                : mending_json(mending, json_member_string(match, "vulnerability"), &witness));
+        json_object_set_new(finding, "mended_by",
+                            id == NULL || listing->cost + mending_cost(mending) > 4 * COST_MAX
+                                ? json_null()
+                                : mending_json(mending, id, &witness));
         json_array_append_new(listing->list, finding);
     }
     listing->cost += mending_cost(mending);
     mending_close(mending);
     json_decref(place);
+}
+
+/* After all reports, since a version with a vulnerability needs no second entry. */
+static void match_installed(struct listing *listing)
+{
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, listing->txn, &listing->subject)
+    {
+        size_t i = json_array_size(listing->matches);
+
+        scan_query_match_installed(&listing->query->scan, row.result.installed, listing->matches);
+        for (; i < json_array_size(listing->matches); i++) {
+            json_object_set_new(json_array_get(listing->matches, i), "found_by",
+                                view_text(row.scanner));
+        }
+        listing->cost += row.result.installed.size / SKIM_SHARE;
+    }
 }
 
 /* All reports about one image were read: list their findings. */
@@ -176,6 +195,10 @@ static void finish_image(struct listing *listing)
     struct bytes repository;
     unsigned n = 0;
 
+    if (listing->is_begun && listing->query->scan.is_for_installed) {
+        match_installed(listing);
+    }
+    listing->is_begun = false;
     if (json_array_size(listing->matches) == 0) {
         return;
     }
@@ -287,6 +310,7 @@ static void begin_image(struct listing *listing, const struct digest *digest)
                        listing->cost > COST_MAX;
     if (!listing->is_full) {
         listing->subject = *digest;
+        listing->is_begun = true;
         match_results(listing);
     }
 }
@@ -332,7 +356,8 @@ static bool visit_record(void *data, const struct finding_place *place, struct b
 
 static int compare_findings(const void *left, const void *right)
 {
-    static const char *const keys[] = {"repository", "digest", "vulnerability", "package"};
+    static const char *const keys[] = {"repository", "digest", "vulnerability", "package",
+                                       "version"};
     const json_t *a = *(json_t *const *)left, *b = *(json_t *const *)right;
     int order = (int)(json_member_int(a, "rank", 0) - json_member_int(b, "rank", 0));
 
@@ -411,6 +436,8 @@ enum error findings_get(struct api_call *call)
     if (page.last.size > 0 && digest_parse(page.last, &query.after) != OK) {
         return page_invalid(call);
     }
+    query.scan.is_for_installed = query.scan.id[0] == '\0' &&
+                                  bytes_equal_string(api_query(call, "installed"), "true");
     query.n = page.n;
     list = findings_list(call->exchange, call->txn, &query, &last);
     call->answer = json_pack("{s:o, s:o}", "findings", list, "last", view_digest(&last));

@@ -38,6 +38,7 @@
 
 _Static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
 _Static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
+_Static_assert(SCAN_INSTALLED_MAX <= SCAN_NAMES_MAX, "the row keeps them");
 
 /* The state of every route here begins with this. */
 struct sender {
@@ -213,6 +214,7 @@ struct signed_state {
     enum error error;
     struct reason why;
     struct scan_reduced result;
+    struct buffer installed; /* The result's, which only borrows it. */
     struct scan_unchanged_list same;
 };
 
@@ -221,6 +223,7 @@ static void signed_release(void *data)
     struct signed_state *state = data;
 
     json_decref(state->result.details);
+    buffer_release(&state->installed);
     free(state->same.images);
 }
 
@@ -242,6 +245,8 @@ static void signed_read(void *data)
                 ? scan_result_read(statement, &sender->image, &state->result, &state->why)
                 : scan_same_read(statement, &state->same, &state->why);
     }
+    buffer_init(&state->installed, SCAN_INSTALLED_MAX);
+    buffer_append(&state->installed, state->result.installed);
     json_decref(statement);
 }
 
@@ -282,6 +287,7 @@ static enum error result_write(struct api_call *call)
                                   .database_ms = result->database_ms,
                                   .system = bytes_of_string(result->system),
                                   .n_packages = result->n_packages,
+                                  .installed = buffer_view(&state->installed),
                                   .details = buffer_view(&details),
                                   .fingerprint = bytes_of_string(fingerprint),
                                   .package_list = result->packages});

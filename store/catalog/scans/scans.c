@@ -1,7 +1,8 @@
 /* The rows of scans: scan.record and scan.same.
  *
  *   TABLE_SCANS: digest, scanner -> [result or nil, failure or nil, offered list]
- *   result:  [time_ms, tool version, database_ms, system, packages, details, fingerprint, list]
+ *   result:  [time_ms, tool version, database_ms, system, packages, installed, details,
+ *             fingerprint, list]
  *   failure: [time_ms, cause, tool version, database_ms]
  *
  * Each list that a row names is one use of that blob (store/catalog/content/leases.h). */
@@ -28,7 +29,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
-#define RECORD_MAX (SCAN_DETAILS_MAX + 4096u)
+#define RECORD_MAX (SCAN_DETAILS_MAX + SCAN_NAMES_MAX + 4096u)
 /* No result replaces one of a newer database, so a time far ahead would stop all later scans. */
 #define DATABASE_AHEAD_MAX_MS (24u * 3600 * 1000)
 
@@ -47,12 +48,13 @@ static struct table_key row_key(const struct digest *digest, struct bytes scanne
 
 static void result_pack(struct buffer *out, const struct kept_result *result)
 {
-    pack_array(out, 8);
+    pack_array(out, 9);
     pack_uint(out, result->time_ms);
     pack_string(out, result->tool_version);
     pack_uint(out, result->database_ms);
     pack_string(out, result->system);
     pack_uint(out, result->n_packages);
+    pack_bin(out, result->installed);
     pack_string(out, result->details);
     pack_bin(out, result->fingerprint);
     pack_digest(out, &result->package_list);
@@ -60,12 +62,13 @@ static void result_pack(struct buffer *out, const struct kept_result *result)
 
 static void result_unpack(struct unpacker *in, struct kept_result *out)
 {
-    unpack_array_of(in, 8);
+    unpack_array_of(in, 9);
     out->time_ms = unpack_uint(in);
     out->tool_version = unpack_string(in, SCAN_TEXT_MAX);
     out->database_ms = unpack_uint(in);
     out->system = unpack_string(in, SCAN_TEXT_MAX);
     out->n_packages = unpack_uint(in);
+    out->installed = unpack_bin(in, SCAN_NAMES_MAX);
     out->details = unpack_string(in, SCAN_DETAILS_MAX);
     out->fingerprint = unpack_bin(in, SCAN_TEXT_MAX);
     unpack_digest(in, &out->package_list);

@@ -23,6 +23,7 @@ struct claim;
 struct command_id;
 
 #define SCAN_DETAILS_MAX ((size_t)64 * 1024)
+#define SCAN_NAMES_MAX   ((size_t)128 * 1024)
 #define SCAN_TEXT_MAX    128u  /* A version, a system, a fingerprint. */
 #define SCAN_CAUSE_MAX   1000u /* Of a failure. */
 #define SCAN_SAME_MAX    1000u
@@ -33,6 +34,7 @@ struct kept_result {
     uint64_t database_ms; /* When the database was built. */
     struct bytes system;  /* "debian 12.1"; empty: none was found. */
     uint64_t n_packages;
+    struct bytes installed; /* Their names and versions (promotion/evidence/scan_result.h). */
     /* JSON, as in facts (promotion/evidence/report.c). scan.same does not rewrite it: its "time"
      * and "dbTime" give way to the times above. */
     struct bytes details;
