@@ -1428,6 +1428,8 @@ paths:
         The statement is about the image, and has the type https://cosign.sigstore.dev/attestation/vuln/v1. Its predicate
         has scanner (uri, version, db.lastUpdate, and the tool's JSON as result) and metadata (scanFinishedOn, system,
         the number of packages, the digest of the packageList, and as nothing a reason why the result proves nothing).
+        metadata.installed has a line of name, tab and version for each package, in at most 128 KiB; a last line with
+        only a tab says that it was cut.
         403 for another key, image or tool; 409 if there is a result from a newer database.
       operationId: putScan
       tags: [Images]
@@ -3934,6 +3936,12 @@ paths:
       parameters:
         - {name: cve, in: query, description: 'An id such as CVE-2026-1111 or GHSA-...', schema: {type: string}}
         - {name: package, in: query, description: 'Its name as the scanner has it; this or cve is needed', schema: {type: string}}
+        - name: installed
+          in: query
+          description: >-
+            With package alone: also list the versions without a known vulnerability, from the package lists of the
+            registry's scanners. The group of a Java package may then be left out
+          schema: {type: boolean, default: false}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
         - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
       responses:
@@ -5372,11 +5380,12 @@ components:
       type: object
       required: [vulnerability, package, version, severity, is_fixable, repository, digest, tags, pipeline, stage, runs_in]
       properties:
-        vulnerability: {type: string}
+        vulnerability: {type: string, nullable: true, description: Null only with installed}
         package: {type: string, nullable: true}
         version: {type: string, nullable: true}
-        severity: {type: string}
+        severity: {type: string, nullable: true, description: Null only with installed}
         is_fixable: {type: boolean}
+        is_cut: {type: boolean, description: 'With installed: the list of packages was cut, so the image may have it'}
         fixed_in: {type: string, nullable: true, description: 'The version of the package with the fix, if it is known'}
         repository: {type: string}
         digest: {type: string, description: Of the image that was scanned}
