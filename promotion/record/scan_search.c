@@ -6,7 +6,6 @@
 #include "promotion/evidence/scan_list.h"
 #include "promotion/evidence/scan_result.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/view.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -272,7 +271,10 @@ static struct bytes take_field(struct bytes *rest, uint8_t separator)
 
 static json_t *field_json(struct bytes field)
 {
-    return field.size > 0 ? view_text(bytes_slice(field, 0, SCAN_QUERY_MAX)) : json_null();
+    bool is_sound = field.size > 0 && field.size <= SCAN_QUERY_MAX;
+    json_t *text = is_sound ? json_stringn((const char *)field.data, field.size) : NULL;
+
+    return text != NULL ? text : json_null();
 }
 
 static void add_installed(json_t *list, struct bytes name, struct bytes version, bool is_cut)
