@@ -23,6 +23,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 

@@ -5,6 +5,7 @@
 #include "base/pack.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/repositories/manifest_commands.h"
+#include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 

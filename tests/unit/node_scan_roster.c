@@ -8,6 +8,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
+#include "store/catalog/scans/scan_commands.h"
 #include "tests/lib/registry_scan_fixture.h"
 
 #define DEV   "dev/shop/web"

@@ -10,6 +10,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/repositories/removal.h"
+#include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "tests/lib/catalog_fixture.h"

@@ -27,6 +27,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 

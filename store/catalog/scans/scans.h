@@ -19,14 +19,10 @@
  * the cluster's number of copies, but is replaceable (store/catalog/content/holders.h): if all are
  * lost, the layers are read again. */
 
-struct claim;
-struct command_id;
-
 #define SCAN_DETAILS_MAX ((size_t)64 * 1024)
 #define SCAN_NAMES_MAX   ((size_t)128 * 1024)
 #define SCAN_TEXT_MAX    128u  /* A version, a system, a fingerprint. */
 #define SCAN_CAUSE_MAX   1000u /* Of a failure. */
-#define SCAN_SAME_MAX    1000u
 
 struct kept_result {
     uint64_t time_ms; /* The log's, of the last scan.record or scan.same. Not for commands. */
@@ -81,49 +77,19 @@ struct scanner_record;
 bool scan_is_possible(struct catalog_txn *txn, const struct scanner_record *scanner,
                       const struct digest *digest);
 
-/* --- commands ------------------------------------------------------------------------------------
- * None makes an audit record or an event. `scanner` is the record by which the proposer has checked
- * the request. Errors of all, each with a sentence:
- *   ERROR_DENIED            the scanner is gone, or has another tool or key by now
- *   ERROR_MANIFEST_UNKNOWN  not scan_is_possible() (scan.same skips those)
- *   ERROR_INVALID           a text is too long, or the database's time is a day in the future */
-
-/* Hand in a package list that holders have stored, as for blob.commit
- * (store/catalog/repositories/blob_commands.h), with its errors. It is kept until the row's next
- * list, result or failure. */
-void command_scan_list(struct buffer *out, const struct command_id *id, struct bytes actor,
-                       const struct scanner_record *scanner, const struct digest *digest,
-                       const struct digest *list, uint64_t size, unsigned slot,
-                       const struct claim *claim);
-/* Replace the result, and end a failure. ERROR_CONFLICT: the row's result is of a newer database.
- * ERROR_BLOB_UNKNOWN: the package list is neither the row's nor the offered one; knowing a digest
- * gives no right to a blob. */
-void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
-                         const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result);
-/* Note a failure. An older result stays. */
-void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
-                          const struct scanner_record *scanner, const struct digest *digest,
-                          const struct scan_failure *failure);
-
-struct scan_renewal {
-    struct digest digest;
-    struct bytes fingerprint;
-};
-/* These images, at most SCAN_SAME_MAX, have the same findings as before: their results get the
- * time, the version and the database's time, and their failures end. Skips rows with another
- * fingerprint or a newer database. */
-void command_scan_same(struct buffer *out, const struct command_id *id, struct bytes actor,
-                       const struct scanner_record *scanner, struct bytes tool_version,
-                       uint64_t database_ms, const struct scan_renewal *images, size_t n);
-/* From the body that scan.same returns: the number of rows that it has renewed. */
-uint64_t scan_same_count(struct bytes body);
-
-/* For promotion/, which tells of new findings: does the body of a scan.record carry a result?
- * Then *scanner is borrowed from it. */
-bool scan_record_is_result(struct unpacker body, struct digest *digest, struct bytes *scanner);
-
 /* --- for the catalog's own files -------------------------------------------------------------- */
+
+/* As in rows, so in commands. What is read is borrowed. */
+void kept_result_pack(struct buffer *out, const struct kept_result *result);
+void kept_result_unpack(struct unpacker *in, struct kept_result *out);
+void scan_failure_pack(struct buffer *out, const struct scan_failure *failure);
+void scan_failure_unpack(struct unpacker *in, struct scan_failure *out);
+
+/* The row, or an empty one; borrowed until the next change. Its scanner is the caller's. */
+struct scan_record scan_row_read(struct catalog_txn *txn, const struct digest *digest,
+                                 struct bytes scanner);
+/* Store the row, and move its uses from the old package lists to the new ones. */
+void scan_row_write(struct catalog_txn *txn, const struct scan_record *row);
 
 /* At the end of a command: end the rows of digests whose last manifest it has removed. Cheap while
  * there are no rows. */

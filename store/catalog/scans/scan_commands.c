@@ -1,0 +1,313 @@
+#include "store/catalog/scans/scan_commands.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/access/account_name.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/content/leases.h"
+#include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/scans/scanners.h"
+#include "store/catalog/scans/scans.h"
+
+/* No result replaces one of a newer database, so a time far ahead would stop all later scans. */
+#define DATABASE_AHEAD_MAX_MS (24u * 3600 * 1000)
+
+/* What a scan.record carries. In the log: append only. */
+enum part { PART_LIST, PART_RESULT, PART_FAILURE };
+
+/* --- rules of all commands -------------------------------------------------------------------- */
+
+/* The scanner as its proposer saw it: [name, tool, key]. */
+static void sender_pack(struct buffer *out, const struct scanner_record *scanner)
+{
+    pack_array(out, 3);
+    pack_string(out, scanner->name);
+    pack_uint(out, scanner->tool);
+    pack_string(out, scanner->key);
+}
+
+/* Read it, and check that it is still so. *name is borrowed from the command. */
+static bool sender_check(struct catalog_txn *txn, struct unpacker *in, struct bytes *name,
+                         struct outcome *outcome)
+{
+    struct scanner_record scanner;
+    struct bytes key;
+    uint64_t tool;
+
+    unpack_array_of(in, 3);
+    *name = unpack_string(in, ACCOUNT_NAME_MAX);
+    tool = unpack_uint(in);
+    key = unpack_string(in, SCANNER_KEY_MAX);
+    if (unpack_status(in) != OK) {
+        return body_check(in, outcome);
+    }
+    if (catalog_scanner(txn, *name, &scanner) != OK || scanner.tool == SCANNER_NO_TOOL ||
+        scanner.tool != tool || !bytes_equal(scanner.key, key)) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "the scanner " BYTES_FMT " was deleted, or has another tool or key now",
+                           BYTES_ARG(*name));
+        return false;
+    }
+    return true;
+}
+
+static bool is_possible_for(struct catalog_txn *txn, struct bytes name, const struct digest *digest)
+{
+    struct scanner_record scanner;
+
+    return catalog_scanner(txn, name, &scanner) == OK && scan_is_possible(txn, &scanner, digest);
+}
+
+static bool database_check(const struct command_context *context, uint64_t database_ms,
+                           struct outcome *outcome)
+{
+    if (database_ms > context->time_ms + DATABASE_AHEAD_MAX_MS) {
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "the time of the database is more than a day in the future");
+        return false;
+    }
+    return true;
+}
+
+/* --- scan.record: [sender, digest, part, list or result or failure] ------------------------------
+ * list: [digest, size, slot, [holder, ...], as of] */
+
+static void record_begin(struct buffer *out, const struct command_id *id, struct bytes actor,
+                         const struct scanner_record *scanner, const struct digest *digest,
+                         enum part part)
+{
+    command_begin(out, COMMAND_SCAN_RECORD, id, actor);
+    pack_array(out, 4);
+    sender_pack(out, scanner);
+    pack_digest(out, digest);
+    pack_uint(out, part);
+}
+
+void command_scan_list(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       const struct scanner_record *scanner, const struct digest *digest,
+                       const struct digest *list, uint64_t size, unsigned slot,
+                       const struct claim *claim)
+{
+    record_begin(out, id, actor, scanner, digest, PART_LIST);
+    pack_array(out, 5);
+    pack_digest(out, list);
+    pack_uint(out, size);
+    pack_uint(out, slot);
+    holders_pack(out, claim->holders, claim->n_holders);
+    pack_uint(out, claim->as_of_ms);
+}
+
+void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
+                         const struct scanner_record *scanner, const struct digest *digest,
+                         const struct kept_result *result)
+{
+    record_begin(out, id, actor, scanner, digest, PART_RESULT);
+    kept_result_pack(out, result);
+}
+
+void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct scanner_record *scanner, const struct digest *digest,
+                          const struct scan_failure *failure)
+{
+    record_begin(out, id, actor, scanner, digest, PART_FAILURE);
+    scan_failure_pack(out, failure);
+}
+
+static void take_list(const struct command_context *context, struct unpacker *body,
+                      const struct digest *digest, struct bytes scanner, struct outcome *outcome)
+{
+    uint64_t size, slot, holders[HOLDERS_MAX];
+    struct catalog_txn *txn = context->txn;
+    struct claim claim = {.holders = holders};
+    struct scan_record row;
+    struct blob_record blob;
+    struct digest list;
+
+    unpack_array_of(body, 5);
+    unpack_digest(body, &list);
+    size = unpack_uint(body);
+    slot = unpack_uint(body);
+    claim.n_holders = holders_unpack(body, holders);
+    claim.as_of_ms = unpack_uint(body);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    if (list.algorithm == 0 || slot >= PLACEMENT_SLOTS ||
+        (catalog_blob(txn, &list, &blob) == OK && blob.size != size)) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "the facts of a package list are not sound");
+        return;
+    }
+    if (claim_check(txn, &list, claim.as_of_ms, outcome) &&
+        write_quorum_check(txn, BYTES_NONE, &list, &claim, outcome)) {
+        blob_register(txn, &list, size, (unsigned)slot, &claim, context->time_ms);
+        if (catalog_uses(txn, &list) == 0) {
+            blob_set_copies(txn, &list, 0, true);
+        }
+        row = scan_row_read(txn, digest, scanner);
+        row.offered_list = list;
+        scan_row_write(txn, &row);
+    }
+}
+
+static void take_result(const struct command_context *context, struct unpacker *body,
+                        const struct digest *digest, struct bytes scanner, struct outcome *outcome)
+{
+    struct scan_record old = scan_row_read(context->txn, digest, scanner);
+    struct scan_record row = {.digest = *digest, .scanner = scanner, .has_result = true};
+    const struct digest *list = &row.result.package_list;
+
+    kept_result_unpack(body, &row.result);
+    row.result.time_ms = context->time_ms;
+    if (!body_check(body, outcome) || !database_check(context, row.result.database_ms, outcome)) {
+        return;
+    }
+    if (row.result.database_ms < old.result.database_ms) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "the image has a result from a newer database already");
+    } else if (list->algorithm != 0 && !digest_equal(list, &old.result.package_list) &&
+               !digest_equal(list, &old.offered_list)) {
+        (void)outcome_fail(outcome, ERROR_BLOB_UNKNOWN,
+                           "the result names a package list that was not handed in for the image");
+    } else {
+        scan_row_write(context->txn, &row);
+    }
+}
+
+static void take_failure(const struct command_context *context, struct unpacker *body,
+                         const struct digest *digest, struct bytes scanner, struct outcome *outcome)
+{
+    struct scan_record row = scan_row_read(context->txn, digest, scanner);
+
+    scan_failure_unpack(body, &row.failure);
+    row.failure.time_ms = context->time_ms;
+    row.has_failure = true;
+    row.offered_list = (struct digest){0};
+    if (body_check(body, outcome) && database_check(context, row.failure.database_ms, outcome)) {
+        scan_row_write(context->txn, &row);
+    }
+}
+
+bool scan_record_is_result(struct unpacker body, struct digest *digest, struct bytes *scanner)
+{
+    struct unpacker sender;
+
+    unpack_array_of(&body, 4);
+    sender = unpack_items(unpack_raw(&body));
+    *scanner = unpack_string(&sender, ACCOUNT_NAME_MAX);
+    unpack_digest(&body, digest);
+    return unpack_uint(&body) == PART_RESULT && unpack_status(&body) == OK &&
+           digest->algorithm != 0 && account_name_is_valid(*scanner);
+}
+
+void apply_scan_record(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    struct bytes scanner;
+    struct digest digest;
+    uint64_t part;
+
+    unpack_array_of(body, 4);
+    if (!sender_check(context->txn, body, &scanner, outcome)) {
+        return;
+    }
+    unpack_digest(body, &digest);
+    part = unpack_uint(body);
+    if (unpack_status(body) != OK || part > PART_FAILURE) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "not the record of a scan");
+    } else if (!is_possible_for(context->txn, scanner, &digest)) {
+        (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN,
+                           "no repository that " BYTES_FMT " scans has this image",
+                           BYTES_ARG(scanner));
+    } else if (part == PART_LIST) {
+        take_list(context, body, &digest, scanner, outcome);
+    } else if (part == PART_RESULT) {
+        take_result(context, body, &digest, scanner, outcome);
+    } else {
+        take_failure(context, body, &digest, scanner, outcome);
+    }
+}
+
+/* --- scan.same: [sender, tool version, database_ms, [[digest, fingerprint], ...]] -> renewed -- */
+
+void command_scan_same(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       const struct scanner_record *scanner, struct bytes tool_version,
+                       uint64_t database_ms, const struct scan_renewal *images, size_t n)
+{
+    PRE(n <= SCAN_SAME_MAX);
+    command_begin(out, COMMAND_SCAN_SAME, id, actor);
+    pack_array(out, 4);
+    sender_pack(out, scanner);
+    pack_string(out, tool_version);
+    pack_uint(out, database_ms);
+    pack_array(out, n);
+    for (size_t i = 0; i < n; i++) {
+        pack_array(out, 2);
+        pack_digest(out, &images[i].digest);
+        pack_bin(out, images[i].fingerprint);
+    }
+}
+
+uint64_t scan_same_count(struct bytes body)
+{
+    struct unpacker in;
+
+    unpack_start(&in, body);
+    return unpack_uint(&in);
+}
+
+/* news: the time, the version and the database's time. */
+static bool row_renew(struct catalog_txn *txn, struct bytes scanner,
+                      const struct scan_renewal *image, const struct kept_result *news)
+{
+    struct scan_record row;
+
+    if (!is_possible_for(txn, scanner, &image->digest)) {
+        return false;
+    }
+    row = scan_row_read(txn, &image->digest, scanner);
+    if (!row.has_result || news->database_ms < row.result.database_ms ||
+        !bytes_equal(image->fingerprint, row.result.fingerprint)) {
+        return false;
+    }
+    row.result.time_ms = news->time_ms;
+    row.result.tool_version = news->tool_version;
+    row.result.database_ms = news->database_ms;
+    row.has_failure = false;
+    scan_row_write(txn, &row);
+    return true;
+}
+
+void apply_scan_same(const struct command_context *context, struct unpacker *body,
+                     struct outcome *outcome)
+{
+    struct kept_result news = {.time_ms = context->time_ms};
+    uint64_t n_renewed = 0;
+    struct bytes scanner;
+    size_t n;
+
+    unpack_array_of(body, 4);
+    if (!sender_check(context->txn, body, &scanner, outcome)) {
+        return;
+    }
+    news.tool_version = unpack_string(body, SCAN_TEXT_MAX);
+    news.database_ms = unpack_uint(body);
+    n = unpack_array(body);
+    for (size_t i = 0; i < n && i < SCAN_SAME_MAX && unpack_status(body) == OK; i++) {
+        struct scan_renewal image;
+
+        unpack_array_of(body, 2);
+        unpack_digest(body, &image.digest);
+        image.fingerprint = unpack_bin(body, SCAN_TEXT_MAX);
+        n_renewed += unpack_status(body) == OK && row_renew(context->txn, scanner, &image, &news);
+    }
+    if (body_check(body, outcome) && database_check(context, news.database_ms, outcome)) {
+        pack_uint(&outcome->body, n_renewed);
+    }
+}
