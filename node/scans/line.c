@@ -16,9 +16,9 @@
 #define FIRST_SCAN_MS 10000u /* Guesses, until scans were timed. */
 #define LATER_SCAN_MS 1000u
 
-static struct scan_entry *entry_of(struct list *link)
+static struct line_entry *entry_of(struct list *link)
 {
-    return container_of(link, struct scan_entry, link);
+    return container_of(link, struct line_entry, link);
 }
 
 static struct scan_worker *worker_of(struct list *link)
@@ -64,10 +64,10 @@ static uint64_t hash_of(const struct scan_line *line, const struct digest *diges
     return map_hash(&line->entries, bytes_of(digest->raw, digest->size), BYTES_NONE);
 }
 
-struct scan_entry *scan_line_find(const struct scan_line *line, const struct digest *digest)
+struct line_entry *scan_line_find(const struct scan_line *line, const struct digest *digest)
 {
     MAP_FOR_EACH (link, &line->entries, hash_of(line, digest)) {
-        struct scan_entry *entry = container_of(link, struct scan_entry, by_digest);
+        struct line_entry *entry = container_of(link, struct line_entry, by_digest);
 
         if (digest_equal(&entry->digest, digest)) {
             return entry;
@@ -76,12 +76,12 @@ struct scan_entry *scan_line_find(const struct scan_line *line, const struct dig
     return NULL;
 }
 
-static bool is_waiting(const struct scan_entry *entry)
+static bool is_waiting(const struct line_entry *entry)
 {
     return entry->worker == NULL && !entry->is_lost;
 }
 
-static void take_out(struct scan_line *line, struct scan_entry *entry)
+static void take_out(struct scan_line *line, struct line_entry *entry)
 {
     if (is_waiting(entry)) {
         line->n_waiting[entry->reason]--;
@@ -90,13 +90,13 @@ static void take_out(struct scan_line *line, struct scan_entry *entry)
     entry->worker = NULL;
 }
 
-static void put_last(struct scan_line *line, struct scan_entry *entry)
+static void put_last(struct scan_line *line, struct line_entry *entry)
 {
     list_append(&line->waiting[entry->reason], &entry->link);
     line->n_waiting[entry->reason]++;
 }
 
-static void take_need(struct scan_entry *entry, const struct scan_need *need)
+static void take_need(struct line_entry *entry, const struct scan_need *need)
 {
     char *repository = bytes_to_string(need->image.repository);
 
@@ -109,7 +109,7 @@ static void take_need(struct scan_entry *entry, const struct scan_need *need)
 
 bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint64_t now_ms)
 {
-    struct scan_entry *entry = scan_line_find(line, need->image.digest);
+    struct line_entry *entry = scan_line_find(line, need->image.digest);
     bool has_room = line->n_waiting[need->reason] < SCAN_LINE_MAX;
 
     if (entry == NULL && has_room) {
@@ -140,7 +140,7 @@ bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint6
     return true;
 }
 
-void scan_line_drop(struct scan_line *line, struct scan_entry *entry)
+void scan_line_drop(struct scan_line *line, struct line_entry *entry)
 {
     take_out(line, entry);
     map_remove(&entry->by_digest);
@@ -155,7 +155,7 @@ void scan_line_doubt(struct scan_line *line, enum scan_reason reason)
     }
 }
 
-struct scan_image scan_entry_image(const struct scan_entry *entry)
+struct scan_image line_entry_image(const struct line_entry *entry)
 {
     return (struct scan_image){bytes_of_string(entry->repository), &entry->digest, entry->platform};
 }
@@ -270,7 +270,7 @@ void scan_line_dismiss(struct scan_line *line, struct bytes name)
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
-static struct scan_entry *first_of(const struct list *entries, uint64_t database_ms)
+static struct line_entry *first_of(const struct list *entries, uint64_t database_ms)
 {
     LIST_FOR_EACH (item, entries) {
         if (entry_of(item)->database_from_ms <= database_ms) {
@@ -280,13 +280,13 @@ static struct scan_entry *first_of(const struct list *entries, uint64_t database
     return NULL;
 }
 
-struct scan_entry *scan_line_first(const struct scan_line *line, const struct scan_worker *worker)
+struct line_entry *scan_line_first(const struct scan_line *line, const struct scan_worker *worker)
 {
     bool is_fair_turn = line->n_turns % FAIR_TURN == FAIR_TURN - 1;
-    struct scan_entry *first = NULL;
+    struct line_entry *first = NULL;
 
     for (size_t i = 0; i < SCAN_REASON_FAILED && worker->database_ms != 0; i++) {
-        struct scan_entry *entry = first_of(&line->waiting[i], worker->database_ms);
+        struct line_entry *entry = first_of(&line->waiting[i], worker->database_ms);
 
         if (entry != NULL && (!is_fair_turn || i == SCAN_REASON_PROMOTION)) {
             return entry;
@@ -298,7 +298,7 @@ struct scan_entry *scan_line_first(const struct scan_line *line, const struct sc
     return first;
 }
 
-void scan_line_claim(struct scan_line *line, struct scan_worker *worker, struct scan_entry *entry,
+void scan_line_claim(struct scan_line *line, struct scan_worker *worker, struct line_entry *entry,
                      uint64_t now_ms)
 {
     PRE(is_waiting(entry));
@@ -312,7 +312,7 @@ void scan_line_claim(struct scan_line *line, struct scan_worker *worker, struct 
     worker->progress_ms = now_ms;
 }
 
-void scan_line_finish(struct scan_line *line, struct scan_entry *entry, uint64_t now_ms)
+void scan_line_finish(struct scan_line *line, struct line_entry *entry, uint64_t now_ms)
 {
     struct scan_worker *worker = entry->worker;
     size_t kind = entry->has_result;
@@ -329,7 +329,7 @@ void scan_line_finish(struct scan_line *line, struct scan_entry *entry, uint64_t
     scan_line_drop(line, entry);
 }
 
-unsigned scan_line_fail(struct scan_line *line, struct scan_entry *entry)
+unsigned scan_line_fail(struct scan_line *line, struct line_entry *entry)
 {
     PRE(entry->worker != NULL);
     if (++entry->n_failed < SCAN_TRIES) {
@@ -342,7 +342,7 @@ unsigned scan_line_fail(struct scan_line *line, struct scan_entry *entry)
 static void expire_claims(struct scan_line *line, struct scan_worker *worker)
 {
     LIST_FOR_EACH (item, &worker->claims) {
-        struct scan_entry *entry = entry_of(item);
+        struct line_entry *entry = entry_of(item);
 
         if (scan_line_fail(line, entry) >= SCAN_TRIES) {
             take_out(line, entry);
@@ -369,7 +369,7 @@ void scan_line_expire(struct scan_line *line, uint64_t now_ms)
 
 /* --- estimates -------------------------------------------------------------------------------- */
 
-uint64_t scan_line_cost_ms(const struct scan_line *line, const struct scan_entry *entry)
+uint64_t scan_line_cost_ms(const struct scan_line *line, const struct line_entry *entry)
 {
     size_t kind = entry->has_result;
 
@@ -379,7 +379,7 @@ uint64_t scan_line_cost_ms(const struct scan_line *line, const struct scan_entry
     return line->spent_ms[kind] / line->n_timed[kind] + 1;
 }
 
-uint64_t scan_line_position(const struct scan_line *line, const struct scan_entry *entry,
+uint64_t scan_line_position(const struct scan_line *line, const struct line_entry *entry,
                             uint64_t *cost_ms)
 {
     uint64_t position = 0;
@@ -398,7 +398,7 @@ uint64_t scan_line_position(const struct scan_line *line, const struct scan_entr
     IMPOSSIBLE("a waiting image that is not in the list of its reason");
 }
 
-uint64_t scan_line_wait_ms(const struct scan_line *line, const struct scan_entry *entry,
+uint64_t scan_line_wait_ms(const struct scan_line *line, const struct line_entry *entry,
                            uint64_t cost_ms, size_t n_able)
 {
     uint64_t own_ms = scan_line_cost_ms(line, entry);

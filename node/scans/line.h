@@ -42,7 +42,7 @@ struct scan_worker {
     uint64_t progress_ms; /* When it got them, or last finished one. */
 };
 
-struct scan_entry {
+struct line_entry {
     struct list link; /* In the list of its reason, of its worker, or of the lost. */
     struct map_link by_digest;
     struct digest digest;
@@ -75,15 +75,15 @@ void scan_line_release(struct scan_line *line);
 /* --- images ----------------------------------------------------------------------------------- */
 
 /* NULL: the line does not have it. */
-struct scan_entry *scan_line_find(const struct scan_line *line, const struct digest *digest);
+struct line_entry *scan_line_find(const struct scan_line *line, const struct digest *digest);
 /* Add the image, or move it forward if the reason is more urgent. False: there is no room. */
 bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint64_t now_ms);
 /* Forget it, claimed or not. */
-void scan_line_drop(struct scan_line *line, struct scan_entry *entry);
+void scan_line_drop(struct scan_line *line, struct line_entry *entry);
 /* To find needs that have ended: clear is_offered of all that wait for this reason. */
 void scan_line_doubt(struct scan_line *line, enum scan_reason reason);
 /* Borrowed from the entry. */
-struct scan_image scan_entry_image(const struct scan_entry *entry);
+struct scan_image line_entry_image(const struct line_entry *entry);
 
 /* --- workers ---------------------------------------------------------------------------------- */
 
@@ -107,26 +107,26 @@ size_t scan_line_count_able(const struct scan_line *line, uint64_t now_ms);
 
 /* The first image that the worker's database can help; NULL: none. Promotions go first. Otherwise
  * every fourth turn is for the image that has waited longest, so that none starves. */
-struct scan_entry *scan_line_first(const struct scan_line *line, const struct scan_worker *worker);
-void scan_line_claim(struct scan_line *line, struct scan_worker *worker, struct scan_entry *entry,
+struct line_entry *scan_line_first(const struct scan_line *line, const struct scan_worker *worker);
+void scan_line_claim(struct scan_line *line, struct scan_worker *worker, struct line_entry *entry,
                      uint64_t now_ms);
 /* Its scan has ended: forget it. */
-void scan_line_finish(struct scan_line *line, struct scan_entry *entry, uint64_t now_ms);
+void scan_line_finish(struct scan_line *line, struct line_entry *entry, uint64_t now_ms);
 /* The try of a claimed image has failed. Returns the number of such tries; below SCAN_TRIES it
  * waits again, as the last for its reason. */
-unsigned scan_line_fail(struct scan_line *line, struct scan_entry *entry);
+unsigned scan_line_fail(struct scan_line *line, struct line_entry *entry);
 /* Claims whose time is over count as failed tries. Long absent workers are forgotten. */
 void scan_line_expire(struct scan_line *line, uint64_t now_ms);
 
 /* --- estimates -------------------------------------------------------------------------------- */
 
 /* The time that one worker will need for it. */
-uint64_t scan_line_cost_ms(const struct scan_line *line, const struct scan_entry *entry);
+uint64_t scan_line_cost_ms(const struct scan_line *line, const struct line_entry *entry);
 /* The position of a waiting image, from 1, and the cost of all up to and including it. */
-uint64_t scan_line_position(const struct scan_line *line, const struct scan_entry *entry,
+uint64_t scan_line_position(const struct scan_line *line, const struct line_entry *entry,
                             uint64_t *cost_ms);
 /* The time until its result, if n_able workers share that cost; 0 without workers. */
-uint64_t scan_line_wait_ms(const struct scan_line *line, const struct scan_entry *entry,
+uint64_t scan_line_wait_ms(const struct scan_line *line, const struct line_entry *entry,
                            uint64_t cost_ms, size_t n_able);
 
 #endif

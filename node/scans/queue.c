@@ -259,9 +259,9 @@ void scan_queue_leave(struct scan_visit *visit)
 /* --- claims ----------------------------------------------------------------------------------- */
 
 /* The image's entry if a worker has it, or NULL. */
-static struct scan_entry *find_claim(struct scan_roster *roster, const struct digest *digest)
+static struct line_entry *find_claim(struct scan_roster *roster, const struct digest *digest)
 {
-    struct scan_entry *entry = roster != NULL ? scan_line_find(&roster->line, digest) : NULL;
+    struct line_entry *entry = roster != NULL ? scan_line_find(&roster->line, digest) : NULL;
 
     return entry != NULL && entry->worker != NULL ? entry : NULL;
 }
@@ -293,7 +293,7 @@ unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
                          const struct digest *digest)
 {
     struct scan_roster *roster;
-    struct scan_entry *entry;
+    struct line_entry *entry;
     unsigned n_failed = 0;
 
     uv_mutex_lock(&queue->lock);
@@ -311,7 +311,7 @@ unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
 struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest)
 {
     const struct scan_line *line = &desk->roster->line;
-    const struct scan_entry *entry = digest != NULL ? scan_line_find(line, digest) : NULL;
+    const struct line_entry *entry = digest != NULL ? scan_line_find(line, digest) : NULL;
     struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
     struct scan_place place = {
         .is_known = true, .asked_ms = line->asked_ms, .absent_since_ms = totals.absent_since_ms};
@@ -362,7 +362,7 @@ static void failure_recorded_cb(struct control_propose *request, enum error erro
 static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
 {
     const struct scan_line *line = &desk->roster->line;
-    const struct scan_entry *entry = container_of(line->lost.next, struct scan_entry, link);
+    const struct line_entry *entry = container_of(line->lost.next, struct line_entry, link);
     struct scan_failure failure = {
         .cause = BYTES_LITERAL("its worker did not answer in time: it died, or lost the cluster"),
         .database_ms = line->database_ms};

@@ -48,9 +48,9 @@ static struct scan_context context_of(const struct scan_desk *desk)
                                  desk->roster->line.database_ms};
 }
 
-static struct scan_entry *entry_of(struct list *link)
+static struct line_entry *entry_of(struct list *link)
 {
-    return container_of(link, struct scan_entry, link);
+    return container_of(link, struct line_entry, link);
 }
 
 /* --- single manifests ------------------------------------------------------------------------- */
@@ -69,10 +69,10 @@ static void offer_cb(void *desk, const struct scan_need *need)
     offer(desk, need);
 }
 
-static bool is_needed(const struct scan_desk *desk, const struct scan_entry *entry)
+static bool is_needed(const struct scan_desk *desk, const struct line_entry *entry)
 {
     struct scan_context context = context_of(desk);
-    struct scan_image image = scan_entry_image(entry);
+    struct scan_image image = line_entry_image(entry);
     struct manifest_record manifest;
     struct scan_need need;
 
@@ -83,7 +83,7 @@ static bool is_needed(const struct scan_desk *desk, const struct scan_entry *ent
 
 size_t scan_roster_review(const struct scan_desk *desk, const struct digest *digest)
 {
-    struct scan_entry *entry = scan_line_find(&desk->roster->line, digest);
+    struct line_entry *entry = scan_line_find(&desk->roster->line, digest);
     struct scan_context context = context_of(desk);
     struct scan_desk copy = *desk;
     struct bytes repository;
@@ -107,7 +107,7 @@ size_t scan_roster_review(const struct scan_desk *desk, const struct digest *dig
 }
 
 /* The image may still need a scan for another reason, or in another repository. */
-static void reconsider(const struct scan_desk *desk, struct scan_entry *entry)
+static void reconsider(const struct scan_desk *desk, struct line_entry *entry)
 {
     struct digest digest = entry->digest;
 
@@ -296,9 +296,9 @@ bool scan_roster_request(const struct scan_desk *desk, const struct scan_image *
 /* A tool can only match a list that the same version made. The last try reads the layers, in case
  * the list is the trouble. */
 static struct scan_job job_of(const struct scan_desk *desk, const struct scan_worker *worker,
-                              const struct scan_entry *entry)
+                              const struct line_entry *entry)
 {
-    struct scan_job job = {.image = scan_entry_image(entry)};
+    struct scan_job job = {.image = line_entry_image(entry)};
     struct scan_record row;
 
     if (catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &row) == OK && row.has_result) {
@@ -312,7 +312,7 @@ static struct scan_job job_of(const struct scan_desk *desk, const struct scan_wo
 }
 
 /* What has failed before goes alone, so that it delays no other image. */
-static bool fits_batch(const struct scan_job *job, const struct scan_entry *entry)
+static bool fits_batch(const struct scan_job *job, const struct line_entry *entry)
 {
     return job->package_list.algorithm != 0 && entry->n_failed == 0;
 }
@@ -324,7 +324,7 @@ static size_t fill_batch(const struct scan_desk *desk, struct scan_worker *worke
     size_t n = 1, n_seen = 0;
 
     LIST_FOR_EACH (item, &line->waiting[reason]) {
-        struct scan_entry *entry = entry_of(item);
+        struct line_entry *entry = entry_of(item);
 
         if (n == SCAN_BATCH_MAX || ++n_seen > STALE_MAX) {
             break;
@@ -346,7 +346,7 @@ size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker
 
     *has_more = false;
     for (size_t i = 0; i < STALE_MAX; i++) {
-        struct scan_entry *entry = scan_line_first(line, worker);
+        struct line_entry *entry = scan_line_first(line, worker);
 
         if (entry == NULL) {
             return 0;
@@ -365,7 +365,7 @@ size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker
 void scan_roster_done(const struct scan_desk *desk, const struct digest *digest)
 {
     struct scan_line *line = &desk->roster->line;
-    struct scan_entry *entry = scan_line_find(line, digest);
+    struct line_entry *entry = scan_line_find(line, digest);
 
     if (entry != NULL) {
         /* A newer database has come meanwhile. Only a survey sees the use of the image's index. */

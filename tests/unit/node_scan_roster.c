@@ -75,7 +75,7 @@ static void assert_next(const char *worker, const struct digest *digest)
 
 static const char *reason_of(const struct digest *digest)
 {
-    const struct scan_entry *entry = scan_line_find(&roster->line, digest);
+    const struct line_entry *entry = scan_line_find(&roster->line, digest);
 
     return entry != NULL ? scan_reason_name(entry->reason) : "none";
 }
@@ -246,7 +246,7 @@ static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **st
 {
     struct digest bad = runnable_image(fixture, DEV, "bad", NULL);
     struct digest good = runnable_image(fixture, DEV, "good", NULL);
-    struct scan_entry *entry;
+    struct line_entry *entry;
 
     (void)state;
     lease(DEV, &bad);
@@ -353,7 +353,7 @@ static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **st
     /* These are needed again, as after the next database. */
     waiting = &roster->line.waiting[SCAN_REASON_NEW];
     while (roster->line.n_waiting[SCAN_REASON_NEW] >= SCAN_LINE_MAX / 2) {
-        scan_line_drop(&roster->line, container_of(waiting->next, struct scan_entry, link));
+        scan_line_drop(&roster->line, container_of(waiting->next, struct line_entry, link));
     }
     settle();
     assert_string_equal(reason_of(&last), "new");

@@ -70,9 +70,9 @@ struct listing {
 };
 
 /* NULL: the caller may not see it, or the list is full. */
-static json_t *add_row(struct listing *listing, json_t *list, const struct scan_entry *entry)
+static json_t *add_row(struct listing *listing, json_t *list, const struct line_entry *entry)
 {
-    struct scan_image image = scan_entry_image(entry);
+    struct scan_image image = line_entry_image(entry);
     json_t *row;
 
     if (listing->n_rows == listing->share || listing->n_judged == JUDGED_MAX) {
@@ -89,7 +89,7 @@ static json_t *add_row(struct listing *listing, json_t *list, const struct scan_
     return row;
 }
 
-static json_t *add_waiting(struct listing *listing, const struct scan_entry *entry)
+static json_t *add_waiting(struct listing *listing, const struct line_entry *entry)
 {
     json_t *row = add_row(listing, listing->waiting, entry);
 
@@ -109,7 +109,7 @@ static void list_waiting(struct listing *listing, size_t n_able)
     listing->n_rows = listing->n_judged = 0;
     LIST_FOR_EACH (worker, &line->workers) {
         LIST_FOR_EACH (item, &container_of(worker, struct scan_worker, link)->claims) {
-            const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+            const struct line_entry *entry = container_of(item, struct line_entry, link);
             json_t *row = add_waiting(listing, entry);
 
             if (row != NULL) {
@@ -119,7 +119,7 @@ static void list_waiting(struct listing *listing, size_t n_able)
     }
     for (size_t i = 0; i < SCAN_REASON_FAILED; i++) {
         LIST_FOR_EACH (item, &line->waiting[i]) {
-            const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+            const struct line_entry *entry = container_of(item, struct line_entry, link);
             json_t *row = add_waiting(listing, entry);
 
             position++;
@@ -137,7 +137,7 @@ static void list_failures(struct listing *listing)
 
     listing->n_rows = listing->n_judged = 0;
     LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_FAILED]) {
-        const struct scan_entry *entry = container_of(item, struct scan_entry, link);
+        const struct line_entry *entry = container_of(item, struct line_entry, link);
         json_t *row = add_row(listing, listing->failures, entry);
         struct scan_record record;
 
