@@ -107,6 +107,14 @@ static void take_need(struct line_entry *entry, const struct scan_need *need)
     entry->database_from_ms = need->database_from_ms;
 }
 
+void scan_line_move(struct scan_line *line, struct line_entry *entry, const struct scan_need *need)
+{
+    PRE(is_waiting(entry));
+    take_out(line, entry);
+    take_need(entry, need);
+    put_last(line, entry);
+}
+
 bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint64_t now_ms)
 {
     struct line_entry *entry = scan_line_find(line, need->image.digest);
@@ -126,12 +134,13 @@ bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint6
             return false;
         }
         entry->since_ms = entry->reason == SCAN_REASON_FAILED ? now_ms : entry->since_ms;
-        take_out(line, entry);
-        take_need(entry, need);
-        put_last(line, entry);
+        scan_line_move(line, entry, need);
     } else if (need->reason < entry->reason) {
         entry->reason = need->reason; /* For the case that this try fails. */
+    } else if (need->reason == entry->reason && need->database_from_ms < entry->database_from_ms) {
+        entry->database_from_ms = need->database_from_ms; /* Another gate asks for less. */
     }
+    entry->is_requested |= need->reason == SCAN_REASON_REQUEST;
     /* A lesser reason must not keep an image among those of promotions. */
     entry->is_offered |= entry->reason != SCAN_REASON_PROMOTION || need->reason == entry->reason;
     if (entry->platform[0] == '\0') {

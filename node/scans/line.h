@@ -50,7 +50,8 @@ struct line_entry {
     char *repository;
     enum scan_reason reason;
     bool has_result, is_lost;
-    bool is_offered; /* Since scan_line_doubt() for its reason. */
+    bool is_offered;   /* Since scan_line_doubt() for its reason. */
+    bool is_requested; /* Whatever its reason has become. */
     unsigned n_failed;
     uint64_t database_from_ms, since_ms;
     struct scan_worker *worker; /* NULL: it is not claimed. */
@@ -78,6 +79,8 @@ void scan_line_release(struct scan_line *line);
 struct line_entry *scan_line_find(const struct scan_line *line, const struct digest *digest);
 /* Add the image, or move it forward if the reason is more urgent. False: there is no room. */
 bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint64_t now_ms);
+/* A waiting image becomes the last for another reason. */
+void scan_line_move(struct scan_line *line, struct line_entry *entry, const struct scan_need *need);
 /* Forget it, claimed or not. */
 void scan_line_drop(struct scan_line *line, struct line_entry *entry);
 /* To find needs that have ended: clear is_offered of all that wait for this reason. */

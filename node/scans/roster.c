@@ -274,10 +274,21 @@ void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wa
 
 void scan_roster_end_unwanted(const struct scan_desk *desk)
 {
+    struct scan_context context = context_of(desk);
+
     /* A review changes no other entry of this list. */
     LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_PROMOTION]) {
-        if (!entry_of(item)->is_offered) {
-            reconsider(desk, entry_of(item));
+        struct line_entry *entry = entry_of(item);
+        struct scan_image image = line_entry_image(entry);
+        struct scan_need need;
+
+        if (entry->is_offered) {
+            continue;
+        }
+        if (entry->is_requested && scan_need_for(&context, &image, SCAN_REASON_REQUEST, &need)) {
+            scan_line_move(&desk->roster->line, entry, &need);
+        } else {
+            reconsider(desk, entry);
         }
     }
 }

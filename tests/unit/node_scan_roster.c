@@ -242,6 +242,30 @@ static void test_promotion__gets_no_scan_that_cannot_help(void **state)
     assert_next("a", &image);
 }
 
+/* A new leader does not know yet that the database is too old for the first of them. */
+static void test_promotion__does_not_wait_for_the_database_of_another(void **state)
+{
+    struct digest image = runnable_image(fixture, DEV, "web", NULL);
+
+    (void)state;
+    want(&image, 0, database_ms + 1);
+    assert_int_equal(take("a"), 0);
+    want(&image, 0, 0);
+    assert_next("a", &image);
+}
+
+static void test_request__is_not_lost_to_a_promotion(void **state)
+{
+    struct digest image = runnable_image(fixture, DEV, "web", NULL);
+
+    (void)state;
+    finish(image);
+    assert_true(scan_roster_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
+    want(&image, 0, 0);
+    want(NULL, 0, 0);
+    assert_string_equal(reason_of(&image), "request");
+}
+
 static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **state)
 {
     struct digest bad = runnable_image(fixture, DEV, "bad", NULL);
@@ -374,6 +398,8 @@ int main(void)
         TEST(test_index__has_a_job_for_each_platform_that_runs),
         TEST(test_order__promotions_first_and_nothing_starves),
         TEST(test_promotion__gets_no_scan_that_cannot_help),
+        TEST(test_promotion__does_not_wait_for_the_database_of_another),
+        TEST(test_request__is_not_lost_to_a_promotion),
         TEST(test_failure__goes_alone_and_last_and_ends_with_the_layers),
         TEST(test_claim__ends_with_its_time_and_counts_as_a_try),
         TEST(test_job__is_checked_against_the_catalog),
