@@ -233,6 +233,33 @@ static void test_scanner__keeps_its_results_until_its_tool_changes(void **state)
     assert_false(outlasts_collection("another list"));
 }
 
+static void test_scanner__ends_with_many_results_in_several_commands(void **state)
+{
+    struct scanner_record changed = trivy;
+
+    (void)state;
+    scan(&grype, &web, "list");
+    for (unsigned i = 0; i <= SCAN_ENDS_MAX; i++) {
+        struct digest image;
+        char name[16];
+
+        snprintf(name, sizeof name, "%u", i);
+        fixture.is_followed = i < SCAN_ENDS_MAX;
+        image = push(WEB, name);
+        assert_int_equal(record(&trivy, &image, 10, "clean", NULL), OK);
+    }
+    changed.tool = SCANNER_GRYPE;
+    assert_int_equal(APPLY(command_scanner_put, &changed), ERROR_DENIED);
+    assert_int_equal(count(TABLE_SCANS), SCAN_ENDS_MAX + 2);
+    assert_int_equal(APPLY(command_scanner_set, trivy.name, false), OK);
+    assert_true(scanner_set_has_more(&fixture.result));
+    assert_int_equal(count(TABLE_SCANS), 2);
+    assert_int_equal(APPLY(command_scanner_set, trivy.name, false), OK);
+    assert_false(scanner_set_has_more(&fixture.result));
+    assert_int_equal(count(TABLE_SCANS), 1);
+    assert_int_equal(count(TABLE_SCANNERS), 1);
+}
+
 /* --- rows ------------------------------------------------------------------------------------- */
 
 static void test_row__is_replaced_but_never_by_older_news(void **state)
@@ -397,6 +424,7 @@ int main(void)
         TEST(test_scanner__needs_all_settings_or_none),
         TEST(test_scanner__only_few_have_a_tool),
         TEST(test_scanner__keeps_its_results_until_its_tool_changes),
+        TEST(test_scanner__ends_with_many_results_in_several_commands),
         TEST(test_row__is_replaced_but_never_by_older_news),
         TEST(test_row__is_only_for_images_that_the_scanner_covers),
         TEST(test_row__ends_with_the_last_manifest),

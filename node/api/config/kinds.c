@@ -22,6 +22,7 @@
 #include "node/api/virtuals/virtuals.h"
 #include "store/catalog/cached/remote_commands.h"
 #include "store/catalog/name.h"
+#include "store/catalog/scans/scanners.h"
 #include "store/catalog/virtuals/virtuals.h"
 
 #define RIGHTS "\"bindings\": [], \"deny\": []"
@@ -155,7 +156,8 @@ const struct setting_kind setting_kinds[] = {
      .key = "name",
      .list = scanners_export,
      .put = scanner_put,
-     .remove = scanner_delete},
+     .remove = scanner_delete,
+     .has_more = scanner_set_has_more},
     {.name = "signing-keys",
      .one = "signing key",
      .key = "name",

@@ -182,6 +182,6 @@ const struct route routes_scanners[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .change = scanner_put, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .change = scanner_delete,
-              .waits_for_all = true),
+              .has_more = scanner_set_has_more, .waits_for_all = true),
     {0},
 };

@@ -236,8 +236,13 @@ static void scanner_replace(const struct command_context *context, struct scanne
         return;
     }
     /* A tool can match only its own package lists. */
-    if (old.tool != SCANNER_NO_TOOL && old.tool != record->tool) {
-        scans_end_of_scanner(txn, record->name);
+    if (old.tool != SCANNER_NO_TOOL && old.tool != record->tool &&
+        !scans_end_of_scanner(txn, record->name)) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a scanner with more than %u results keeps its tool: delete it, then "
+                           "create it again",
+                           SCAN_ENDS_MAX);
+        return;
     }
     record->revision = old.revision < context->index ? context->index : old.revision + 1;
     scanner_store(txn, record);
@@ -273,7 +278,7 @@ void apply_scanner_put(const struct command_context *context, struct unpacker *b
     scanner_replace(context, &record, outcome);
 }
 
-/* --- scanner.set: [account, is scanner] ------------------------------------------------------- */
+/* --- scanner.set: [account, is scanner] -> true if rows are left ------------------------------ */
 
 void command_scanner_set(struct buffer *out, const struct command_id *id, struct bytes actor,
                          struct bytes account, bool is_scanner)
@@ -282,6 +287,14 @@ void command_scanner_set(struct buffer *out, const struct command_id *id, struct
     pack_array(out, 2);
     pack_string(out, account);
     pack_bool(out, is_scanner);
+}
+
+bool scanner_set_has_more(const struct command_result *result)
+{
+    struct unpacker in;
+
+    unpack_start(&in, result->body);
+    return unpack_bool(&in) && unpack_end(&in) == OK;
 }
 
 void apply_scanner_set(const struct command_context *context, struct unpacker *body,
@@ -307,9 +320,11 @@ void apply_scanner_set(const struct command_context *context, struct unpacker *b
                                BYTES_ARG(account));
         }
     } else if (!is_scanner) {
-        if (record.tool != SCANNER_NO_TOOL) {
-            scans_end_of_scanner(txn, account);
+        /* The scanner goes last, so that no row is ever without one. */
+        if (record.tool == SCANNER_NO_TOOL || scans_end_of_scanner(txn, account)) {
+            CHECK(table_delete(txn, TABLE_SCANNERS, account) == OK);
+        } else {
+            pack_bool(&outcome->body, true);
         }
-        CHECK(table_delete(txn, TABLE_SCANNERS, account) == OK);
     }
 }

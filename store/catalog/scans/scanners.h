@@ -16,6 +16,7 @@
  * gets its name. */
 
 struct command_id;
+struct command_result;
 
 #define SCANNERS_MAX                    1000u
 #define SCANNERS_WITH_TOOL_MAX          16u
@@ -62,13 +63,16 @@ bool scanner_database(const struct scanner_record *scanner, struct bytes *reposi
 enum error scanner_check(const struct scanner_record *record, struct reason *why) MUST_USE;
 
 /* Add or change a scanner. Its results stay, unless the tool changes. ERROR_INVALID with a
- * sentence. ERROR_DENIED: there are too many. */
+ * sentence. ERROR_DENIED: there are too many, or the tool changes with more than SCAN_ENDS_MAX
+ * results. */
 void command_scanner_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct scanner_record *record);
 /* Remove a scanner with its results, or add one without a tool; one that exists stays as it is.
  * Errors as above, and ERROR_NOT_FOUND: it shall be a scanner no more, and is none. */
 void command_scanner_set(struct buffer *out, const struct command_id *id, struct bytes actor,
                          struct bytes account, bool is_scanner);
+/* Of its success: the scanner is still there, with fewer results. Send the command again. */
+bool scanner_set_has_more(const struct command_result *result);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

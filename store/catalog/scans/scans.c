@@ -278,18 +278,31 @@ void scans_see_removals(struct catalog_txn *txn)
     }
 }
 
-void scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner)
+/* Move the key on to the scanner's next row. False: there is none. */
+static bool find_next_of(struct catalog_txn *txn, struct bytes scanner, struct table_key *key)
 {
-    struct table_key key = {.size = 0};
-
-    while (table_first_key(table_cursor_page(txn, TABLE_SCANS, BYTES_NONE, table_key_view(&key)),
-                           &key)) {
-        struct bytes name = table_key_view(&key);
+    ROW_FOR_EACH (row, table_cursor_page(txn, TABLE_SCANS, BYTES_NONE, table_key_view(key))) {
+        struct bytes name = row.key;
         struct digest digest;
 
         key_take_digest(&name, &digest);
         if (bytes_equal(name, scanner)) {
-            row_end(txn, table_key_view(&key));
+            *key = row_key(&digest, scanner);
+            return true;
         }
     }
+    return false;
+}
+
+bool scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner)
+{
+    struct table_key key = {.size = 0};
+
+    for (size_t n = 0; find_next_of(txn, scanner, &key); n++) {
+        if (n == SCAN_ENDS_MAX) {
+            return false;
+        }
+        row_end(txn, table_key_view(&key));
+    }
+    return true;
 }

@@ -23,6 +23,7 @@
 #define SCAN_NAMES_MAX   ((size_t)128 * 1024)
 #define SCAN_TEXT_MAX    128u  /* A version, a system, a fingerprint. */
 #define SCAN_CAUSE_MAX   1000u /* Of a failure. */
+#define SCAN_ENDS_MAX    500u  /* Rows that end with their scanner in one command. */
 
 struct kept_result {
     uint64_t time_ms; /* The log's, of the last scan.record or scan.same. Not for commands. */
@@ -94,6 +95,7 @@ void scan_row_write(struct catalog_txn *txn, const struct scan_record *row);
 /* At the end of a command: end the rows of digests whose last manifest it has removed. Cheap while
  * there are no rows. */
 void scans_see_removals(struct catalog_txn *txn);
-void scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner);
+/* End at most SCAN_ENDS_MAX of its rows. False: it has more. */
+bool scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner) MUST_USE;
 
 #endif
