@@ -137,6 +137,31 @@ static void version_cell(struct cli_table *table, const json_t *finding)
                    is_cut(finding) ? "(list cut)" : cli_text_or(finding, "version", "-"));
 }
 
+/* A new list. The platforms of an index go by its tag, so their rows would read the same. */
+static json_t *distinct_findings(const json_t *findings)
+{
+    json_t *distinct = json_array(), *seen = json_object(), *finding;
+    size_t i;
+
+    json_array_foreach(findings, i, finding)
+    {
+        json_t *row = json_copy(finding);
+        char name[CLI_URL_MAX], *text;
+
+        json_object_set_new(row, "digest", json_string(name_of(finding, name)));
+        json_object_del(row, "found_by");
+        text = json_dumps(row, JSON_COMPACT | JSON_SORT_KEYS);
+        if (text == NULL || json_object_get(seen, text) == NULL) {
+            json_object_set_new(seen, text, json_true());
+            json_array_append(distinct, finding);
+        }
+        free(text);
+        json_decref(row);
+    }
+    json_decref(seen);
+    return distinct;
+}
+
 static void print_findings(const json_t *document)
 {
     static const struct cli_column columns[] = {
@@ -151,8 +176,10 @@ static void print_findings(const json_t *document)
         {"MENDED BY", "mended_by", name_cell, .absent = "-"},
         {0},
     };
+    json_t *findings = distinct_findings(json_object_get(document, "findings"));
 
-    cli_table_list(columns, json_object_get(document, "findings"));
+    cli_table_list(columns, findings);
+    json_decref(findings);
 }
 
 /* repository: its full name; "": all. */

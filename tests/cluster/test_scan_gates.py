@@ -7,6 +7,7 @@ import uuid
 import pytest
 
 import caisson
+import command
 from scan_site import Site
 from test_promotion import API, ask, new_user, put_json
 
@@ -136,6 +137,15 @@ def test_scan_show_exits_with_0_only_if_the_results_cover_the_image(cluster, sho
     done = show()
     assert done.returncode == 0 and all(word in done.stdout for word in (worker.name, scanning.CVE, "FIXED IN")), done
     assert show("-q").stdout == scanning.CVE + "\n"
+
+
+def test_platforms_with_the_same_finding_share_a_row(cluster, shop, worker):
+    images = [scanning.image(seed=shop.name, architecture=one) for one in ("amd64", "arm64")]
+    shop.push("1", scanning.index(*images))
+    for image in images:
+        worker.scan(image.digest, BAD)
+    assert command.run(cluster, "image", "list", f"dev/{shop.name}/web", "--cve", scanning.CVE, "-q").split() == [
+        f"dev/{shop.name}/web:1"]
 
 
 def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
