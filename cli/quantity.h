@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 /* Sizes, times, ages and durations for people. Every command writes them with these functions, and
- * the page (node/serve/page/elements.js) writes the same. cli/table.h has them as cells. */
+ * the page (node/serve/page/formats.js) writes the same. cli/table.h has them as cells. */
 
 #define QUANTITY_TEXT_MAX 56
 

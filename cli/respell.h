@@ -3,7 +3,7 @@
 
 /* The remedies of gates are part of the replicated state and of the API's JSON, so they keep the
  * commands that they were released with. People get today's spellings, here and in the page
- * (node/serve/page/main.js). */
+ * (node/serve/page/decisions.js). */
 
 #define RESPELLED_MAX 8192
 

@@ -4,9 +4,17 @@ cmake_minimum_required(VERSION 3.25)
 #   cmake -DFOLDER=node/serve/page -DOUTPUT=page.html -P cmake/page.cmake
 # The texts of its style and scripts replace these lines in page.html.
 file(READ ${FOLDER}/page.html page)
-file(READ ${FOLDER}/style.css style)
-string(REPLACE "<link rel=\"stylesheet\" href=\"style.css\">" "<style>${style}</style>" page "${page}")
+set(style "")
+string(REGEX MATCHALL "[a-z_]+\\.css" names "${page}")
+foreach(name IN LISTS names)
+    file(READ ${FOLDER}/${name} text)
+    string(APPEND style "${text}")
+    string(REPLACE "<link rel=\"stylesheet\" href=\"${name}\">\n" "" page "${page}")
+endforeach()
+string(REPLACE "</head>" "<style>${style}</style>\n</head>" page "${page}")
 
+# The scripts are modules, so that tools can check them. Joined, they share one scope: their
+# top-level names must be unique, and need no import or export.
 set(script "")
 string(REGEX MATCHALL "[a-z_]+\\.js" names "${page}")
 foreach(name IN LISTS names)
@@ -14,6 +22,10 @@ foreach(name IN LISTS names)
     string(APPEND script "${text}")
     string(REPLACE "<script src=\"${name}\"></script>\n" "" page "${page}")
 endforeach()
+string(REGEX REPLACE "\nimport {[^}]*} from '[^']*';" "" script "${script}")
+string(REPLACE "\nexport " "\n" script "${script}")
+# Comments on lines of their own would be a fifth of what browsers load.
+string(REGEX REPLACE "\n */\\*[^*]*\\*+([^/*][^*]*\\*+)*/" "" script "\n${script}")
 string(TOLOWER "${script}" lower)
 if(lower MATCHES "</script|<!--")
     message(FATAL_ERROR "${FOLDER}: a browser would take </script or <!-- in a script for its end")

@@ -36,7 +36,7 @@ static struct bytes cluster_of(const struct event *event)
 
 /* --- CloudEvents ------------------------------------------------------------------------------ */
 
-/* The view of the web page that says more (node/serve/page/main.js). */
+/* The view of the web page that says more (node/serve/page/views.js). */
 static json_t *link_of(const struct event *event, const struct event_origin *origin)
 {
     struct bytes promotion = json_member_bytes(event->data, "promotion");

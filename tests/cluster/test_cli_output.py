@@ -78,7 +78,8 @@ def test_the_page_writes_sizes_and_times_as_the_program_does(node, open_browser,
     describe_backups(tmp_path, rows)
     with Terminal("backup", "list", tmp_path, columns=200) as terminal:
         printed = [re.split(r"  +", line) for line in terminal.wait().splitlines()[1:]]
-    source = (caisson.ROOT / "node" / "serve" / "page" / "elements.js").read_text()
+    source = "".join((caisson.ROOT / "node/serve/page" / name).read_text() for name in ("elements.js", "formats.js"))
+    source = re.sub(r"(?m)^(import [^;]*;|export )", "", source)
     page = open_browser(node.url(1))
     shown = page.script(f"{source}; return arguments[0].map(([size, time]) => "
                         "[bytes(size), moment(time).textContent, ago(time).textContent + ' ago'])", rows)

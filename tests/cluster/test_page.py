@@ -1,6 +1,7 @@
 """The web page in a real browser: every view on a desktop and on a phone, in light and dark mode, with malicious
 content, and with hidden content."""
 import itertools
+import sys
 import time
 import urllib.parse
 
@@ -9,6 +10,9 @@ import pytest
 import caisson
 from browser import DESK, PHONE, axe
 from releases import HOSTILE, commit_of, login
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+from scan_worker import ScanWorker  # noqa: E402
 
 pytestmark = pytest.mark.long
 
@@ -57,6 +61,21 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     assert page.texts(".list li > .mark") == ["critical"]
     hidden = shop.cluster.call(1, "/api/v1/repositories/test/shop/api/tags?vulnerabilities=counts", auth=login("dave"))
     assert hidden.status in (403, 404), hidden
+
+
+def test_scans_that_wait_or_have_failed(shop, open_browser):
+    page = at(shop, open_browser, "admin")
+    page.go("#/scans", ".empty", "caisson scanner create")
+    with ScanWorker(shop.cluster, "scanned/*") as worker:
+        broken = shop.cluster.push_image(1, "scanned/broken", "1", "broken")
+        for _ in range(3):
+            worker.job_for(broken)
+            caisson.expect(worker.fail(broken, HOSTILE), 200)
+        shop.cluster.push_image(1, "scanned/next", "1", "next")
+        page.until("tr", f"test-1 {worker.name} 0.70.0", 20)
+        assert "new" in page.until("tr", "scanned/next@", 20).text
+        assert HOSTILE in page.until("tr", "scanned/broken@", 20).text
+        assert not page.problems(axe())
 
 
 def test_an_open_registry_asks_nobody_who_they_are(fresh_cluster, open_browser):

@@ -1,15 +1,19 @@
 """Programs from npm for tests: pinned versions, installed once into build/tools. Raises CannotRun if there is no
 npm, or if its registry does not answer.
 
-Run as a program, it installs all of them: scripts/setup --long does this."""
+Run as a program, it installs all of them (scripts/setup --long does this), or those that are named, and prints their
+directories. If a named one is not available, it exits with 77."""
 import fcntl
 import pathlib
 import shutil
 import subprocess
+import sys
 
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "build" / "tools"
 OIDC_PROVIDER = ("oidc-provider", "9.16.1")
 AXE_CORE = ("axe-core", "4.14.1")
+ESLINT = ("eslint", "9.39.1")
+TYPESCRIPT = ("typescript", "5.9.3")
 
 
 class CannotRun(Exception):
@@ -42,8 +46,11 @@ def install(name, version):
 
 
 if __name__ == "__main__":
-    for tool in (OIDC_PROVIDER, AXE_CORE):
+    versions = dict((OIDC_PROVIDER, AXE_CORE, ESLINT, TYPESCRIPT))
+    for tool in sys.argv[1:] or versions:
         try:
-            print(install(*tool))
+            print(install(tool, versions[tool]))
         except CannotRun as why:
-            print(why)
+            print(why, file=sys.stderr)
+            if sys.argv[1:]:
+                sys.exit(77)

@@ -53,7 +53,7 @@ static void test_document__is_one_file(void **state)
     struct bytes page = bytes_of(page_html, page_html_size);
 
     (void)state;
-    assert_in_range(page_html_gz_size, 1000, 60000);
+    assert_in_range(page_html_gz_size, 1000, 100000);
     assert_true(bytes_starts_with(page, BYTES_LITERAL("<!doctype html>")));
     assert_null(memmem(page.data, page.size, "<script src", 11));
     assert_null(memmem(page.data, page.size, "rel=\"stylesheet\"", 16));

@@ -1,8 +1,17 @@
 /* Requesting a promotion or a rollback: both first show the changes and the results of the gates. */
 
+import {address, link} from './addresses.js';
+import {call, get, part, Silence} from './calls.js';
+import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
+import {field, form, formNamed} from './controls.js';
+import {act} from './decisions.js';
+import {h, path, section} from './elements.js';
+import {splitReference} from './references.js';
+
 /* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary ----------------------------------- */
 
-const ask = {
+/** @type {import('./views.js').View} */
+export const ask = {
     follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses'],
     async load({rest, query}) {
         const [pipeline, to, ...names] = rest.split('/');
@@ -44,7 +53,7 @@ function channelsOf(policy, to, existing) {
 }
 
 function tickedChannels() {
-    return new FormData(document.forms.ask).getAll('channel');
+    return new FormData(formNamed('ask')).getAll('channel');
 }
 
 /* The choice becomes part of the address, so that the view tries the request out again. */
@@ -87,7 +96,8 @@ async function sendRequest(request) {
 /* The tags of one request item. */
 const TAGS_MOST = 16;
 
-const rollback = {
+/** @type {import('./views.js').View} */
+export const rollback = {
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
     async load({rest}) {
         const [pipeline, to, revision] = rest.split('/');
@@ -123,7 +133,8 @@ const rollback = {
         }
         return [
             top,
-            h('p', {class: 'soft'}, 'Tags that came after this revision stay, and those that retention removed stay removed.'),
+            h('p', {class: 'soft'},
+                'Tags that came after this revision stay, and those that retention removed stay removed.'),
             h('div', {class: 'columns'},
                 h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items),
                     section('Your request', form('rollback', `Roll back ${to}`,

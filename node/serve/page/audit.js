@@ -1,6 +1,14 @@
 /* The audit trail, newest first. Readers without the right to see all of it see the entries that concern them. */
 
-const audit = {
+import {address, link} from './addresses.js';
+import {get} from './calls.js';
+import {namesOf, plain} from './changes.js';
+import {field, folded, form} from './controls.js';
+import {facts, h, table} from './elements.js';
+import {code, moment, short} from './formats.js';
+
+/** @type {import('./views.js').View} */
+export const audit = {
     follows: ['promotions', 'access', 'holds', 'members', 'pipelines'],
     load: ({query: {before, actor, object, digest}}) => get('activity', {n: 50, before, actor, object, digest}),
     draw({entries, last}, place) {

@@ -1,8 +1,17 @@
 /* The first view: tasks waiting for the reader, and the version of each image in each stage. */
 
+import {address, link} from './addresses.js';
+import {get, optional} from './calls.js';
+import {firstReason, nameOfItem, namesOf} from './changes.js';
+import {filterField} from './controls.js';
+import {h, mark, nextPage, section, table} from './elements.js';
+import {ago, code, moment} from './formats.js';
+import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
+
 const TASKS_SHOWN = 50;
 
-const board = {
+/** @type {import('./views.js').View} */
+export const board = {
     follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses', 'evidence', 'access'],
     async load({rest, query}) {
         const ask = (pipeline) => get('board', {pipeline, q: query.q, n: 100, last: query.last});
@@ -41,7 +50,7 @@ const board = {
 };
 
 /* The parts of an open promotion that lists show. */
-function briefly({id, pipeline, kind, to, state, you, items, reason, requester, created, gates}) {
+export function briefly({id, pipeline, kind, to, state, you, items, reason, requester, created, gates}) {
     const tags = items.flatMap((item) => item.tags.map(({name}) => name).filter((name) => name !== nameOfItem(item)));
 
     return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: namesOf(items),
@@ -72,7 +81,7 @@ function task({id, kind, to, what, channels, reason, requester, created, short: 
 }
 
 /* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
-function frozen(name, {kind, repositories, reason, by, until}) {
+export function frozen(name, {kind, repositories, reason, by, until}) {
     const what = kind === 'automatic' ? `Nothing comes into ${name} by itself, because of` :
         `${repositories || name} is frozen by`;
 

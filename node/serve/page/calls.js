@@ -1,11 +1,15 @@
 /* API calls (docs/openapi.yaml). The page gets all its data from them, and makes no decisions of its own. */
 
 /* The page is at the root of the registry, which may be below a path of a proxy. */
-const ROOT = location.pathname.replace(/\/?$/, '/');
+export const ROOT = location.pathname.replace(/\/?$/, '/');
 const PATIENCE = 20000; /* ms; 503 comes after 10 s. */
 
 /* An error response. */
-class Refusal extends Error {
+export class Refusal extends Error {
+    /**
+     * @param {number} status
+     * @param {{code?: string, message: string, detail?: any}} error
+     */
     constructor(status, {code, message, detail}) {
         super(message);
         this.status = status;
@@ -20,10 +24,10 @@ class Refusal extends Error {
 const NO_SUCH_PATH = 'there is nothing at this path';
 
 /* No response: the node or the network is down. The request may have been carried out. */
-class Silence extends Error {}
+export class Silence extends Error {}
 
 /* Returns the response's document; null if it has none. Throws a Refusal or a Silence. */
-async function call(method, path, body) {
+export async function call(method, path, body) {
     const {status, text} = await exchange(method, path, body);
 
     if (status < 300) {
@@ -61,7 +65,7 @@ function errorOf(text) {
 }
 
 /* get('board', {pipeline: 'shop', q: undefined}): undefined, null and empty values are left out. */
-function get(path, query = {}) {
+export function get(path, query = {}) {
     const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== '');
 
     return call('GET', given.length > 0 ? `${path}?${new URLSearchParams(given)}` : path);
@@ -69,7 +73,7 @@ function get(path, query = {}) {
 
 /* For optional parts of a view: null if the part does not exist, or the reader may not see it. An expired login or a
  * silent node still fails the whole view. */
-async function optional(promise) {
+export async function optional(promise) {
     try {
         return await promise;
     } catch (error) {
@@ -81,7 +85,7 @@ async function optional(promise) {
 }
 
 /* Encodes a name for a path. Names of repositories keep their slashes. */
-function part(name) {
+export function part(name) {
     return encodeURIComponent(name).replaceAll('%2F', '/');
 }
 
@@ -89,7 +93,7 @@ function part(name) {
 
 /* Calls changed() after every change of these kinds (docs/openapi.yaml, /events), once at the start, and after each
  * break in the connection, since something may have changed meanwhile. Returns a function that ends it. */
-function follow(kinds, query, changed) {
+export function follow(kinds, query, changed) {
     let stream, timer;
 
     function open() {

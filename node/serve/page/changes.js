@@ -1,5 +1,14 @@
 /* The changes of a promotion: the new image beside the stage's current one, and the gates between them. */
 
+import {link, withLinks} from './addresses.js';
+import {get, optional, part} from './calls.js';
+import {sentence} from './decisions.js';
+import {facts, h, mark, section} from './elements.js';
+import {ago, bytes, code, count, moment, short} from './formats.js';
+import {findRepository, imageAddress, lastName} from './references.js';
+import {channelsBehind, tagMoves, versionName} from './versions.js';
+import {scanSummary} from './vulnerabilities.js';
+
 /* --- images side by side --------------------------------------------------------------------------------------- */
 
 /* The most images to compare at once; the others are links. */
@@ -30,11 +39,11 @@ async function loadChange(item, plan) {
     return {item, found, channels: target?.newest?.channels ?? []};
 }
 
-function loadChanges(plan) {
+export function loadChanges(plan) {
     return Promise.all(plan.items.slice(0, COMPARED_MOST).map((item) => loadChange(item, plan)));
 }
 
-function nameOfItem({version, tags, digest}) {
+export function nameOfItem({version, tags, digest}) {
     return versionName({version, tag: tags[0]?.name, digest});
 }
 
@@ -43,13 +52,13 @@ function imageName(item) {
     return `${lastName(item.repo)} ${nameOfItem(item)}`;
 }
 
-function namesOf(items) {
+export function namesOf(items) {
     const names = items.slice(0, 3).map(imageName).join(', ');
 
     return items.length > 3 ? `${names} and ${items.length - 3} more` : names;
 }
 
-function drawChanges(title, changes, items) {
+export function drawChanges(title, changes, items) {
     return [
         changes.map(({item, found, channels}) => section(title,
             targetLine(item), tagMoves(item, channelsBehind(item, items, channels)),
@@ -79,7 +88,7 @@ function firstImage(found) {
 
 const REVISION = 'labels.org.opencontainers.image.revision'; /* The commit again. */
 
-function differences({commits: [from, to], bytes: grown, platforms, layers, settings: all}) {
+export function differences({commits: [from, to], bytes: grown, platforms, layers, settings: all}) {
     const settings = all.filter((one) => !to || one.name !== REVISION);
 
     return facts(
@@ -103,7 +112,7 @@ function settingChange({name, before, after}) {
 }
 
 /* Strings as they are; lists and objects as JSON. */
-function plain(value) {
+export function plain(value) {
     return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
@@ -118,19 +127,19 @@ const RESULTS = {
 };
 const RESULT_ORDER = Object.keys(RESULTS); /* Gates that stop the promotion come first. */
 
-function isClosed(gate) {
+export function isClosed(gate) {
     return gate.result === 'fail' || gate.result === 'pending';
 }
 
 /* The details of these gates count seconds. Without them, a promotion is redrawn only if something has happened. */
 const CLOCKS = ['soak', 'age'];
 
-function withoutClocks(gates) {
+export function withoutClocks(gates) {
     return gates.map((gate) => (gate.short && CLOCKS.includes(gate.type) ? {...gate, detail: gate.short} : gate));
 }
 
 /* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
-function firstReason(gates) {
+export function firstReason(gates) {
     const closed = gates.filter(isClosed);
     const first = closed.find((gate) => gate.result === 'fail') ??
         closed.find((gate) => gate.type !== 'approvals') ?? closed[0];
@@ -138,7 +147,7 @@ function firstReason(gates) {
     return first ? first.short ?? first.detail : '';
 }
 
-function gateList(gates, approvals = []) {
+export function gateList(gates, approvals = []) {
     const sorted = [...gates].sort((a, b) => RESULT_ORDER.indexOf(a.result) - RESULT_ORDER.indexOf(b.result));
 
     return sorted.length > 0 && h('ul', {class: 'list'}, sorted.map((gate) => h('li', {},
@@ -158,7 +167,7 @@ function wayOut(gate) {
     ];
 }
 
-function decision({actor, decision: made, comment, time, is_for_this_plan: isForThisPlan}) {
+export function decision({actor, decision: made, comment, time, is_for_this_plan: isForThisPlan}) {
     return h('p', {}, made === 'approve' ? 'Approved by ' : 'Rejected by ', actor, ' ', ago(time), ' ago',
         comment && `: ${comment}`, !isForThisPlan && h('span', {class: 'soft'}, ' (an earlier plan)'));
 }

@@ -1,9 +1,17 @@
 /* The operator's first questions: can a node go down now, and what is full, under repair or about to expire? */
 
+import {get} from './calls.js';
+import {sentence} from './decisions.js';
+import {bar, facts, h, mark, section, table} from './elements.js';
+import {ago, bytes, code, count, day, duration} from './formats.js';
+import {readOnlyNote} from './repositories.js';
+import {me} from './visit.js';
+
 const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
 
-const cluster = {
+/** @type {import('./views.js').View} */
+export const cluster = {
     follows: ['members', 'quotas', 'access'],
     every: 3000, /* Disks and repairs are not in the log, so no events report them. */
     async load() {

@@ -62,7 +62,7 @@ function refusalsIn(element) {
 }
 
 /* Remembers the state of the contents of element. Returns a function that restores it in the new contents. */
-function keep(element) {
+export function keep(element) {
     const touched = fieldsOf(element).filter((field) => !isUntouched(field));
     const refusals = refusalsIn(element);
     const opened = [...element.querySelectorAll('details[open] > summary')].map(textAround);

@@ -1,5 +1,13 @@
 /* People and their rights: administrators see everyone, others only themselves. */
 
+import {address, link} from './addresses.js';
+import {get, optional, part} from './calls.js';
+import {buttonTwice, choice, field, folded, form} from './controls.js';
+import {act, say, sayWhyNot, showSecret} from './decisions.js';
+import {h, mark, path, section, table} from './elements.js';
+import {code, count, moment} from './formats.js';
+import {me} from './visit.js';
+
 function grantText({actions, repositories, through}) {
     return `${actions.join(', ')} in ${repositories}${through ? ` (through ${through})` : ''}`;
 }
@@ -16,7 +24,8 @@ function rightCells({bindings, deny = [], inherited = {grants: [], deny: []}, di
 
 /* --- all of them: #/people ------------------------------------------------------------------------------------- */
 
-const people = {
+/** @type {import('./views.js').View} */
+export const people = {
     follows: ['access'],
     async load({query}) {
         const [users, groups, robots, issuers, directories] = await Promise.all([
@@ -38,8 +47,9 @@ const people = {
                 [subjectLink(`group:${group.name}`), [...group.members, ...(group.outside ?? [])].join(', '),
                     ...rightCells(group)])) : h('p', {}, 'None.'),
             folded('Add a group', newGroupForm())),
-            section('Robots', robots.length > 0 ? table(['name', 'person', 'may', 'may not', 'keys'], robots.map((robot) =>
-                [subjectLink(robot.name), personOf(robot), ...rightCells(robot), robot.keys.map(keyState)]))
+            section('Robots', robots.length > 0
+                ? table(['name', 'person', 'may', 'may not', 'keys'], robots.map((robot) =>
+                    [subjectLink(robot.name), personOf(robot), ...rightCells(robot), robot.keys.map(keyState)]))
                 : h('p', {}, 'None.'), folded('Add a robot', newRobotForm())),
             section('Logins from elsewhere', issuers.length + directories.length > 0
                 ? table(['name', 'kind', 'state'], [...directories.map(directoryRow), ...issuers.map(issuerRow)])
@@ -161,7 +171,8 @@ function newRobotForm() {
 
 /* --- one of them: #/person/NAME -------------------------------------------------------------------------------- */
 
-const person = {
+/** @type {import('./views.js').View} */
+export const person = {
     follows: ['access'],
     async load({rest: subject}) {
         const found = await get(`access/subjects/${part(subject)}`);
@@ -233,7 +244,8 @@ function passwordForm(name) {
 
 const ACTIONS = ['pull', 'push', 'promote', 'approve', 'delete', 'admin'];
 
-const account = {
+/** @type {import('./views.js').View} */
+export const account = {
     follows: ['access'],
     async load({query}) {
         const [{keys}, answer] = await Promise.all([get('access/keys', {user: me.name}),

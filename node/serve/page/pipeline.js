@@ -1,8 +1,16 @@
 /* The rules of a pipeline as text, and the changes that wait for approval: #/pipeline/NAME */
 
+import {address, link} from './addresses.js';
+import {get, optional, part, Refusal} from './calls.js';
+import {button, buttonTwice} from './controls.js';
+import {act} from './decisions.js';
+import {h, path, section} from './elements.js';
+import {ago, count, moment} from './formats.js';
+
 const SHOWN_CHANGES = 20;
 
-const pipeline = {
+/** @type {import('./views.js').View} */
+export const pipeline = {
     follows: ['pipelines', 'access'],
     async load({rest}) {
         const {pipelines} = await get('pipelines');

@@ -1,6 +1,15 @@
 /* One promotion: its changes, its gates, and the reader's decision. */
 
-const HEADLINES = {
+import {address, link} from './addresses.js';
+import {get, part} from './calls.js';
+import {decision, drawChanges, firstReason, gateList, isClosed, loadChanges, namesOf,
+    withoutClocks} from './changes.js';
+import {button, buttonTwice, field, folded, form, formNamed, refusalLine} from './controls.js';
+import {act, endForm, say, sentence} from './decisions.js';
+import {h, mark, path, section} from './elements.js';
+import {ago, code, moment, short} from './formats.js';
+
+export const HEADLINES = {
     awaiting_approval: ['wait', 'Waiting for approval'],
     blocked: ['bad', 'Blocked'],
     evaluating: ['wait', 'Being checked'],
@@ -11,7 +20,8 @@ const HEADLINES = {
     superseded: ['bad', 'Superseded']
 };
 
-const promotion = {
+/** @type {import('./views.js').View} */
+export const promotion = {
     follows: ['promotions', 'holds', 'statuses', 'evidence', 'pipelines', 'access'],
     async load({rest}) {
         const found = await get(`promotions/${part(rest)}`);
@@ -53,7 +63,7 @@ function reasonOfEnd({state, summary}) {
 function decide({id, to, you, plan_hash: plan, gates}) {
     const may = (what) => you.may.includes(what);
     const send = async (made) => {
-        const {comment} = document.forms.decide;
+        const {comment} = formNamed('decide');
 
         endForm('decide', await act('POST', `promotions/${id}/approvals`,
             {decision: made, comment: comment.value, plan_hash: plan}));
@@ -77,7 +87,7 @@ function decide({id, to, you, plan_hash: plan, gates}) {
 
 function override(id, plan, gates) {
     const send = () => {
-        const fields = new FormData(document.forms.override);
+        const fields = new FormData(formNamed('override'));
 
         if (!fields.has('gate')) {
             say('Choose the gates to bypass.', 'bad');

@@ -1,15 +1,28 @@
 /* A stage: its images now and at any earlier time, the people behind each version, and freezes.
  * #/stage/PIPELINE/STAGE?at=TIME */
 
+import {address, link} from './addresses.js';
+import {frozen} from './board.js';
+import {get, part} from './calls.js';
+import {buttonTwice, choice, field, filterField, folded, form} from './controls.js';
+import {act} from './decisions.js';
+import {h, nextPage, path, section, table} from './elements.js';
+import {ago, code} from './formats.js';
+import {stagesAfter} from './image.js';
+import {isOfEvidence, lastName, splitReference} from './references.js';
+import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
+import {me} from './visit.js';
+
 const REVISIONS_SHOWN = 30;
 
-const stage = {
+/** @type {import('./views.js').View} */
+export const stage = {
     follows: ['promotions', 'tags', 'holds', 'pipelines', 'access'],
     async load({rest, query}) {
         const [pipeline, name] = rest.split('/');
         const stagePath = `environments/${part(name)}`;
         const [images, {holds}, {revisions}, {pipelines}] = await Promise.all([
-            query.at ? imagesThen(stagePath, pipeline, query.at) : imagesNow(pipeline, name, query),
+            query.at ? imagesThen(stagePath, pipeline, query.at) : imagesNow(pipeline, name, query.q, query.last),
             get('holds'),
             get(`${stagePath}/history`, {pipeline, n: REVISIONS_SHOWN, before: query.before}),
             get('pipelines')]);
@@ -47,7 +60,7 @@ const stage = {
 
 /* Rows of {repository, mayPromote} with their newest tag, newest first, and the mark for the next page. Repositories
  * without a tagged image have only these two. */
-async function imagesNow(pipeline, name, {q, last: after}) {
+async function imagesNow(pipeline, name, q, after) {
     const {repositories, last} = await get('repositories',
         {pipeline, stage: name, q, order: 'newest', n: 50, last: after});
 
@@ -118,6 +131,7 @@ function movedImages({promotion: id, kind, moved}) {
             images.set(key, [...(images.get(key) ?? []), ...(tag === named ? [] : [tag])]);
         }
     }
+    /** @type {any[][]} */
     const shown = images.size > 0 ? [...images].slice(0, 3) : [['attachments', []]];
 
     return [kind === 'rollback' && 'back to ', shown.map(([name, channels], i) =>

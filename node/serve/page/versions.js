@@ -1,22 +1,27 @@
 /* Images are named by their versions, with channels such as "stable" as labels beside them. The API tells which tag is
  * which (node/api/version_tags.h). */
 
+import {link} from './addresses.js';
+import {h, mark} from './elements.js';
+import {short} from './formats.js';
+import {imageAddress} from './references.js';
+
 /* A node of an earlier release names no versions; then the tag has to do. */
-function versionName({version, tag, digest}) {
+export function versionName({version, tag, digest}) {
     return (version === undefined ? tag : version) ?? short(digest);
 }
 
 /* The tag under which the newest image of a repository is promoted. */
-function tagToPromote({version, has_version_tag: hasVersionTag, tag}) {
+export function tagToPromote({version, has_version_tag: hasVersionTag, tag}) {
     return hasVersionTag ? version : tag;
 }
 
-function channelLabels(names) {
+export function channelLabels(names) {
     return names.map((name) => [' ', mark('place', name)]);
 }
 
 /* The newest version of a repository, then a line for each other one that a channel names. beside: for the first. */
-function versionLines(repository, newest, beside) {
+export function versionLines(repository, newest, beside) {
     const tags = [newest, ...(newest.channels ?? [])];
 
     return [...new Set(tags.map((one) => one.digest))].map((digest, i) => {
@@ -43,7 +48,7 @@ function tagMove(item, {name, expect, expect_version: before}) {
 }
 
 /* Every tag that the item sets, and the channels that it leaves behind. */
-function tagMoves(item, behind = []) {
+export function tagMoves(item, behind = []) {
     const rank = (tag) => Number(tag.expect === null);
 
     return h('ul', {class: 'moves'}, [...item.tags].sort((a, b) => rank(a) - rank(b)).map((tag) => tagMove(item, tag)),
@@ -53,7 +58,7 @@ function tagMoves(item, behind = []) {
 }
 
 /* The channels of the item's target that will name another image afterwards. */
-function channelsBehind(item, items, channels) {
+export function channelsBehind(item, items, channels) {
     const set = items.filter((one) => one.target === item.target).flatMap((one) => one.tags.map(({name}) => name));
 
     return channels.filter(({tag, digest}) => digest !== item.digest && !set.includes(tag));

@@ -1,14 +1,21 @@
 /* The vulnerabilities that scanners and verified reports name: of one image, and in the search. */
 
-/* The worst first, with the mark of each. Green is only for a scan that found nothing. */
-const SEVERITIES = {critical: 'bad', high: 'bad', medium: 'wait', low: 'wait', unknown: 'wait'};
+import {address, link} from './addresses.js';
+import {get} from './calls.js';
+import {folded} from './controls.js';
+import {h, mark, section, table} from './elements.js';
+import {ago, count, day} from './formats.js';
+import {imageAddress, lastName, referenceLink} from './references.js';
 
-function severitiesIn(counts) {
+/* The worst first, with the mark of each. Green is only for a scan that found nothing. */
+export const SEVERITIES = {critical: 'bad', high: 'bad', medium: 'wait', low: 'wait', unknown: 'wait'};
+
+export function severitiesIn(counts) {
     return Object.keys(SEVERITIES).filter((severity) => counts[severity] > 0);
 }
 
 /* "1 critical", "3 high", ... */
-function severityMarks(counts) {
+export function severityMarks(counts) {
     return severitiesIn(counts).map((severity) =>
         [mark(`count ${SEVERITIES[severity]}`, `${counts[severity].toLocaleString()} ${severity}`), ' ']);
 }
@@ -28,7 +35,7 @@ function gapsOf({reports, unscanned, failures = [], waiting, unverified, is_cut:
 }
 
 /* The numbers by severity. An image without a report, or with part of one, never looks clean. */
-function scanSummary(scan) {
+export function scanSummary(scan) {
     if (scan.reports.length === 0) {
         return scan.failures?.length > 0 ? mark('bad', 'scan failed') : h('span', {class: 'soft'},
             scan.waiting > 0 ? 'not scanned yet' : scan.unverified > 0 ? 'not verified yet' : 'no verified report');
@@ -54,7 +61,7 @@ const FINDINGS_OPEN = 10;  /* A longer table is folded. */
 const FINDINGS_MOST = 2000;
 
 /* scan: null where no scanner looks and no report can be verified. */
-function scanSection(scan) {
+export function scanSection(scan) {
     const list = scan?.list.slice(0, FINDINGS_MOST) ?? [];
     const unnamed = Object.values(scan?.counts ?? {}).reduce((sum, n) => sum + n, 0) - list.length;
     const rows = list.length > 0 && table(FINDING_HEADS, list.map(findingCells));
@@ -74,7 +81,8 @@ function reportLine(report) {
 
     return h('li', {}, report.is_attached ? [scanner ? lastName(scanner) : 'A report'] : ['The scanner ', signer],
         platform && ` about ${platform}`,
-        report.is_attached ? `, signed by ${signer}` : `, ${count(packages, 'package')}${system ? ` of ${system}` : ''}`,
+        report.is_attached ? `, signed by ${signer}`
+            : `, ${count(packages, 'package')}${system ? ` of ${system}` : ''}`,
         time && [', ', ago(time), ' ago'], built && [', with a database of ', day(built)],
         report.is_deleted && ' (deleted, but the newest)', marks.length > 0 && [': ', marks]);
 }
@@ -82,7 +90,7 @@ function reportLine(report) {
 const FINDINGS_PAGES = 10;
 
 /* The API lists findings by digest, so those in prod may be on any page. last: there are more. */
-async function allFindings(query) {
+export async function allFindings(query) {
     const found = [];
     let {last} = query;
     let pages = 0;
@@ -97,7 +105,7 @@ async function allFindings(query) {
 }
 
 /* Search results. The platforms of a tag, which are scanned one by one, share a row. */
-function findings(list) {
+export function findings(list) {
     const nameOf = ({repository: name, tags, digest}) => (tags.length > 0 ? `${name}:${tags[0]}` : `${name}@${digest}`);
     const rows = new Map(list.map((one) => [[nameOf(one), one.vulnerability, one.package, one.version].join(), one]));
     const release = ({repository: name, tag, digest}) => link(imageAddress(name, digest), `${name}:${tag}`);

@@ -1,155 +1,20 @@
-/* Images: all repositories, one of them, one image, and the search. */
+/* An image: where it is, what is in it, and what is known about it. */
 
-/* --- references ------------------------------------------------------------------------------------------------ */
+import {address, link, outside} from './addresses.js';
+import {briefly} from './board.js';
+import {get, optional, part} from './calls.js';
+import {differences} from './changes.js';
+import {button} from './controls.js';
+import {say, sayWhyNot} from './decisions.js';
+import {bar, facts, h, mark, path, section, table} from './elements.js';
+import {ago, bytes, code, minute, moment, short} from './formats.js';
+import {HEADLINES} from './promotion.js';
+import {findRepository, isOfEvidence, lastName, referenceLink, splitReference} from './references.js';
+import {pullCommands} from './repository.js';
+import {scanSection, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 
-/* Splits "dev/shop/web@sha256:.." or "dev/shop/web:1.4" into its two parts; without a tag, the second is empty. */
-function splitReference(text) {
-    const at = text.indexOf('@') >= 0 ? text.indexOf('@') : text.indexOf(':', text.lastIndexOf('/'));
-
-    return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
-}
-
-function imageAddress(repository, digest, query) {
-    return address('image', `${repository}@${digest}`, query);
-}
-
-/* The image's short name: the last part of its repository's. */
-function lastName(repository) {
-    return repository.split('/').pop();
-}
-
-function isOfEvidence(tag) {
-    return /^sha256-[0-9a-f]{64}/.test(tag);
-}
-
-/* The repository's entry in the list, with its pipeline and stage; null if there is none. The list starts just before
- * it, since many other names may contain this one. */
-async function findRepository(name) {
-    const {repositories} = await get('repositories', {q: name, last: name.slice(0, -1), n: 10});
-
-    return repositories.find((one) => one.name === name) ?? null;
-}
-
-/* --- all repositories ------------------------------------------------------------------------------------------ */
-
-const images = {
-    follows: ['tags', 'pipelines', 'holds', 'access'],
-    async load({query}) {
-        const [{repositories, last}, {read_only: readOnly}] = await Promise.all([
-            get('repositories', {q: query.q, order: 'newest', n: 50, last: query.last}), get('read-only')]);
-
-        return {repositories, last, readOnly};
-    },
-    draw({repositories, last, readOnly}, place) {
-        return [
-            h('h1', {}, 'Images'),
-            readOnly.map(readOnlyNote),
-            filterField(place, 'Part of a name'),
-            repositories.length > 0
-                ? table(['repository', 'newest', 'updated', 'size', 'stage'], repositories.map(repositoryRow))
-                : h('p', {}, place.query.q ? 'No repository that you may see has this in its name.'
-                    : 'There is no repository that you may see.'),
-            nextPage(place, last)
-        ];
-    }
-};
-
-/* A note about repositories that refuse pushes. */
-function readOnlyNote({repositories, text, since, by}) {
-    return h('p', {class: 'wait'}, repositories === '**' ? 'All repositories are' : `${repositories} is`,
-        ' read-only since ', moment(since), `, by ${by}`, text && `: ${text}`);
-}
-
-function repositoryRow({name, newest, bytes: size, pipeline, stage: stageName}) {
-    return [
-        link(address('repository', name), name),
-        newest && versionLines(name, newest),
-        newest && [ago(newest.since), ' ago by ', newest.by],
-        bytes(size),
-        stageName && link(address('stage', `${pipeline}/${stageName}`), `${pipeline} / ${stageName}`)
-    ];
-}
-
-/* --- one repository -------------------------------------------------------------------------------------------- */
-
-/* The line to pull an image, for each client. */
-const CLIENTS = {
-    docker: (reference) => `docker pull ${reference}`,
-    podman: (reference) => `podman pull ${reference}`,
-    Kubernetes: (reference) => `image: ${reference}`,
-    Dockerfile: (reference) => `FROM ${reference}`
-};
-
-function pullCommands(reference) {
-    const {docker, ...others} = CLIENTS;
-
-    return [
-        copyable(docker(reference)),
-        folded('For podman, Kubernetes, a Dockerfile', Object.values(others).map((line) => copyable(line(reference))))
-    ];
-}
-
-const repository = {
-    follows: ['tags', 'pipelines', 'evidence', 'scans', 'access'],
-    about: ({rest}) => ({repository: rest}),
-    async load({rest, query}) {
-        const [list, about] = await Promise.all([
-            get(`repositories/${part(rest)}/tags`, {q: query.q, n: 50, last: query.last, vulnerabilities: 'counts'}),
-            findRepository(rest)]);
-
-        return {list, about};
-    },
-    draw({list: {name, tags, last}, about}, place) {
-        const newest = about?.newest?.tag ?? tags[0]?.tag;
-        const heads = ['tag', 'also in', 'size', 'platforms', 'digest', 'updated'];
-
-        if (tags.some((one) => one.vulnerabilities)) {
-            heads.splice(1, 0, 'scan');
-        }
-        return [
-            about?.pipeline
-                ? path(link(address('board', about.pipeline), about.pipeline),
-                    link(address('stage', `${about.pipeline}/${about.stage}`), about.stage))
-                : path(link('#/images', 'Images')),
-            h('h1', {}, name),
-            newest && section('Pull it', pullCommands(`${location.host}/${name}:${newest}`)),
-            section('Tags',
-                filterField(place, 'Part of a tag'),
-                tags.length > 0
-                    ? table(heads, tags.map((tag) => tagRow(name, tag)))
-                    : h('p', {}, place.query.q ? 'No tag has this in it.' : 'None.'),
-                nextPage(place, last))
-        ];
-    }
-};
-
-const ALSO_SHOWN = 4;
-
-function tagRow(name, {tag, digest, since, by, bytes: size, platforms, also_in: alsoIn, vulnerabilities: scan}) {
-    return [
-        link(imageAddress(name, digest), tag),
-        ...(scan ? [scanSummary(scan)] : []),
-        alsoIn.length > 0 && h('span', {title: alsoIn.join('\n')},
-            alsoIn.slice(0, ALSO_SHOWN).map((other) =>
-                mark('place', link(imageAddress(splitReference(other)[0], digest), nameBeside(name, other)))),
-            alsoIn.length > ALSO_SHOWN && `and ${alsoIn.length - ALSO_SHOWN} more`),
-        size !== null && bytes(size),
-        platforms.join(', '),
-        code(short(digest), digest),
-        [ago(since), ' ago by ', by]
-    ];
-}
-
-/* "REPOSITORY:TAG" for the view of a repository, whose own tags need no name in front. */
-function nameBeside(name, reference) {
-    const [repository, tag] = splitReference(reference);
-
-    return repository === name ? tag : reference;
-}
-
-/* --- one image ------------------------------------------------------------------------------------------------- */
-
-const image = {
+/** @type {import('./views.js').View} */
+export const image = {
     follows: ['tags', 'promotions', 'holds', 'statuses', 'evidence', 'scans', 'leases', 'access'],
     async load({rest, query}) {
         const [name, reference] = splitReference(rest);
@@ -219,15 +84,11 @@ function promotionLine({id, kind, to, state, short: why}) {
 }
 
 /* The stages for which the reader may request promotions from a repository. */
-function stagesAfter(pipelines, about) {
+export function stagesAfter(pipelines, about) {
     const policy = about?.may_promote && pipelines.find((one) => one.name === about.pipeline)?.document;
 
     return (policy ? policy.stages : []).filter((one) => one.from === about.stage && one.write === 'promotion-only')
         .map((one) => ({pipeline: about.pipeline, stage: one.name}));
-}
-
-function referenceLink({repository: name, digest}) {
-    return link(imageAddress(name, digest), `${name}@${short(digest)}`);
 }
 
 const STAYS_SHOWN = 100;
@@ -338,47 +199,3 @@ function knowledge({evidence, statuses, origins}) {
     return known.length > 0 ? h('ul', {class: 'list'}, known)
         : h('p', {class: 'soft'}, 'Nobody signed, scanned or checked it.');
 }
-
-/* --- search ---------------------------------------------------------------------------------------------------- */
-
-const PACKAGE_MOST = 90; /* Bytes that reports keep of a name. */
-
-const search = {
-    follows: ['tags', 'access'],
-    async load({query: {q, last}}) {
-        const isShort = new Blob([q]).size <= PACKAGE_MOST;
-        const [found, inPackage] = await Promise.all([get('search', {q, n: 50}),
-            isShort ? allFindings({package: q, last}) : {findings: []}]);
-        /* A cut list may lack the most urgent ones. */
-        const byId = found.is_cut && isShort && await allFindings({cve: q});
-
-        if (byId && (byId.findings.length > 0 || found.vulnerabilities.length > 0)) {
-            return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage};
-        }
-        return {...found, inPackage};
-    },
-    draw({repositories, tags, images: found, vulnerabilities, inPackage, is_cut: isCut}, place) {
-        const parts = [
-            repositories.length > 0 && section('Repositories', h('ul', {}, repositories.map((name) =>
-                h('li', {}, link(address('repository', name), name))))),
-            tags.length > 0 && section('Tags', table(['image', 'digest', 'updated'], tags.map((one) =>
-                [link(imageAddress(one.repository, one.digest), `${one.repository}:${one.tag}`),
-                    code(short(one.digest), one.digest), [ago(one.since), ' ago']]))),
-            found.length > 0 && section('Images', table(['image', 'tags', 'commit'], found.map((one) =>
-                [referenceLink(one), one.tags.join(', '), one.commit && code(short(one.commit), one.commit)]))),
-            vulnerabilities.length > 0 && section('Vulnerabilities', findings(vulnerabilities)),
-            inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings))
-        ].filter(Boolean);
-
-        return [
-            h('h1', {}, `Search for “${place.query.q}”`),
-            parts.length > 0 ? parts
-                : h('p', {}, 'Nothing that you may see has this name, tag, digest, commit, CVE or vulnerable package.'),
-            inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
-                last: inPackage.last}), 'Look for this package in further scan reports')),
-            isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
-                ? ['There is more: ', code('caisson image list --cve'), ' lists it all.']
-                : 'There is more: type a longer part.')
-        ];
-    }
-};

@@ -1,0 +1,89 @@
+/* Sends the reader's decisions, and says what came of them. */
+
+import {call, Refusal} from './calls.js';
+import {button, copyable, formNamed} from './controls.js';
+import {h, showControls, the} from './elements.js';
+import {look, main, me, visit} from './visit.js';
+
+export const notice = the('#notice');
+let isActing = false;
+
+export function say(text, kind = '') {
+    notice.textContent = showControls(text);
+    notice.className = kind;
+}
+
+/* Remedies of gates keep the commands that they were released with: cli/respell.h. */
+const SPELLINGS = {
+    'status-check': 'check create', 'freeze lift': 'hold delete', 'quarantine lift': 'hold delete',
+    'verify-copies': 'image verify', 'drill handover': 'drill run handover', 'drill --help': 'drill run --help',
+    'pipeline apply': 'apply', env: 'stage history'
+};
+
+/* Capitalises a sentence of the server, unless it starts with the reader's name. */
+export function sentence(said) {
+    const text = Object.entries(SPELLINGS).reduce(
+        (rest, [released, today]) => rest.replaceAll(`caisson ${released}`, `caisson ${today}`), said);
+
+    return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/* Carries out a reader's decision: sends one request, never repeats it automatically, and shows the result. Returns the
+ * response's document; undefined if nothing was done. */
+export async function act(method, path, body) {
+    let answer;
+
+    if (isActing) {
+        return undefined;
+    }
+    isActing = true;
+    main.setAttribute('aria-busy', 'true');
+    try {
+        answer = await call(method, path, body) ?? {};
+        say(answer.summary ? sentence(answer.summary) : 'Done.', 'good');
+    } catch (error) {
+        sayWhyNot(error);
+        if (path === 'promotions') {
+            answer = error.detail?.id ? error.detail : undefined; /* A gate stopped it, but it exists. */
+        }
+    }
+    main.removeAttribute('aria-busy');
+    isActing = false;
+    look(visit);
+    return answer;
+}
+
+export function whyNot(error) {
+    return error instanceof Refusal ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
+        : 'No answer. Check whether it was done before you try again.';
+}
+
+export function sayWhyNot(error) {
+    say(whyNot(error), 'bad');
+}
+
+/* After the request of a form: empties it, or shows why the request was refused. */
+export function endForm(name, isDone) {
+    const sent = formNamed(name); /* The view may have been redrawn or left meanwhile. */
+
+    if (!sent) {
+        return;
+    }
+    if (isDone) {
+        sent.reset();
+    }
+    the('.refusal', sent).textContent = notice.className === 'bad' ? notice.textContent : '';
+    if (notice.className === 'bad') {
+        say('');
+    }
+}
+
+/* Keys are shown only once, since the registry keeps just their hashes. The box stays until the reader closes it. */
+export function showSecret(name, secret) {
+    const box = h('div', {class: 'secret', role: 'status'},
+        `The key of ${name}. Save it now, it cannot be shown again:`,
+        copyable(secret), button('I have saved it', () => box.remove()));
+
+    main.before(box);
+    scrollTo(0, 0);
+}

@@ -1,0 +1,74 @@
+/* Times, sizes and digests, in the forms of the command line (cli/quantity.h). */
+
+import {h} from './elements.js';
+
+/** @type {[number, string][]} */
+const UNITS = [[86400, 'd'], [3600, 'h'], [60, 'm'], [1, 's']];
+
+/* "1h30m": the largest unit, and the next one unless that is zero. */
+export function duration(seconds, most = 2) {
+    const first = UNITS.findIndex(([size]) => seconds >= size);
+    const parts = (first < 0 ? [] : UNITS.slice(first, first + most)).map(([size, unit]) => {
+        const n = Math.floor(seconds / size);
+
+        seconds %= size;
+        return n > 0 ? `${n}${unit}` : '';
+    });
+
+    return parts.join('') || '0s';
+}
+
+export function timeSince(time) {
+    return duration((Date.now() - Date.parse(time)) / 1000, 1);
+}
+
+/* "2026-12-26 05:11 UTC". */
+export function minute(time) {
+    const date = new Date(time);
+
+    return isNaN(date.getTime()) ? '-' : `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/* The title has the reader's own time. */
+function timeAs(text, time, more) {
+    return h('time', {...more, datetime: time, title: new Date(time).toLocaleString()}, text);
+}
+
+/* "3h". main.js keeps it up to date. */
+export function ago(time) {
+    return timeAs(timeSince(time), time, {class: 'ago'});
+}
+
+export function moment(time) {
+    return timeAs(minute(time), time);
+}
+
+export function day(time) {
+    return timeAs(minute(time).slice(0, 10), time);
+}
+
+/* "9.6 GiB", rounded down. */
+export function bytes(n) {
+    const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+    let step = 0;
+    let rest = 0;
+
+    for (n = Math.floor(n); n >= 1024 && step < names.length - 1; step++) {
+        rest = n % 1024;
+        n = Math.floor(n / 1024);
+    }
+    return step === 0 ? `${n} B` : `${n}.${Math.floor(rest * 10 / 1024)} ${names[step]}`;
+}
+
+export function count(n, one, many = one + 's') {
+    return `${n.toLocaleString()} ${n === 1 ? one : many}`;
+}
+
+/* The first digits of a digest or a commit. */
+export function short(digest) {
+    return digest.replace(/^sha\d+:/, '').slice(0, 12);
+}
+
+export function code(text, title) {
+    return h('code', {title}, text);
+}

@@ -1,0 +1,37 @@
+/* Names of images, and where they lead. */
+
+import {address, link} from './addresses.js';
+import {get} from './calls.js';
+import {short} from './formats.js';
+
+/* Splits "dev/shop/web@sha256:.." or "dev/shop/web:1.4" into its two parts; without a tag, the second is empty. */
+export function splitReference(text) {
+    const at = text.indexOf('@') >= 0 ? text.indexOf('@') : text.indexOf(':', text.lastIndexOf('/'));
+
+    return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+}
+
+export function imageAddress(repository, digest, query) {
+    return address('image', `${repository}@${digest}`, query);
+}
+
+/* The image's short name: the last part of its repository's. */
+export function lastName(repository) {
+    return repository.split('/').pop();
+}
+
+export function isOfEvidence(tag) {
+    return /^sha256-[0-9a-f]{64}/.test(tag);
+}
+
+/* The repository's entry in the list, with its pipeline and stage; null if there is none. The list starts just before
+ * it, since many other names may contain this one. */
+export async function findRepository(name) {
+    const {repositories} = await get('repositories', {q: name, last: name.slice(0, -1), n: 10});
+
+    return repositories.find((one) => one.name === name) ?? null;
+}
+
+export function referenceLink({repository: name, digest}) {
+    return link(imageAddress(name, digest), `${name}@${short(digest)}`);
+}

@@ -1,0 +1,51 @@
+/* The search across repositories, tags, digests, commits, CVEs and packages. */
+
+import {address, link} from './addresses.js';
+import {get} from './calls.js';
+import {h, section, table} from './elements.js';
+import {ago, code, short} from './formats.js';
+import {imageAddress, referenceLink} from './references.js';
+import {allFindings, findings} from './vulnerabilities.js';
+
+const PACKAGE_MOST = 90; /* Bytes that reports keep of a name. */
+
+/** @type {import('./views.js').View} */
+export const search = {
+    follows: ['tags', 'access'],
+    async load({query: {q, last}}) {
+        const isShort = new Blob([q]).size <= PACKAGE_MOST;
+        const [found, inPackage] = await Promise.all([get('search', {q, n: 50}),
+            isShort ? allFindings({package: q, last}) : {findings: []}]);
+        /* A cut list may lack the most urgent ones. */
+        const byId = found.is_cut && isShort && await allFindings({cve: q});
+
+        if (byId && (byId.findings.length > 0 || found.vulnerabilities.length > 0)) {
+            return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage};
+        }
+        return {...found, inPackage};
+    },
+    draw({repositories, tags, images: found, vulnerabilities, inPackage, is_cut: isCut}, place) {
+        const parts = [
+            repositories.length > 0 && section('Repositories', h('ul', {}, repositories.map((name) =>
+                h('li', {}, link(address('repository', name), name))))),
+            tags.length > 0 && section('Tags', table(['image', 'digest', 'updated'], tags.map((one) =>
+                [link(imageAddress(one.repository, one.digest), `${one.repository}:${one.tag}`),
+                    code(short(one.digest), one.digest), [ago(one.since), ' ago']]))),
+            found.length > 0 && section('Images', table(['image', 'tags', 'commit'], found.map((one) =>
+                [referenceLink(one), one.tags.join(', '), one.commit && code(short(one.commit), one.commit)]))),
+            vulnerabilities.length > 0 && section('Vulnerabilities', findings(vulnerabilities)),
+            inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings))
+        ].filter(Boolean);
+
+        return [
+            h('h1', {}, `Search for “${place.query.q}”`),
+            parts.length > 0 ? parts
+                : h('p', {}, 'Nothing that you may see has this name, tag, digest, commit, CVE or vulnerable package.'),
+            inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
+                last: inPackage.last}), 'Look for this package in further scan reports')),
+            isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
+                ? ['There is more: ', code('caisson image list --cve'), ' lists it all.']
+                : 'There is more: type a longer part.')
+        ];
+    }
+};

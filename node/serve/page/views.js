@@ -1,0 +1,46 @@
+/* The list of views. */
+
+import {ask, rollback} from './ask.js';
+import {audit} from './audit.js';
+import {board} from './board.js';
+import {cluster} from './cluster.js';
+import {image} from './image.js';
+import {account, people, person} from './people.js';
+import {pipeline} from './pipeline.js';
+import {promotion} from './promotion.js';
+import {images} from './repositories.js';
+import {repository} from './repository.js';
+import {scans} from './scans.js';
+import {search} from './search.js';
+import {stage} from './stage.js';
+
+/**
+ * @typedef {Object} View
+ * @property {(place: import('./addresses.js').Place) => Promise<any>} load asks the API, and returns what draw needs
+ * @property {(data: any, place: import('./addresses.js').Place) => any[]} draw returns elements, an h1 among them
+ * @property {string} [menu] the view whose item in the menu is marked
+ * @property {string[]} follows kinds of changes (GET /events) after which it loads again
+ * @property {(place: import('./addresses.js').Place) => {repository: string}} [about] the one repository whose tags
+ *     count
+ * @property {number} [every] ms after which it loads again anyway
+ */
+
+/** @type {Object<string, View>} */
+export const VIEWS = {
+    board,
+    pipeline,
+    promotion,
+    ask,
+    rollback,
+    stage,
+    images,
+    repository,
+    image,
+    search,
+    cluster,
+    scans,
+    people,
+    person,
+    account,
+    audit,
+};

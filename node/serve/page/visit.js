@@ -1,0 +1,183 @@
+/* The current view, its reader, and its updates. */
+
+import {placeOf} from './addresses.js';
+import {follow, get, Refusal, Silence} from './calls.js';
+import {formNamed} from './controls.js';
+import {notice, say, sentence} from './decisions.js';
+import {closeDialogs} from './dialog.js';
+import {h, onlyThere, the} from './elements.js';
+import {keep} from './keep.js';
+import {logIn} from './login.js';
+import {drawTop} from './menu.js';
+import {VIEWS} from './views.js';
+
+export const main = the('#main');
+
+/** @type {any} */
+export let me = null;                     /* GET /session; null: not known, or nobody. */
+/** @type {any} */
+export let visit = {stop() {}};           /* Of the address in the browser's bar; see openView(). */
+let drawn = '';                    /* The view that main shows, or showed before the login. */
+let putBackAfterLogin = null;      /* See keep(). */
+let pressedUntil = 0;              /* performance.now(); a button of the mouse may be down. */
+
+/* Opens the view at the current address. */
+export function openView() {
+    visit.stop();
+    formNamed('login')?.remove();
+    closeDialogs();
+    visit = {place: placeOf(location.hash), shown: null, isLooking: false, isOutdated: false, stop() {}};
+    drawTop();
+    attend(visit);
+}
+
+/* Until the next login, the page knows no reader. */
+export function forgetReader() {
+    me = null;
+}
+
+/* Keeps what was typed in the view, which the login form is about to replace. */
+export function setViewAside() {
+    main.querySelectorAll('.refusal').forEach((line) => line.replaceChildren()); /* They were about the login. */
+    putBackAfterLogin ??= keep(main);
+}
+
+/* --- keeping a view up to date ------------------------------------------------------------------------------------ */
+
+const NEWS_MS = 150;    /* The first event loads the view. Without one, it loads after this time. */
+const EVERY_MS = 30000; /* Some data changes with time alone, and a connection may die silently. */
+const RETRY_MS = 2000;
+const REST = 3;         /* Rest three times as long as the last load took, however much changes. */
+const REST_MOST_MS = 10000;
+const PRESS_MOST_MS = 2000; /* Menus and windows may swallow the release event. */
+
+/* Follows a view while it is visible. A browser has six connections to a node for all tabs together, so hidden ones
+ * must not hold any. */
+function attend(visiting) {
+    visiting.stop();
+    if (document.hidden) {
+        return;
+    }
+    if (me === null) {
+        meet(visiting);
+        return;
+    }
+    const view = VIEWS[visiting.place.view];
+    const lookAgain = () => look(visiting);
+    const unfollow = follow(view.follows, view.about?.(visiting.place) ?? {}, lookAgain);
+    const first = setTimeout(() => visiting.shown === null && !visiting.isLooking && lookAgain(), NEWS_MS);
+    const timer = setInterval(lookAgain, view.every ?? EVERY_MS);
+
+    visiting.stop = () => {
+        unfollow();
+        clearTimeout(first);
+        clearInterval(timer);
+    };
+}
+
+/* Finds out who the reader is. */
+async function meet(visiting) {
+    try {
+        const reader = await get('session');
+
+        if (formNamed('login') && !reader.expires) {
+            return; /* The reader wants to log in although it is not necessary: see logInInstead(). */
+        }
+        me = reader;
+        drawTop();
+        if (visiting === visit) {
+            attend(visiting);
+        }
+    } catch (error) {
+        explain(visiting, error);
+    }
+}
+
+/* Loads the view, and redraws it if anything differs. One load at a time; changes meanwhile cause another one. */
+export async function look(visiting) {
+    const began = performance.now();
+    let rest = 0;
+
+    if (visiting.isLooking) {
+        visiting.isOutdated = true;
+        return;
+    }
+    visiting.isLooking = true;
+    visiting.isOutdated = false;
+    try {
+        await show(visiting);
+        rest = Math.min(REST_MOST_MS, REST * (performance.now() - began));
+    } catch (error) {
+        explain(visiting, error);
+    } finally {
+        setTimeout(() => {
+            visiting.isLooking = false;
+            if (visiting.isOutdated && visiting === visit && !document.hidden) {
+                look(visiting);
+            }
+        }, rest);
+    }
+}
+
+async function show(visiting) {
+    const view = VIEWS[visiting.place.view];
+    const data = await view.load(visiting.place);
+    const text = JSON.stringify(data);
+
+    while (performance.now() < pressedUntil) { /* A button that is replaced between press and release gets no click. */
+        await new Promise((done) => { setTimeout(done, 50); });
+    }
+    if (visiting !== visit || me === null) {
+        return;
+    }
+    if (notice.className === 'gone') {
+        say('');
+    }
+    if (text !== visiting.shown) {
+        visiting.shown = text;
+        drawMain(visiting.place, view.draw(data, visiting.place));
+    }
+}
+
+function drawMain(place, elements) {
+    const isSame = drawn === `${place.view}/${place.rest}`;
+    const putBack = isSame && (putBackAfterLogin ?? keep(main));
+
+    drawn = `${place.view}/${place.rest}`;
+    putBackAfterLogin = null;
+    main.replaceChildren(...onlyThere([elements]));
+    if (putBack) {
+        putBack();
+    }
+    document.title = `${main.querySelector('h1')?.textContent ?? 'Releases'} · Caisson`;
+}
+
+/* Shows why a view cannot be loaded or updated. */
+function explain(visiting, error) {
+    const isRefused = error instanceof Refusal && error.status < 500 && error.status !== 429;
+
+    if (visiting !== visit) {
+        return;
+    }
+    if (error.status === 401) {
+        visiting.stop();
+        logIn();
+    } else if (isRefused) {
+        visiting.shown = '';
+        drawMain(visiting.place, [h('h1', {}, sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
+    } else if (error instanceof Refusal || error instanceof Silence) {
+        say('No answer. What you see may be old; trying again.', 'gone');
+        visiting.stop();
+        const retry = setTimeout(() => attend(visiting), RETRY_MS);
+        visiting.stop = () => clearTimeout(retry);
+    } else {
+        say(`This page has a mistake: ${error.message}`, 'bad');
+        throw error;
+    }
+}
+
+document.addEventListener('visibilitychange', () => attend(visit));
+document.addEventListener('pointerdown', () => { pressedUntil = performance.now() + PRESS_MOST_MS; });
+for (const end of ['pointerup', 'pointercancel']) {
+    document.addEventListener(end, () => setTimeout(() => { pressedUntil = 0; })); /* The click comes before. */
+}
