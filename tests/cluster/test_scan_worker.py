@@ -1,11 +1,13 @@
 """`caisson scan worker`: its file, its loop, and what happens when scanners misbehave, or workers and leaders die."""
 import contextlib
+import io
 import json
 import os
 import pathlib
 import re
 import shutil
 import signal
+import zipfile
 
 import pytest
 
@@ -77,9 +79,20 @@ def docker_image():
                              made.blobs)
 
 
+def libraries():
+    """Files of two packages whose names have a group."""
+    jar = io.BytesIO()
+    with zipfile.ZipFile(jar, "w") as archive:
+        archive.writestr("META-INF/MANIFEST.MF", "Manifest-Version: 1.0\n")
+        archive.writestr("META-INF/maven/org.apache.logging.log4j/log4j-core/pom.properties",
+                         "groupId=org.apache.logging.log4j\nartifactId=log4j-core\nversion=2.14.1\n")
+    return {"app/log4j-core-2.14.1.jar": jar.getvalue(),
+            "app/node_modules/@babel/core/package.json": b'{"name": "@babel/core", "version": "7.1.0"}'}
+
+
 def scans_and_matches_again(site):
     bad = site.push("1", docker_image())
-    zlib = site.push("2", scanning.image(scanning.GOOD, packages={"zlib": "1.2-1"}))
+    zlib = site.push("2", scanning.image(scanning.GOOD, packages={"zlib": "1.2-1"}, files=libraries()))
     assert site.once().count(": scanned ") == 2
     assert (site.found(bad), site.found(zlib)) == ({scanning.CVE}, set())
     row, = site.command("image", "list", site.repository, "--cve", scanning.CVE).splitlines()[1:]
@@ -113,6 +126,9 @@ def test_images_are_scanned_once_and_matched_again(site):
 def test_the_same_with_a_real_scanner(node, tmp_path, tool):
     with contextlib.closing(Site(node, tmp_path, tool, scanning.program(tool))) as site:
         scans_and_matches_again(site)
+        for package, version in (("@babel/core", "7.1.0"), ("log4j-core", "2.14.1"),
+                                 ("org.apache.logging.log4j:log4j-core", "2.14.1")):
+            assert version in site.command("image", "list", site.repository, "--package", package), package
 
 
 @pytest.mark.parametrize("how, cause", [
