@@ -90,7 +90,7 @@ export function heading(title, ...actions) {
  * @param {...any} howToBegin
  */
 export function empty(title, ...howToBegin) {
-    return h('div', {class: 'empty'}, h('p', {}, h('b', {}, title)), h('div', {}, howToBegin));
+    return h('div', {class: 'empty'}, icon('tray'), h('p', {}, h('b', {}, title)), h('div', {}, howToBegin));
 }
 
 /**
