@@ -3515,6 +3515,8 @@ paths:
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: May the caller ask for promotions of its images}
+                        may_push: {type: boolean, description: 'May the caller push, restore and set expiries here, now'}
+                        may_delete: {type: boolean, description: 'May the caller delete here, now'}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}
                   last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
         default: {$ref: '#/components/responses/Errors'}
@@ -4403,6 +4405,7 @@ paths:
         - {name: before, in: query, description: 'With order=newest: only records with a lower number', schema: {type: integer}}
         - {name: digest, in: query, description: Only records that name the digest, schema: {type: string}}
         - {name: since, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
+        - {name: until, in: query, description: Only records from before this time, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: action, in: query, description: The same as kind, schema: {type: string}}
         - {name: actor, in: query, schema: {type: string}}
         - {name: from, in: query, description: An IP address, schema: {type: string}}
@@ -4442,6 +4445,8 @@ paths:
       x-caisson-right: login
       parameters:
         - {name: since, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
+        - {name: until, in: query, description: Only records from before this time, schema: {$ref: '#/components/schemas/PastTime'}}
+        - {name: actions, in: query, description: Add the names of all actions, schema: {type: boolean}}
         - {name: action, in: query, schema: {type: string}}
         - {name: actor, in: query, schema: {type: string}}
         - {name: object, in: query, schema: {type: string}}
@@ -4461,6 +4466,7 @@ paths:
                 properties:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
                   last: {type: integer, description: Number of the last record that was looked at; 0 at the end}
+                  actions: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
 components:
   securitySchemes:

@@ -42,6 +42,14 @@ static json_t *text_or_null(struct bytes text)
     return text.size > 0 ? view_text(text) : json_null();
 }
 
+/* By the caller's rights, the stage's rule, and the read-only mode. */
+static bool may_write(const struct listing *listing, unsigned action, struct bytes name)
+{
+    struct decision decision = {.view = &listing->access, .action = action, .repository = name};
+
+    return decision_take(&decision, STEP_CALLER, STEP_READ_ONLY) == DECISION_STEPS;
+}
+
 static json_t *repository_json(struct listing *listing, struct bytes name)
 {
     struct catalog_txn *txn = listing->txn;
@@ -54,11 +62,13 @@ static json_t *repository_json(struct listing *listing, struct bytes name)
     if (stage == NULL && rule.mode == WRITE_PROMOTION_ONLY) { /* Only such stages have channels. */
         stage = repository_stage(txn, name, &listing->latest);
     }
-    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b}", "name", view_text(name), "tags",
-                     (json_int_t)usage.tags, "bytes", (json_int_t)usage.bytes, "newest",
+    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b}", "name", view_text(name),
+                     "tags", (json_int_t)usage.tags, "bytes", (json_int_t)usage.bytes, "newest",
                      newest_tag_json(&(struct tags_view){txn, &listing->access, name}, stage),
                      "pipeline", text_or_null(rule.pipeline), "stage", text_or_null(rule.stage),
-                     "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name));
+                     "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name),
+                     "may_push", may_write(listing, ACTION_PUSH, name), "may_delete",
+                     may_write(listing, ACTION_DELETE, name));
 }
 
 static bool is_in_stage(const struct listing *listing, struct bytes name)

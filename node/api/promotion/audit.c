@@ -7,6 +7,7 @@
 #include "base/text/instant.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
+#include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/record/promotion.h"
@@ -45,6 +46,7 @@ struct listing {
     struct bytes digest;           /* Only records that name it; empty: all. */
     uint64_t n, last;              /* last: number of the last record examined. */
     uint64_t before, since_ms, left;
+    uint64_t end; /* Number of the first record that is too late for ?until=; 0: no limit. */
     bool is_newest_first;
     size_t size;
     json_t *list;
@@ -187,7 +189,8 @@ static void list_oldest(struct listing *listing, uint64_t after)
     }
     listing->last = after;
     AUDIT_FOR_EACH (record, listing->txn, after) {
-        if (listing->n == 0 || listing->left == 0 || !examine(listing, &record)) {
+        if (listing->n == 0 || listing->left == 0 ||
+            (listing->end > 0 && record.number >= listing->end) || !examine(listing, &record)) {
             return;
         }
     }
@@ -198,6 +201,9 @@ static void list_newest(struct listing *listing)
 {
     struct audit_record record;
 
+    if (listing->end > 0 && (listing->before == 0 || listing->before > listing->end)) {
+        listing->before = listing->end;
+    }
     AUDIT_FOR_EACH_BACK (record, listing->txn, listing->before) {
         if (listing->n == 0 || listing->left == 0) {
             return;
@@ -243,13 +249,22 @@ static void list_near(const char *action, struct buffer *out)
     }
 }
 
+static json_t *actions_json(void)
+{
+    json_t *all = json_array();
+
+    for (size_t i = 0; audit_kinds[i] != NULL; i++) {
+        json_array_append_new(all, json_string(audit_kinds[i]));
+    }
+    return all;
+}
+
 /* With a misspelled action, the answer would look as if nothing had happened. */
 static enum error check_action(struct api_call *call, struct bytes action)
 {
     const char *meant;
     struct buffer near;
     char name[64];
-    json_t *all;
 
     if (action.size == 0) {
         return OK;
@@ -259,11 +274,7 @@ static enum error check_action(struct api_call *call, struct bytes action)
         return OK;
     }
     meant = nearest_name(name, audit_kinds, NULL);
-    all = json_array();
-    for (size_t i = 0; audit_kinds[i] != NULL; i++) {
-        json_array_append_new(all, json_string(audit_kinds[i]));
-    }
-    call->detail = json_pack("{s:o}", "actions", all);
+    call->detail = json_pack("{s:o}", "actions", actions_json());
     buffer_init(&near, 448);
     list_near(name, &near);
     (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; there are %s", name,
@@ -297,15 +308,30 @@ static enum error read_from(struct listing *listing, struct reason *why)
     return OK;
 }
 
+/* Leaves *ms alone if the query lacks the key. */
+static enum error read_time(struct api_call *call, const char *key, uint64_t *ms)
+{
+    struct bytes text;
+
+    if (exchange_query(call->exchange, key, 0, &text) &&
+        instant_parse(text, agreed_time_ms(call->worker), ms, NULL) != OK) {
+        return fail(call->why, ERROR_INVALID,
+                    "%s is a time such as 2026-11-23T18:00:00Z, or a duration such as 2h", key);
+    }
+    return OK;
+}
+
 static enum error read_filters(struct api_call *call, struct listing *listing)
 {
-    struct bytes since;
-    enum error error;
+    uint64_t until_ms = UINT64_MAX;
+    enum error error = read_time(call, "since", &listing->since_ms);
 
-    if (exchange_query(call->exchange, "since", 0, &since) &&
-        instant_parse(since, agreed_time_ms(call->worker), &listing->since_ms, NULL) != OK) {
-        return fail(call->why, ERROR_INVALID,
-                    "since is a time such as 2026-11-23T18:00:00Z, or a duration such as 2h");
+    error = error != OK ? error : read_time(call, "until", &until_ms);
+    if (error != OK) {
+        return error;
+    }
+    if (until_ms != UINT64_MAX) {
+        listing->end = audit_last_before(call->txn, until_ms) + 1;
     }
     for (size_t i = 0; i < FILTERS; i++) {
         listing->filters[i] = api_query(call, filter_names[i]);
@@ -391,8 +417,9 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
     } else {
         list_oldest(listing, after);
     }
-    call->answer = json_pack("{s:o, s:I, s:o*}", "entries", listing->list, "last",
-                             (json_int_t)listing->last, "cut", cut);
+    call->answer = json_pack("{s:o, s:I, s:o*, s:o*}", "entries", listing->list, "last",
+                             (json_int_t)listing->last, "cut", cut, "actions",
+                             query_is(call->exchange, "actions", "true") ? actions_json() : NULL);
     return OK;
 }
 

@@ -1,28 +1,266 @@
-/* Buttons that delete, hold back or end tags, images and repositories. Each first shows what it will do. */
+/* Buttons that delete, end or quarantine tags, images and repositories. Each first shows what it will do.
+ *
+ * "about" is the repository's entry of GET /repositories, which says what the reader may do there. */
+
+import {address, link} from './addresses.js';
+import {get, part, Refusal} from './calls.js';
+import {button, choice, field} from './controls.js';
+import {act, notice, say} from './decisions.js';
+import {confirmAction} from './dialog.js';
+import {facts, h, mark, onlyThere} from './elements.js';
+import {bytes, code, minute, moment, short} from './formats.js';
+import {findRepository, isOfEvidence} from './references.js';
+import {me} from './visit.js';
 
 /**
  * @param {string} name the repository's
  * @param {any} entry of GET /repositories/{name}/tags
- * @returns {HTMLElement[]} for the last cell of its row
+ * @param {any} [about] the repository's entry of GET /repositories; without it, there are no buttons
+ * @returns {any[]} for the last cell of its row
  */
-export function tagActions(name, entry) {
-    return name && entry ? [] : [];
+export function tagActions(name, entry, about) {
+    const named = (verb, onclick, kind) => h('button',
+        {type: 'button', class: kind, 'aria-label': `${verb} ${entry.tag}`, onclick}, verb);
+
+    return onlyThere([
+        about?.may_push && named('Expire', () => askToExpire(name, entry), 'quiet'),
+        about?.may_delete && named('Delete', () => askToDeleteTag(name, entry), 'quiet danger')]);
 }
 
 /**
  * @param {string} name the repository's
  * @param {string} digest
- * @param {any} known GET /digests/{digest}
- * @returns {HTMLElement[]} for heading()
+ * @param {any} known GET /digests/{digest}; null for a reader without a login
+ * @param {any} [about] the repository's entry of GET /repositories; without it, there is no "Delete"
+ * @returns {any[]} for heading()
  */
-export function imageActions(name, digest, known) {
-    return name && digest && known ? [] : [];
+export function imageActions(name, digest, known, about) {
+    const holds = known?.holds ?? [];
+
+    return onlyThere([
+        me?.administrator && holds.map((hold) => liftButton(hold)),
+        me?.administrator && !holds.some((hold) => hold.mode === 'block-pull') &&
+            button('Quarantine', () => askToQuarantine(name, digest)),
+        about?.may_delete && button('Delete image', () => askToDeleteImage(name, digest), 'danger')]);
 }
 
 /**
- * @param {any} entry of GET /repositories, or null
- * @returns {HTMLElement[]} for heading()
+ * @param {any} about the repository's entry of GET /repositories, or null
+ * @returns {any[]} for heading()
  */
-export function repositoryActions(entry) {
-    return entry ? [] : [];
+export function repositoryActions(about) {
+    return onlyThere([
+        about?.may_push && link(address('deleted', about.name), 'Deleted tags'),
+        about?.may_delete && button('Delete repository', () => askToDeleteRepository(about), 'danger')]);
+}
+
+/* --- parts of previews -------------------------------------------------------------------------------------------- */
+
+const NAMES_SHOWN = 12;
+
+/**
+ * Labels for the first of many names.
+ * @param {string[]} names
+ */
+export function someNames(names) {
+    return [names.slice(0, NAMES_SHOWN).map((one) => mark('place', one)),
+        names.length > NAMES_SHOWN && `and ${(names.length - NAMES_SHOWN).toLocaleString()} more`];
+}
+
+/* Ends a preview with the API's reason, if it would refuse the deletion. */
+async function checkDeletion(reference) {
+    const {allowed, because, way_out: hint} = await get('access/explain', {action: 'delete', repository: reference});
+
+    if (!allowed) {
+        throw new Refusal(403, {message: because, detail: {hint}});
+    }
+}
+
+/* The tags that name an image now, and where it runs. known: GET /digests/{digest}. */
+function usesOf(known) {
+    const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
+
+    return {
+        tags: known.residence.filter((one) => one.to === null && !isOfEvidence(one.tag)),
+        runsIn: holders.length > 0 && ['Runs in', someNames(holders)],
+        gap: known.is_complete === false && h('p', {class: 'wait'}, 'It has more tags than can be listed here.')
+    };
+}
+
+function tagsFact(label, stays) {
+    return stays.length > 0 && [label, someNames(stays.map((one) => `${one.repository}:${one.tag}`))];
+}
+
+/* Says what was done, in place of "Done.". */
+function announce(answer, text) {
+    if (answer) {
+        say(text, 'good');
+    }
+    return answer;
+}
+
+/* --- tags --------------------------------------------------------------------------------------------------------- */
+
+function askToDeleteTag(name, {tag, digest}) {
+    const preview = async () => {
+        const {tags, runsIn, gap} = usesOf(await get(`digests/${digest}`));
+        const others = tags.filter((one) => one.repository === name && one.tag !== tag);
+
+        return [
+            h('p', {}, 'Pulls of ', code(`${name}:${tag}`), ' will fail. Its image stays',
+                others.length > 0 || gap ? '.' : ', without a tag.'),
+            facts(['Image', code(short(digest), digest)], tagsFact('Its other tags', others), runsIn), gap,
+            h('p', {class: 'soft'}, 'You can restore the tag under "Deleted tags" while its image is kept.')];
+    };
+
+    /* With the digest, the API refuses if the tag has moved since it was shown. */
+    confirmAction({title: `Delete the tag ${tag}?`, preview, verb: 'Delete tag', isDestructive: true,
+        action: async () => announce(
+            await act('DELETE', `repositories/${part(name)}/tags?${new URLSearchParams({tag, digest})}`),
+            `Deleted ${name}:${tag}.`)});
+}
+
+const EXPIRIES = [['1h', 'an hour'], ['24h', 'a day'], ['7d', 'a week'], ['14d', '2 weeks'], ['30d', '30 days'],
+    ['90d', '90 days'], ['365d', 'a year']];
+
+function askToExpire(name, {tag, ends}) {
+    const which = {repository: name, tag};
+    const preview = async () => {
+        const {stays: isKept, why} = await get('retention-why', which);
+
+        return [
+            h('p', {}, 'When it expires, ', code(`${name}:${tag}`),
+                ' is deleted. A promotion, a lease or a push that moves the tag cancels that.'),
+            facts(['Expires', ends ? moment(ends) : 'never'],
+                ['Retention', `${isKept ? 'keeps' : 'removes'} it: ${why}`])];
+    };
+    const action = async ({in: time}) => {
+        const answer = await (time ? act('PUT', 'tag-ends', {...which, in: time})
+            : act('DELETE', `tag-ends?${new URLSearchParams(which)}`));
+
+        return announce(answer, `${name}:${tag} ${time ? `expires at ${minute(answer?.ends)}` : 'does not expire'}.`);
+    };
+
+    confirmAction({title: `Let the tag ${tag} expire?`, preview, verb: 'Set expiry', action,
+        fields: [choice('Expires in', 'in', ends ? [...EXPIRIES, ['', 'never']] : EXPIRIES, '14d')]});
+}
+
+/* --- images and repositories -------------------------------------------------------------------------------------- */
+
+/* Shows what a deletion took, with the way back. */
+function showDeleted({repository: name, since}) {
+    location.hash = address('deleted', name, {since});
+}
+
+function askToDeleteImage(name, digest) {
+    const preview = async () => {
+        const [known] = await Promise.all([get(`digests/${digest}`), checkDeletion(`${name}@${digest}`)]);
+        const {tags, runsIn, gap} = usesOf(known);
+
+        return [
+            h('p', {}, 'Pulls of ', code(`${name}@${short(digest)}`, digest), ' will fail, by tag and by digest.'),
+            facts(tagsFact('Deleted with it', tags.filter((one) => one.repository === name)),
+                tagsFact('Not deleted', tags.filter((one) => one.repository !== name)), runsIn), gap,
+            h('p', {class: 'soft'}, 'You can restore it until garbage collection has removed its content.')];
+    };
+    const action = async () => {
+        const answer = await act('DELETE', `repositories/${part(name)}/images?digest=${digest}`);
+
+        if (answer) {
+            showDeleted(answer);
+        }
+        return answer;
+    };
+
+    confirmAction({title: 'Delete this image?', preview, verb: 'Delete image', isDestructive: true, action});
+}
+
+function askToDeleteRepository({name}) {
+    const preview = async () => {
+        const [about] = await Promise.all([findRepository(name), checkDeletion(name)]);
+
+        return [
+            h('p', {}, 'All its tags and images are deleted, and pulls from it will fail. ',
+                'Nothing is deleted if one of its images has a lease.'),
+            about && facts(['Tags', about.tags.toLocaleString()], ['Size', bytes(about.bytes)],
+                about.newest && ['Newest tag', about.newest.tag]),
+            h('p', {class: 'soft'}, 'You can restore it until garbage collection has removed its content.')];
+    };
+    const action = async ({typed}) => {
+        let first, answer;
+
+        if (typed.trim() !== name) {
+            return say(`Type ${name} to delete it.`, 'bad');
+        }
+        do { /* Each request deletes for some seconds. */
+            answer = await act('DELETE', `repositories/${part(name)}/content`);
+            first ??= answer;
+        } while (answer && !answer.is_done);
+        if (answer) {
+            showDeleted(first);
+        } else if (first) {
+            say(`Only a part of ${name} is deleted. ${notice.textContent}`, 'bad');
+        }
+        return answer;
+    };
+
+    confirmAction({title: `Delete the repository ${name}?`, preview, verb: 'Delete repository', isDestructive: true,
+        action, fields: [field('Type its name to confirm', {name: 'typed', required: true, autocomplete: 'off'})]});
+}
+
+/* --- freezes and quarantines -------------------------------------------------------------------------------------- */
+
+/**
+ * Asks for a hold's reason and duration, and then sets it.
+ * @param {Object} hold
+ * @param {string} hold.title
+ * @param {() => any} hold.preview
+ * @param {string} hold.verb
+ * @param {string} hold.route
+ * @param {Object} hold.scope the members of the request that say what is held
+ * @param {string} hold.usualTime '' for no end
+ * @param {any[]} [hold.fields] for further members of the request
+ */
+export function askToHold({title, preview, verb, route, scope, usualTime, fields = []}) {
+    confirmAction({title, preview, verb,
+        fields: [
+            field('Reason, shown to everybody whom it stops', {name: 'reason', required: true, maxlength: 500}), fields,
+            choice('For', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
+                ['', 'until somebody lifts it']], usualTime)],
+        action: ({for: time, ...given}) => act('POST', route, {...scope, ...given, ...(time && {for: time})})});
+}
+
+function askToQuarantine(name, digest) {
+    const preview = async () => {
+        const {tags, runsIn, gap} = usesOf(await get(`digests/${digest}`));
+
+        return [
+            h('p', {}, 'This holds for ', code(`${name}@${short(digest)}`, digest),
+                ' in every repository, and for every image that contains it. Nothing is deleted.'),
+            facts(tagsFact('Tags', tags), runsIn), gap];
+    };
+
+    askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines', scope: {digest},
+        usualTime: '', fields: [choice('Refuse', 'mode',
+            [['block-promotion', 'promotions'], ['block-pull', 'promotions and pulls']])]});
+}
+
+function holdScope({digest, pipeline, stage: name}) {
+    return digest ? code(short(digest), digest)
+        : `${name ? `the stage ${name}` : 'all stages'} of ${pipeline || 'all pipelines'}`;
+}
+
+/**
+ * @param {any} hold a quarantine, or a hold of whole stages, of GET /holds
+ */
+export function liftButton(hold) {
+    const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
+    const preview = () => [
+        h('p', {}, hold.mode === 'block-pull' ? 'Pulls and promotions' : 'Promotions',
+            ' that only this stops can go ahead at once.'),
+        facts(['Applies to', holdScope(hold)], ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
+
+    return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift it',
+        fields: [field('Reason, for the audit trail', {name: 'reason', maxlength: 500})],
+        action: (given) => act('DELETE', `holds/${hold.id}?${new URLSearchParams(given)}`)}));
 }

@@ -4,6 +4,7 @@ import {ask, rollback} from './ask.js';
 import {audit} from './audit.js';
 import {board} from './board.js';
 import {cluster} from './cluster.js';
+import {deleted} from './deleted.js';
 import {image} from './image.js';
 import {account, people, person} from './people.js';
 import {pipeline} from './pipeline.js';
@@ -36,6 +37,7 @@ export const VIEWS = {
     images,
     repository,
     image,
+    deleted,
     search,
     cluster,
     scans,
