@@ -116,6 +116,8 @@ def views(shop, is_admin):
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"
     yield "#/cluster", "h1", "node"
     yield "#/audit", "td", "promotion."
+    yield "#/deleted", "h1", "Deleted repositories"
+    yield "#/deleted/dev/shop/web", "h1", "Deleted from"
     yield "#/account?action=push&repository=prod%2Fshop%2Fweb", ".mark", "ed"
     if is_admin:
         yield "#/ask/shop/prod/test/shop/web:1.4.2", "h1", "Promote web 1.4.2 to prod"

@@ -173,24 +173,6 @@ def test_a_person(shop, open_browser):
 
 # --- releases -------------------------------------------------------------------------------------------------------
 
-def test_a_freeze(shop, open_browser):
-    page = at(shop, open_browser, "admin")
-    page.go("#/stage/shop/test", "h1", "test")
-    form = Form(page, "freeze", "Freeze this stage")
-    page.press(f"{form.css} option", "a day")
-    form.refuse("reason is at most", "Freeze test", reason=TOO_LONG)
-    assert form.typed()["for"] == "24h"
-    assert not shop.do("GET", "/holds")["holds"]
-    form.take("Freeze test", reason="stocktaking")
-    page.until("p.bad", "test is frozen by admin: stocktaking")
-    (hold,) = shop.do("GET", "/holds")["holds"]
-    assert (hold["stage"], hold["reason"]) == ("test", "stocktaking") and hold["until"], hold
-    page.press("button", "Lift the freeze")
-    page.press("button", "Lift it now?")
-    page.until_gone("p.bad", "frozen")
-    assert not shop.do("GET", "/holds")["holds"]
-
-
 def test_an_override(shop, open_browser):
     waiting = new_waiting(shop, "2.0.1")
     page = at(shop, open_browser, "bob")

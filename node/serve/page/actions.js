@@ -38,8 +38,9 @@ export function imageActions(name, digest, known, about) {
     const holds = known?.holds ?? [];
 
     return onlyThere([
-        me?.administrator && holds.map((hold) => liftButton(hold)),
-        me?.administrator && !holds.some((hold) => hold.mode === 'block-pull') &&
+        me?.administrator && holds.map((hold) => liftButton(
+            {...hold, digest, by: hold.actor, since: hold.time, mode: hold.blocks_pull && 'block-pull'})),
+        me?.administrator && !holds.some((hold) => hold.blocks_pull) &&
             button('Quarantine', () => askToQuarantine(name, digest)),
         about?.may_delete && button('Delete image', () => askToDeleteImage(name, digest), 'danger')]);
 }
@@ -134,7 +135,8 @@ function askToExpire(name, {tag, ends}) {
             facts(['Expires', ends ? moment(ends) : 'never'],
                 ['Retention', `${isKept ? 'keeps' : 'removes'} it: ${why}`])];
     };
-    const action = async ({in: time}) => {
+    const action = async (values) => {
+        const time = values.in;
         const answer = await (time ? act('PUT', 'tag-ends', {...which, in: time})
             : act('DELETE', `tag-ends?${new URLSearchParams(which)}`));
 
@@ -186,10 +188,10 @@ function askToDeleteRepository({name}) {
                 about.newest && ['Newest tag', about.newest.tag]),
             h('p', {class: 'soft'}, 'You can restore it until garbage collection has removed its content.')];
     };
-    const action = async ({typed}) => {
+    const action = async (values) => {
         let first, answer;
 
-        if (typed.trim() !== name) {
+        if (values.typed.trim() !== name) {
             return say(`Type ${name} to delete it.`, 'bad');
         }
         do { /* Each request deletes for some seconds. */

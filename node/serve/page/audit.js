@@ -1,35 +1,80 @@
 /* The audit trail, newest first. Readers without the right to see all of it see the entries that concern them. */
 
 import {address, link} from './addresses.js';
-import {get} from './calls.js';
+import {get, Refusal} from './calls.js';
 import {namesOf, plain} from './changes.js';
-import {field, folded, form} from './controls.js';
-import {facts, h, table} from './elements.js';
-import {code, moment, short} from './formats.js';
+import {choice, field, folded, form} from './controls.js';
+import {empty, facts, h, heading, table, the} from './elements.js';
+import {exportButton} from './export.js';
+import {code, count, fromLocalTime, localTime, moment, short} from './formats.js';
+
+const AUDIT_COLUMNS = ['number', 'time', 'actor', 'from', 'action', 'object', 'promotion', 'before', 'after',
+    'details'];
+const AUDIT_EXPORT_MOST = 100000;
 
 /** @type {import('./views.js').View} */
 export const audit = {
-    follows: ['promotions', 'access', 'holds', 'members', 'pipelines'],
-    load: ({query: {before, actor, object, digest}}) => get('activity', {n: 50, before, actor, object, digest}),
-    draw({entries, last}, place) {
+    menu: 'audit',
+    follows: ['promotions', 'access', 'holds', 'members', 'pipelines', 'tags'],
+    load: ({query}) => get('activity', {...auditFilters(query), n: 50, before: query.before, actions: true}),
+    draw({entries, last, cut, actions = []}, {query}) {
         const names = new Map(entries.filter((one) => one.promotion && one.details?.items)
             .map((one) => [one.promotion, promotedText(one.details)]));
+        const isFiltered = Object.values(auditFilters(query)).some(Boolean);
 
         return [
-            h('h1', {}, 'Audit trail'),
-            form('audit', 'Show', (fields) => { location.hash = address('audit', '', fields); },
-                h('div', {class: 'row'},
-                    field('Who', {name: 'actor', value: place.query.actor}),
-                    field('User, group, tag, promotion or other object', {name: 'object', value: place.query.object}),
-                    field('Digest', {name: 'digest', value: place.query.digest}))),
-            entries.length > 0 ? table(['when', 'who', 'what', 'object', 'details'],
-                entries.map((one) => auditRow(one, names))) : h('p', {}, last > 0 ? 'Nothing lately.'
-                : 'Nothing that you may see.'),
-            last > 0 && h('p', {class: 'after'},
-                link(address('audit', '', {...place.query, before: last}), 'Earlier'))
+            heading('Audit trail', exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
+            auditForm(query, actions, isFiltered),
+            entries.length > 0
+                ? table(['when', 'who', 'action', 'object', 'details'], entries.map((one) => auditRow(one, names)),
+                    'audit')
+                : empty(last > 0 ? 'Nothing lately' : isFiltered ? 'No entry matches' : 'No entries',
+                    'Changes of people, settings and releases appear here, as far as you may see them.'),
+            last > 0 ? h('p', {class: 'after'}, link(address('audit', '', {...query, before: last}), 'Earlier'))
+                : cut && h('p', {class: 'after soft'}, 'Entries up to ', moment(cut.time), ' are no longer kept.')
         ];
     }
 };
+
+function auditFilters(query) {
+    const {actor, action, object, digest, since, until} = query;
+
+    return {actor, action, object, digest, since, until};
+}
+
+function auditForm(query, actions, isFiltered) {
+    const apply = ({since, until, ...fields}) => {
+        location.hash = address('audit', '', {...fields, since: fromLocalTime(since), until: fromLocalTime(until)});
+    };
+    const timeField = (label, name) => field(label, {type: 'datetime-local', name, value: localTime(query[name])});
+    const filters = form('audit', 'Filter', apply, h('div', {class: 'row'},
+        timeField('From (your time)', 'since'), timeField('Until', 'until'),
+        field('Who', {name: 'actor', value: query.actor}),
+        choice('Action', 'action', [['', 'any'], ...actions], query.action),
+        field('Object', {name: 'object', value: query.object, placeholder: 'alice, dev/web:1.0'}),
+        field('Digest', {name: 'digest', value: query.digest, placeholder: 'sha256:…',
+            pattern: 'sha\\d+:[0-9a-f]{64,128}'})));
+
+    the('.actions', filters).append(...(isFiltered ? [link('#/audit', 'Show all')] : []));
+    return filters;
+}
+
+/* The rows of all entries that match, not only of those that are shown. */
+async function auditExport(filters) {
+    const cell = (value) => (value && typeof value === 'object' ? JSON.stringify(value) : value);
+    const rows = [];
+    let page;
+
+    do {
+        page = await get('activity', {...filters, n: 1000, before: page?.last});
+        rows.push(...page.entries.map((one) => AUDIT_COLUMNS.map((name) => cell(one[name]))));
+        if (rows.length > AUDIT_EXPORT_MOST) {
+            throw new Refusal(400, {message: `more than ${count(AUDIT_EXPORT_MOST, 'entry', 'entries')} match`,
+                detail: {hint: 'choose a shorter time, or use caisson audit list'}});
+        }
+    } while (page.last > 0);
+    return rows;
+}
 
 /* "web 1.4.2 to prod" */
 function promotedText({items, stage: to}) {
@@ -45,8 +90,9 @@ function auditRow({time, actor, from, action, object, promotion: id, before, aft
     const words = details?.comment || details?.reason;
 
     return [
-        moment(time),
-        [actor, from && h('div', {}, h('small', {}, `from ${from}`))],
+        h('time', {datetime: time, title: new Date(time).toLocaleString()},
+            `${time.slice(0, 19).replace('T', ' ')} UTC`),
+        [actor, from && h('small', {}, ` from ${from}`)],
         action,
         [id ? link(address('promotion', id), names.get(id) ?? object) : object || checkText(details ?? {}),
             words && h('div', {class: 'soft'}, String(words))],

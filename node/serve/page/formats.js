@@ -47,6 +47,25 @@ export function day(time) {
     return timeAs(minute(time).slice(0, 10), time);
 }
 
+/**
+ * A time for a field of type datetime-local, which has no time zone; empty if it is none.
+ * @param {string} [time]
+ */
+export function localTime(time) {
+    const date = new Date(time ?? '');
+
+    return Number.isNaN(date.getTime()) ? ''
+        : new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
+}
+
+/**
+ * The reverse of localTime().
+ * @param {string} text
+ */
+export function fromLocalTime(text) {
+    return text && new Date(text).toISOString();
+}
+
 /* "9.6 GiB", rounded down. */
 export function bytes(n) {
     const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];

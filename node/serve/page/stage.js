@@ -1,13 +1,14 @@
 /* A stage: its images now and at any earlier time, the people behind each version, and freezes.
  * #/stage/PIPELINE/STAGE?at=TIME */
 
+import {askToHold, liftButton, someNames} from './actions.js';
 import {address, link} from './addresses.js';
 import {frozen} from './board.js';
 import {get, part} from './calls.js';
-import {buttonTwice, choice, field, filterField, folded, form} from './controls.js';
-import {act} from './decisions.js';
-import {h, nextPage, path, section, table} from './elements.js';
-import {ago, code} from './formats.js';
+import {namesOf} from './changes.js';
+import {button, field, filterField, form} from './controls.js';
+import {empty, facts, h, heading, nextPage, path, section, table} from './elements.js';
+import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
@@ -17,6 +18,7 @@ const REVISIONS_SHOWN = 30;
 
 /** @type {import('./views.js').View} */
 export const stage = {
+    menu: 'board',
     follows: ['promotions', 'tags', 'holds', 'pipelines', 'access'],
     async load({rest, query}) {
         const [pipeline, name] = rest.split('/');
@@ -32,26 +34,27 @@ export const stage = {
     },
     draw({pipeline, name, images: {rows, last, isCut}, revisions, freezes, next}, place) {
         const showThen = ({at}) => {
-            location.hash = address('stage', place.rest, {at: at && new Date(at).toISOString()});
+            location.hash = address('stage', place.rest, {at: fromLocalTime(at)});
         };
 
         return [
             path(link(address('board', pipeline), pipeline), name),
-            h('h1', {}, place.query.at ? `What was in ${name}` : `What is in ${name}`),
-            freezes.map((freeze) => h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator &&
-                buttonTwice('Lift the freeze', 'Lift it now?', () => act('DELETE', `holds/${freeze.id}`)))),
+            heading(place.query.at ? `What was in ${name}` : `What is in ${name}`,
+                me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
+            freezes.map((freeze) =>
+                h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),
             h('div', {class: 'when'}, form('when', 'Show', showThen,
                 field('At an earlier time', {type: 'datetime-local', name: 'at', value: localTime(place.query.at)})),
             place.query.at && link(address('stage', place.rest), 'Now')),
             h('div', {class: 'columns'},
                 section('Images', !place.query.at && filterField(place, 'Part of a name'),
                     rows.length > 0 ? table(['image', 'version', 'updated'], rows.map((row) => stageRow(row, next)))
-                        : h('p', {}, 'None.'),
+                        : noImages(place),
                     nextPage(place, last),
                     isCut && h('p', {class: 'soft'}, 'There are more, which ', code('caisson stage show'), ' lists.')),
                 section('Changes', revisions.length > 0 ? revisionTable(place, revisions)
-                    : h('p', {}, 'No promotion yet.'), olderRevisions(place, revisions))),
-            me.administrator && folded('Freeze this stage', freezeForm(pipeline, name))
+                    : empty('No promotion yet', 'Each promotion into this stage appears here, with a way back.'),
+                    olderRevisions(place, revisions)))
         ];
     }
 };
@@ -83,6 +86,11 @@ async function imagesThen(stagePath, pipeline, at) {
     };
 }
 
+function noImages({query}) {
+    return query.q || query.at ? empty(query.q ? 'No name matches' : 'No images at that time')
+        : empty('No images yet', 'Push one to the first stage of the pipeline, and promote it from there.');
+}
+
 /* next: the stages to which its images can be promoted. */
 function stageRow(row, next) {
     const {repository: name, mayPromote, since, by} = row, tag = tagToPromote(row);
@@ -91,16 +99,6 @@ function stageRow(row, next) {
 
     return [link(address('repository', name), lastName(name)), tag && [versionLines(name, row), asks],
         since && [ago(since), ' ago by ', by]];
-}
-
-/* A time for a field of type datetime-local, which has no time zone. */
-function localTime(time) {
-    const date = new Date(time);
-
-    if (!time || Number.isNaN(date.getTime())) {
-        return '';
-    }
-    return new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
 }
 
 /* --- revisions ------------------------------------------------------------------------------------------------- */
@@ -164,10 +162,16 @@ function concerns(hold, pipeline, name) {
         (!hold.stage || hold.stage === name);
 }
 
-function freezeForm(pipeline, name) {
-    return form('freeze', `Freeze ${name}`, ({reason, for: time}) =>
-        act('POST', 'holds', {pipeline, stage: name, reason, ...(time && {for: time})}),
-    field('Reason, shown to everybody whom it stops', {name: 'reason', required: true, maxlength: 500}),
-    choice('For', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
-        ['', 'until somebody lifts it']], '4h'));
+function askToFreeze(pipeline, name) {
+    const preview = async () => {
+        const {promotions, last} = await get('promotions', {pipeline, state: 'open', n: 1000});
+        const waiting = promotions.filter((one) => one.to === name).map((one) => namesOf(one.items));
+
+        return [
+            h('p', {}, `Nothing is promoted or imported into ${name} while it is frozen. Pulls go on.`),
+            facts(['Open promotions', someNames(waiting), last ? 'perhaps more' : waiting.length === 0 && 'none'])];
+    };
+
+    askToHold({title: `Freeze ${name}?`, preview, verb: `Freeze ${name}`, route: 'holds',
+        scope: {pipeline, stage: name}, usualTime: '4h'});
 }
