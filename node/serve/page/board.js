@@ -3,51 +3,92 @@
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
 import {firstReason, nameOfItem, namesOf} from './changes.js';
-import {filterField} from './controls.js';
-import {h, mark, nextPage, section, table} from './elements.js';
+import {copyable, filterField} from './controls.js';
+import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, moment} from './formats.js';
+import {stageDemands} from './gates.js';
+import {drawGraph, loadGraph} from './graph.js';
+import {drawPace} from './pace.js';
+import {loadStatistics} from './plot.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 
 const TASKS_SHOWN = 50;
+const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics']];
 
 /** @type {import('./views.js').View} */
 export const board = {
     follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses', 'evidence', 'access'],
-    async load({rest, query}) {
-        const ask = (pipeline) => get('board', {pipeline, q: query.q, n: 100, last: query.last});
-        const [{pipelines}, {promotions: waiting, last: more}, asked] = await Promise.all([get('pipelines'),
-            get('promotions', {state: 'open', waits_for: 'me', order: 'newest', n: TASKS_SHOWN}),
-            rest ? optional(ask(rest)) : null]); /* Side by side with the others, where the address has its name. */
-        const names = pipelines.map((one) => one.name);
-        const name = names.includes(rest) ? rest : names[0];
-        const matrix = name && ((name === rest && asked) || await ask(name));
+    async load(place) {
+        const ask = (name) => ({
+            versions: () => loadVersions(name, place.query),
+            graph: () => loadGraph(name, place.query.q),
+            statistics: () => loadStatistics(place, 'pipeline', name)
+        })[currentTab(place, BOARD_TABS)]?.();
+        /* Side by side with the list, where the address has the name. */
+        const [{pipelines}, asked] = await Promise.all([get('pipelines'),
+            place.rest ? optional(ask(place.rest)) : null]);
+        const found = pipelines.find((one) => one.name === place.rest) ?? pipelines[0];
 
-        return {names, name, matrix, waiting: waiting.map(briefly), isMore: Boolean(more),
-            changeWaits: pipelines.find((one) => one.name === name)?.change_waits};
+        return {names: pipelines.map((one) => one.name), found,
+            shown: found && ((found.name === place.rest && asked) || await ask(found.name))};
     },
-    draw({names, name, matrix, waiting, isMore, changeWaits}, place) {
-        if (!name) {
-            return [
-                h('h1', {}, 'Releases'),
-                h('p', {}, 'There is no pipeline yet. ', code('caisson apply -f shop.yaml'), ' makes one.'),
-                h('p', {}, link('#/images', 'Images'), ' has what was pushed.')];
+    draw({names, found, shown}, place) {
+        if (!found) {
+            return [heading('Releases'), noPipeline()];
         }
+        const {name, document: rules, change_waits: changeWaits} = found, tab = currentTab(place, BOARD_TABS);
+
         return [
-            h('h1', {class: 'unseen'}, `Releases of ${name}`),
-            h('nav', {class: 'tabs', 'aria-label': 'Pipelines'}, names.map((one) =>
-                h('a', {href: address('board', one), 'aria-current': one === name && 'page'}, one))),
+            heading(`Releases of ${name}`, link(address('pipeline', name), `Rules of ${name}`)),
+            names.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Pipelines'}, names.map((one) => h('a',
+                {href: address('board', one, {tab: place.query.tab}), 'aria-current': one === name && 'page'}, one))),
+            tabs(place, BOARD_TABS),
             changeWaits && h('p', {class: 'after'},
                 link(address('pipeline', name), `A change of the rules of ${name} waits for approval`)),
-            waiting.length > 0 && section('Waiting for you', tasks(waiting),
-                isMore && h('p', {class: 'after soft'}, 'Older ones may wait too: see the stages below.')),
-            section('Versions in each stage', filterField(place, 'Part of a name'),
-                matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
-                drawMatrix(name, matrix),
-                nextPage(place, matrix.last),
-                h('p', {class: 'after'}, link(address('pipeline', name), `Rules of ${name}`)))
+            tab === 'versions' && drawVersions(rules, shown, place),
+            tab === 'graph' && drawGraph(rules, shown, place),
+            tab === 'statistics' && drawPace(name, shown, place)
         ];
     }
 };
+
+const FIRST_PIPELINE = `kind: pipeline
+name: shop
+stages:
+- {name: dev, repositories: dev/shop/*, write: open}
+- name: prod
+  repositories: prod/shop/*
+  write: promotion-only
+  from: dev
+  gates:
+  - {id: soak, type: soak, min: 1h}`;
+
+function noPipeline() {
+    return empty('There is no pipeline yet',
+        h('p', {}, 'A pipeline moves images from stage to stage, through gates. To begin, save this as ',
+            code('shop.yaml'), ', and apply it as an administrator:'),
+        h('pre', {}, FIRST_PIPELINE), copyable('caisson apply -f shop.yaml'),
+        h('p', {class: 'after'}, 'Pushes and pulls need no pipeline: see ', link('#/images', 'Images'), '.'));
+}
+
+async function loadVersions(name, query) {
+    const {q, last} = query;
+    const [matrix, {promotions, last: more}] = await Promise.all([get('board', {pipeline: name, q, n: 100, last}),
+        get('promotions', {state: 'open', waits_for: 'me', order: 'newest', n: TASKS_SHOWN})]);
+
+    return {matrix, waiting: promotions.map(briefly), isMore: Boolean(more)};
+}
+
+function drawVersions(rules, {matrix, waiting, isMore}, place) {
+    return [
+        waiting.length > 0 && section('Waiting for you', tasks(waiting),
+            isMore && h('p', {class: 'after soft'}, 'Older ones may wait too: see the stages below.')),
+        section('Versions in each stage', filterField(place, 'Filter by name'),
+            matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
+            drawMatrix(rules, matrix, place.query.q),
+            nextPage(place, matrix.last))
+    ];
+}
 
 /* The parts of an open promotion that lists show. */
 export function briefly({id, pipeline, kind, to, state, you, items, reason, requester, created, gates}) {
@@ -90,16 +131,30 @@ export function frozen(name, {kind, repositories, reason, by, until}) {
 
 /* --- images down, stages across -------------------------------------------------------------------------------- */
 
-/* Images on the move come first; the API lists them again in alphabetical order. */
-function drawMatrix(pipeline, {stages, moving = [], images: all}) {
+/**
+ * The rows of a board. Images on the move come first; the API lists them again in alphabetical order.
+ * @param {{moving?: any[], images: any[]}} matrix from GET /board
+ */
+export function movingFirst({moving = [], images: all}) {
     const isMoving = new Set(moving.map((one) => one.name));
-    const rows = [...moving, ...all.filter((one) => !isMoving.has(one.name))];
+
+    return [...moving, ...all.filter((one) => !isMoving.has(one.name))];
+}
+
+function drawMatrix({pipeline, stages: rules}, matrix, q) {
+    const {stages} = matrix, rows = movingFirst(matrix);
 
     if (rows.length === 0) {
-        return h('p', {}, 'No image that you may see.');
+        return q ? empty('No image matches', 'Try a shorter part of its name.')
+            : empty('No image that you may see', 'An image appears here once it is in ', code(rules[0].repos), '.');
     }
-    return table(['image', ...stages.map((one) => link(address('stage', `${pipeline}/${one.name}`), one.name))],
+    const grid = table(['Image', ...stages.map(({name}) => link(address('stage', `${pipeline}/${name}`), name))],
         rows.map((row) => [row.name, ...row.cells.map((cell, i) => drawCell(pipeline, stages, row, i))]), 'board');
+
+    /* Added afterwards, since a phone repeats the heads in every row. */
+    grid.querySelectorAll('thead th + th').forEach((head, i) =>
+        head.append(h('div', {}, stageDemands(rules.find(({name}) => name === stages[i].name) ?? {}))));
+    return grid;
 }
 
 /* The newest version in a stage, and below it the promotions that wait, with the reason. */

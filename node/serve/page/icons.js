@@ -31,7 +31,7 @@ const ICONS = {
  * @param {Object<string, any>} attributes
  * @param {...any} children
  */
-function svg(name, attributes, ...children) {
+export function svg(name, attributes, ...children) {
     return fillElement(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
 }
 

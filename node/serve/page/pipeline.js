@@ -2,15 +2,17 @@
 
 import {address, link} from './addresses.js';
 import {get, optional, part, Refusal} from './calls.js';
-import {button, buttonTwice} from './controls.js';
+import {button} from './controls.js';
 import {act} from './decisions.js';
-import {h, path, section} from './elements.js';
+import {confirmAction} from './dialog.js';
+import {h, heading, path, section} from './elements.js';
 import {ago, count, moment} from './formats.js';
 
 const SHOWN_CHANGES = 20;
 
 /** @type {import('./views.js').View} */
 export const pipeline = {
+    menu: 'board',
     follows: ['pipelines', 'access'],
     async load({rest}) {
         const {pipelines} = await get('pipelines');
@@ -24,7 +26,7 @@ export const pipeline = {
     draw({found: {name, number, by, changed, document: rules}, changes, more}) {
         return [
             path(link(address('board', name), name)),
-            h('h1', {}, `Rules of ${name}`),
+            heading(`Rules of ${name}`, link(address('board', name, {tab: 'graph'}), 'Graph')),
             changes.map((change) => drawWaiting(name, change, rules)),
             more > 0 && h('p', {class: 'soft'}, `And ${count(more, 'more change')}, shown once these are decided.`),
             section('In force', h('p', {class: 'soft'}, `Version ${number}, by ${by} `, ago(changed), ' ago'),
@@ -59,12 +61,15 @@ function drawWaiting(name, change, rules) {
 /* The decision counts only for the change shown, so it includes its revision. */
 function decideChange(name, {revision, may}, {group, users = []}) {
     const send = (decision) => act('POST', `pipelines/${part(name)}/change`, {decision, revision});
+    const reject = () => confirmAction({title: 'Reject this change?', verb: 'Reject', isDestructive: true,
+        preview: () => h('p', {}, `Nothing changes in ${name}. Its author would have to propose it again.`),
+        action: () => send('reject')});
 
     return [
         h('p', {class: 'soft'}, 'Can be approved by ', group ? `the group ${group}` : users.join(', ')),
         may.length > 0 && h('p', {class: 'actions'},
             may.includes('approve') && button('Approve the change', () => send('approve'), 'main'),
-            may.includes('reject') && buttonTwice('Reject', 'Reject for good?', () => send('reject')))
+            may.includes('reject') && button('Reject', reject, 'danger'))
     ];
 }
 

@@ -14,6 +14,7 @@ import {repository} from './repository.js';
 import {scans} from './scans.js';
 import {search} from './search.js';
 import {stage} from './stage.js';
+import {usage} from './usage.js';
 
 /**
  * @typedef {Object} View
@@ -39,6 +40,7 @@ export const VIEWS = {
     image,
     deleted,
     search,
+    usage,
     cluster,
     scans,
     people,

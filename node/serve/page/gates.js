@@ -1,0 +1,65 @@
+/* What the gates of a pipeline's document require, in a few words (docs/reference/gates.md). */
+
+import {count} from './formats.js';
+
+/** @type {Object<string, string | ((gate: any) => string)>} */
+const DEMANDS = {
+    age: 'age of the image',
+    annotations: 'annotations',
+    any: ({gates}) => gates.map(gateDemand).join(' or '),
+    approvals: ({rules}) => rules.map(({min = 1}) => count(min, 'approval')).join(' and '),
+    attestation: 'attestation',
+    'base-image': 'approved base image',
+    checklist: 'checklist',
+    drill: 'recent drill',
+    'human-review': 'signed review',
+    origin: 'trusted CI job',
+    provenance: 'provenance',
+    replicated: 'copies on nodes',
+    sbom: 'SBOM',
+    shape: 'platforms and layers',
+    signature: 'signature',
+    size: 'size limit',
+    soak: ({min}) => `${min} in the stage before`,
+    status: ({contexts}) => (contexts.length > 2 ? count(contexts.length, 'check')
+        : `${contexts.map((one) => one.name).join(' and ')} check${contexts.length > 1 ? 's' : ''}`),
+    'test-result': 'signed test result',
+    version: 'higher version',
+    vsa: 'verification summary',
+    vulnerabilities: 'vulnerability scan',
+    webhook: 'outside service',
+    window: 'time window'
+};
+
+/**
+ * "2 approvals". A type that this page does not know stands for itself.
+ * @param {{type: string}} gate as in the document
+ * @returns {string}
+ */
+export function gateDemand(gate) {
+    const words = DEMANDS[gate.type] ?? gate.type;
+
+    return typeof words === 'string' ? words : words(gate);
+}
+
+/**
+ * False for gates that only warn or report.
+ * @param {{mode?: string}} gate
+ */
+export function isEnforced({mode = 'enforce'}) {
+    return mode === 'enforce';
+}
+
+/**
+ * How images get into a stage: "Needs signature, 2 approvals".
+ * @param {{write?: string, from?: string, gates?: any[]}} rules the stage, as in the document
+ */
+export function stageDemands({write, from, gates = []}) {
+    const demands = [...new Set(gates.filter(isEnforced).map(gateDemand))];
+
+    if (demands.length > 0) {
+        return `Needs ${demands.join(', ')}`;
+    }
+    return {open: 'Open to pushes', remote: 'Cache of another registry'}[write ?? ''] ??
+        (from ? `Promoted from ${from}` : 'Closed to pushes');
+}

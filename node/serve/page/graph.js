@@ -1,0 +1,95 @@
+/* A pipeline as a graph: its stages with their versions, and between them the gates with the promotions that they hold.
+ *
+ * A stage has one stage before it at most, so the graph is a tree, or several. It is made of nested lists, which
+ * graph.css lays out from left to right, or from top to bottom on a phone. */
+
+import {address, link} from './addresses.js';
+import {frozen, movingFirst} from './board.js';
+import {get} from './calls.js';
+import {isClosed, namesOf} from './changes.js';
+import {filterField} from './controls.js';
+import {h, section} from './elements.js';
+import {code} from './formats.js';
+import {gateDemand, isEnforced} from './gates.js';
+import {versionLines} from './versions.js';
+
+const GRAPH_IMAGES = 8;
+const GRAPH_PROMOTIONS = 50;
+const HELD_SHOWN = 4;
+
+/**
+ * @param {string} name of the pipeline
+ * @param {string} [q] a part of the names of the images
+ */
+export async function loadGraph(name, q) {
+    const [matrix, {promotions, last}] = await Promise.all([get('board', {pipeline: name, q, n: GRAPH_IMAGES}),
+        get('promotions', {pipeline: name, state: 'open', order: 'newest', n: GRAPH_PROMOTIONS})]);
+    const rows = movingFirst(matrix);
+    const isWanted = ({items}) => !q || items.some(({repo, target}) => repo.includes(q) || target.includes(q));
+
+    return {
+        stages: matrix.stages,
+        rows: rows.slice(0, GRAPH_IMAGES),
+        hasMoreImages: rows.length > GRAPH_IMAGES || matrix.last !== null,
+        hasMorePromotions: Boolean(last),
+        open: promotions.filter(isWanted).map(({id, to, items, gates = []}) => ({id, to, what: namesOf(items),
+            closed: gates.filter(isClosed).map(({id: gate, result, short: why}) => ({gate, result, why}))}))
+    };
+}
+
+/**
+ * @param {{pipeline: string, stages: any[]}} rules the pipeline's document
+ * @param {any} graph from loadGraph()
+ * @param {import('./addresses.js').Place} place
+ */
+export function drawGraph(rules, graph, place) {
+    const branches = (from) => {
+        const next = rules.stages.filter((one) => (one.from ?? null) === from);
+
+        return next.length > 0 && h('ul', {'aria-label': from ? `After ${from}` : 'Stages'}, next.map((one) =>
+            h('li', {}, from && gatesBefore(one, graph.open.filter(({to}) => to === one.name)),
+                stageCard(rules.pipeline, one, graph), branches(one.name))));
+    };
+
+    return section('Stages and gates', filterField(place, 'Filter by name'),
+        h('div', {class: 'graph'}, branches(null)),
+        graph.hasMoreImages && h('p', {class: 'after soft'}, 'There are more images: the filter finds them.'),
+        graph.hasMorePromotions && h('p', {class: 'after soft'},
+            `Gates show only the newest ${GRAPH_PROMOTIONS} open promotions.`));
+}
+
+function stageCard(pipelineName, rules, {stages, rows}) {
+    const column = stages.findIndex((one) => one.name === rules.name);
+    const version = ({name, cells}) => h('div', {}, h('dt', {}, name), h('dd', {}, cells[column]?.newest
+        ? versionLines(cells[column].repository, cells[column].newest) : h('span', {class: 'none'}, 'not yet')));
+
+    return h('div', {class: 'graph-stage'},
+        h('h3', {}, link(address('stage', `${pipelineName}/${rules.name}`), rules.name)),
+        h('p', {class: 'soft'}, code(rules.repos)),
+        stages[column]?.freezes.map((freeze) => frozen(rules.name, freeze)),
+        rows.length > 0 && h('dl', {}, rows.map(version)));
+}
+
+/* open: the promotions into the stage. Those that none of its own gates holds come last: a freeze may hold them. */
+function gatesBefore({name, auto, gates = []}, open) {
+    const heldBy = (id) => open.flatMap((one) => one.closed.filter(({gate}) => gate === id)
+        .map((held) => ({...one, ...held})));
+    const others = open.filter(({closed}) => !closed.some(({gate}) => gates.some(({id}) => id === gate)));
+
+    return h('div', {class: 'graph-edge'}, h('ul', {'aria-label': `Gates before ${name}`},
+        auto && h('li', {class: 'soft'}, 'Requested automatically'),
+        gates.length === 0 && h('li', {class: 'soft'}, 'No gates'),
+        gates.map((gate) => h('li', {}, h('b', {}, gate.id), ' ',
+            h('span', {class: 'soft'}, gateDemand(gate), !isEnforced(gate) && ` (${gate.mode})`),
+            heldLinks(heldBy(gate.id)))),
+        others.length > 0 && h('li', {}, heldLinks(others.map((one) => ({...one, ...one.closed[0]}))))));
+}
+
+function heldLinks(held) {
+    return [
+        held.slice(0, HELD_SHOWN).map(({id, what, result, why}) =>
+            h('a', {class: `coming ${result === 'fail' ? 'bad' : 'wait'}`, href: address('promotion', id)},
+                h('b', {}, what), ' ', why)),
+        held.length > HELD_SHOWN && h('div', {class: 'soft'}, `and ${held.length - HELD_SHOWN} more`)
+    ];
+}
