@@ -51,14 +51,14 @@ export function isEnforced({mode = 'enforce'}) {
 }
 
 /**
- * How images get into a stage: "Needs signature, 2 approvals".
+ * How images get into a stage: "Gates: signature, 2 approvals".
  * @param {{write?: string, from?: string, gates?: any[]}} rules the stage, as in the document
  */
 export function stageDemands({write, from, gates = []}) {
     const demands = [...new Set(gates.filter(isEnforced).map(gateDemand))];
 
     if (demands.length > 0) {
-        return `Needs ${demands.join(', ')}`;
+        return `Gates: ${demands.join(', ')}`;
     }
     return {open: 'Open to pushes', remote: 'Cache of another registry'}[write ?? ''] ??
         (from ? `Promoted from ${from}` : 'Closed to pushes');

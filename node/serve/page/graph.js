@@ -79,8 +79,8 @@ function gatesBefore({name, auto, gates = []}, open) {
     return h('div', {class: 'graph-edge'}, h('ul', {'aria-label': `Gates before ${name}`},
         auto && h('li', {class: 'soft'}, 'Requested automatically'),
         gates.length === 0 && h('li', {class: 'soft'}, 'No gates'),
-        gates.map((gate) => h('li', {}, h('b', {}, gate.id), ' ',
-            h('span', {class: 'soft'}, gateDemand(gate), !isEnforced(gate) && ` (${gate.mode})`),
+        gates.map((gate) => h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, gateDemand(gate)), ' ',
+            h('span', {class: 'soft'}, gate.id, !isEnforced(gate) && ` (${gate.mode})`)),
             heldLinks(heldBy(gate.id)))),
         others.length > 0 && h('li', {}, heldLinks(others.map((one) => ({...one, ...one.closed[0]}))))));
 }

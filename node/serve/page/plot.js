@@ -153,7 +153,7 @@ function drawPlot(statistics, {title, figure, series, unit, isLevel}) {
             onpointerleave: () => point(null),
             'aria-label': `${title} by ${statistics.step}, at most ${plotValue(most, unit)}`},
         cursor, svg('path', {class: 'plot-grid', d: `M0 0H${n}M0 50H${n}M0 100H${n}`}),
-        values.map((one, layer) => svg('path', {class: `plot-${layer}`,
+        values.map((one, layer) => svg('path', {class: `plot-${layer}${isLevel ? ' plot-level' : ''}`,
             d: one.map((value, i) => (isDrawn(value) ? column(layer, i) : '')).join('')}))),
         h('div', {class: 'plot-x'}, [0, n - 1].map((i) => h('span', {}, plotTime(statistics, i))))), legend);
 }
