@@ -113,6 +113,7 @@ APPLY(webhook_put);
 APPLY(webhook_delete);
 APPLY(webhook_progress);
 APPLY(webhook_resend);
+APPLY(statistics_add);
 
 #undef APPLY
 

@@ -17,6 +17,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/owners.h"
 
@@ -125,6 +126,7 @@ void repository_end(struct catalog_txn *txn, struct bytes repository)
     if (catalog_level(txn) >= LEVEL_CLIENTS && catalog_repository_is_empty(txn, repository)) {
         owners_see_end(txn, repository, command_time(txn));
         (void)table_delete(txn, TABLE_REPOSITORIES, table_key_view(&key));
+        repository_pulls_move(txn, table_key_view(&key), BYTES_NONE);
     }
 }
 

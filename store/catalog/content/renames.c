@@ -29,6 +29,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/stage_rules.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "store/catalog/virtuals/owners.h"
@@ -298,6 +299,7 @@ static void repository_rename(const struct command_context *context, struct byte
     error = table_delete(txn, TABLE_REPOSITORIES, from);
     CHECK(error == OK);
     repository_store(txn, to, &record);
+    repository_pulls_move(txn, from, to);
     if (!catalog_same_stage(txn, from, to)) {
         repository_enter(txn, to, context->time_ms);
     }

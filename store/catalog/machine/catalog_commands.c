@@ -109,5 +109,6 @@ const struct command_row catalog_commands[] = {
     {COMMAND_WEBHOOK_DELETE, "webhook.delete", apply_webhook_delete, LEVEL_GUARANTEES},
     {COMMAND_WEBHOOK_PROGRESS, "webhook.progress", apply_webhook_progress, LEVEL_GUARANTEES},
     {COMMAND_WEBHOOK_RESEND, "webhook.resend", apply_webhook_resend, LEVEL_GUARANTEES},
+    {COMMAND_STATISTICS_ADD, "statistics.add", apply_statistics_add, LEVEL_GUARANTEES},
 };
 const size_t catalog_commands_n = sizeof catalog_commands / sizeof catalog_commands[0];
