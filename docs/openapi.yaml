@@ -2095,6 +2095,7 @@ paths:
                 properties:
                   sources: {type: array, items: {type: object, required: [name], properties: {name: {type: string}}}}
                   refused: {type: string, nullable: true, description: 'Why the last single sign-on of this browser failed, told once'}
+                  can_log_in: {type: boolean, description: 'False over plain HTTP to another machine, where a page gets no session'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/start:
     get:

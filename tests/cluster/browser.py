@@ -24,6 +24,7 @@ CHROMIUM, DRIVER = pathlib.Path("/usr/bin/chromium"), pathlib.Path("/usr/bin/chr
 if not (CHROMIUM.exists() and DRIVER.exists()):
     pytest.skip("Debian's chromium and chromium-driver are not installed (scripts/setup --tests)",
                 allow_module_level=True)
+OTHER_NAME = "registry.test"  # Leads to this machine, but looks like another to the browser and the nodes.
 FLAGS = ["headless=new", "disable-gpu", "disable-dev-shm-usage", "no-first-run", "disable-background-networking",
          "disable-component-update", "disable-default-apps", "disable-sync", "disable-quic",
          # Fewer processes, and no pages of the address bar, which nobody sees here.
@@ -31,7 +32,7 @@ FLAGS = ["headless=new", "disable-gpu", "disable-dev-shm-usage", "no-first-run",
          "enable-features=NetworkServiceInProcess2",
          "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,"
          "SpareRendererForSitePerProcess,RenderDocument",
-         "host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost"]
+         f"host-resolver-rules=MAP {OTHER_NAME} 127.0.0.1 , MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost"]
 DESK, PHONE = (1440, 900), (390, 844)
 # Looks for up to a second inside the page: each call of the driver passes through three processes.
 WAIT = """
@@ -177,7 +178,9 @@ class Browser:
 
     def log_in(self, login):
         """Logs in with the keyboard only."""
-        self.until("form[name=login]")
+        if self.until("form[name=login], #top .who:not(:has(a)) button").tag_name == "button":  # Public images.
+            self.press("#top button", "Log in")
+            self.until("form[name=login]")
         self.driver.switch_to.active_element.send_keys(login[0], Keys.TAB, login[1], Keys.ENTER)
         self.until("#top .who", login[0])
         return self

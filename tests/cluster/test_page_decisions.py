@@ -67,9 +67,9 @@ def test_a_rejection_is_asked_for_twice(shop, open_browser):
     page.go(f"#/promotion/{waiting}", "button", "Reject")
     page.fill("comment", "not before the database is moved")
     page.press("button", "Reject")
-    page.until("button", "Reject for good?")
+    assert page.until("dialog textarea").get_attribute("value") == "not before the database is moved"
     assert shop.do("GET", f"/promotions/{waiting}")["state"] == "awaiting_approval"
-    page.press("button", "Reject for good?")
+    page.press("dialog button", "Reject")
     page.until(".lead", "Rejected")
     page.until("main p", "Rejected by carol")
 

@@ -12,12 +12,13 @@ TOO_LONG = "€" * 400  # Fewer characters than the fields accept, but more byte
 
 
 class Form:
-    """One form of the present view. title: of the line that opens it, if there is one."""
+    """One form of the present view, or with opener, that of the dialog which a button with this text opens."""
 
-    def __init__(self, page, name, title=None):
+    def __init__(self, page, name="question", opener=None):
         self.page, self.name, self.css = page, name, f"form[name={name}]"
-        if title:
-            page.press("summary", title)
+        if opener:
+            page.until_gone("dialog")
+            page.press("main button", opener)
         page.until(self.css)
 
     def typed(self):
@@ -35,11 +36,10 @@ class Form:
         assert not self.page.text("#notice")
 
     def take(self, button, **fields):
-        """Submits the form, which must then be empty and show no message."""
+        """Submits the form, whose dialog must then close."""
         self.send(button, **fields)
         self.page.until("#notice.good")
-        assert not fields.items() & self.typed().items(), self.typed()
-        assert not self.page.text(f"{self.css} .refusal")
+        self.page.until_gone("dialog")
 
 
 def secret(page, name):
@@ -56,11 +56,11 @@ def secret(page, name):
 def test_a_user(shop, open_browser):
     page = at(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
-    form = Form(page, "new-user", "Add a user")
+    form = Form(page, opener="Add a user")
     page.press(f"{form.css} option", "pull and push")
     form.refuse("alice exists already", "Add the user", name="alice", password=login("grace")[1], repositories="dev/**")
     form.send("Add the user", name="team/grace")
-    assert page.script("return document.forms['new-user'].elements.name.validity.patternMismatch")
+    assert page.script("return document.forms.question.elements.name.validity.patternMismatch")
     form.take("Add the user", name="grace")
     page.until("th", "grace")
     (grant,) = shop.do("GET", "/users/grace")["bindings"]
@@ -72,7 +72,7 @@ def test_a_user(shop, open_browser):
 def test_a_group(shop, open_browser):
     page = at(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
-    form = Form(page, "new-group", "Add a group")
+    form = Form(page, opener="Add a group")
     form.refuse("pattern such as dev/**", "Add the group", name="testers", members="dave, erin", repositories="Test!")
     form.take("Add the group", repositories="test/**")
     page.until("td", "dave, erin")
@@ -84,11 +84,12 @@ def test_a_group(shop, open_browser):
 def test_a_robot(shop, open_browser):
     page = at(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
-    form = Form(page, "new-robot", "Add a robot")
+    form = Form(page, opener="Add a robot")
     form.refuse("name an existing user", "Add the robot", name="builder", person="nobody", repositories="dev/**")
     form.take("Add the robot", person="alice")
     key = secret(page, "builder")
     page.until("th", "builder")
+    assert page.texts("tbody th").count("builder") == 1  # Not among the users too.
     assert shop.do("GET", "/robots/builder")["person"] == "alice"
     pull = "/v2/dev/shop/web/tags/list"
     assert shop.cluster.call(2, pull, auth=("builder", key)).status == 200
@@ -99,13 +100,14 @@ def test_the_members_of_a_group(shop, open_browser):
     shop.do("PUT", "/groups/guests", {"members": ["dave"], "bindings": [{"repositories": "a/**", "actions": ["pull"]}]})
     page = at(shop, open_browser, "admin")
     page.go("#/person/group:guests", "th", "dave")
-    form = Form(page, "members", "Add members")
+    form = Form(page, opener="Add members")
     form.refuse("no nobody that could be a member", "Add them", members="erin, nobody")
     form.take("Add them", members="erin, carol")
     page.until("th", "erin")
     assert shop.do("GET", "/groups/guests")["members"] == ["carol", "dave", "erin"]
     page.press("td button", "Remove")  # The first of them.
-    page.press("td button", "Remove it now?")
+    page.until("dialog", "carol loses the rights")
+    page.press("dialog button", "Remove")
     page.until_gone("th", "carol")
     group = shop.do("GET", "/groups/guests")
     assert group["members"] == ["dave", "erin"]
@@ -117,7 +119,7 @@ def test_a_new_key_of_a_robot(shop, open_browser):
     page = at(shop, open_browser, "admin")
     page.go("#/people", "th", "deployer")
     page.press("th a", "deployer")
-    form = Form(page, "renewal", "Renew the key")
+    form = Form(page, opener="Renew the key")
 
     def renewed():
         form.take("Make a new key")
@@ -125,17 +127,18 @@ def test_a_new_key_of_a_robot(shop, open_browser):
         return [shop.cluster.call(2, "/api/v1/session", auth=("deployer", key)).status for key in keys]
 
     assert renewed() == [200, 200]
+    form = Form(page, opener="Renew the key")
     page.press(f"{form.css} option", "now")
     assert renewed() == [401, 401, 200]
     for _ in range(7):
         shop.do("POST", "/robots/deployer/keys")
-    form.refuse("has 8 valid keys", "Make a new key")
+    Form(page, opener="Renew the key").refuse("has 8 valid keys", "Make a new key")
 
 
 def test_a_key(shop, open_browser):
     page = at(shop, open_browser, "erin")
     page.go("#/account", "h1", "erin")
-    form = Form(page, "new-key", "Make a key")
+    form = Form(page, opener="Make a key")
     form.refuse("says where it is used", "Make the key", name="my laptop")
     form.take("Make the key", name="laptop")
     key = secret(page, "erin")
@@ -144,7 +147,7 @@ def test_a_key(shop, open_browser):
     path = "/api/v1/session"
     assert shop.cluster.call(3, path, auth=("erin", key)).json()["name"] == "erin"
     page.press("td button", "Revoke")
-    page.press("td button", "Revoke it now?")
+    page.press("dialog button", "Revoke")
     caisson.wait_until(lambda: shop.cluster.call(3, path, auth=("erin", key)).status == 401, 10, "the key has ended")
 
 
@@ -152,21 +155,24 @@ def test_a_person(shop, open_browser):
     shop.do("PUT", "/users/heidi", {"password": login("heidi")[1], "bindings": []}, 201)
     page = at(shop, open_browser, "admin")
     page.go("#/person/heidi", "h1", "heidi")
-    grant = Form(page, "grant", "Grant a right")
+    grant = Form(page, opener="Grant a right")
     grant.refuse("pattern such as dev/**", "Grant", repositories="dev shop")
     grant.take("Grant", repositories="dev/shop/*")
     page.until("td", "dev/shop/*")
-    deny = Form(page, "deny", "Deny something")
+    deny = Form(page, opener="Deny a right")
     deny.refuse("pattern such as dev/**", "Deny", repositories="Dev/shop/web")
     deny.take("Deny", repositories="dev/shop/web")
     for image, status in (("api", 200), ("web", 403)):
         answer = shop.cluster.call(2, f"/v2/dev/shop/{image}/tags/list", auth=login("heidi"))
         assert answer.status == status, (image, answer)
-    password = Form(page, "password", "New password")
+    page.press("td button", "Revoke")
+    page.press("dialog button", "Revoke")
+    page.until("main p", "No rights yet")
+    password = Form(page, opener="Change the password")
     password.take("Set the password", password="another password")
     assert shop.cluster.call(3, "/api/v1/session", auth=("heidi", "another password")).status == 200
     page.press("button", "Remove heidi")
-    page.press("button", "Remove heidi for good?")
+    page.press("dialog button", "Remove heidi")
     page.until("h1", "People")
     shop.do("GET", "/users/heidi", None, 404)
 
@@ -177,7 +183,7 @@ def test_an_override(shop, open_browser):
     waiting = new_waiting(shop, "2.0.1")
     page = at(shop, open_browser, "bob")
     page.go(f"#/promotion/{waiting}", "section", "Your decision")
-    form = Form(page, "override", "In an emergency")
+    form = Form(page, opener="Bypass gates")
     form.refuse("Choose the gates", "Bypass", reason="incident 7")
     page.press(f"{form.css} label", "4eyes")
     form.refuse("at most", "Bypass", reason=TOO_LONG)
@@ -193,19 +199,23 @@ def test_a_rejection(shop, open_browser):
     waiting = new_waiting(shop, "2.0.2")
     page = at(shop, open_browser, "carol")
     page.go(f"#/promotion/{waiting}", "button", "Reject")
-    form = Form(page, "decide")
-    form.send("Reject", comment=TOO_LONG)
-    form.refuse("at most", "Reject for good?")
-    assert form.typed()["comment"] == TOO_LONG
+    form = Form(page, opener="Reject")
+    form.refuse("at most", "Reject", comment=TOO_LONG)
     assert shop.do("GET", f"/promotions/{waiting}")["state"] == "awaiting_approval"
-    page.until_gone("button", "Reject for good?")  # It asks for a confirmation again.
-    form.send("Reject", comment="not before Monday")
-    form.send("Reject for good?")
+    form.take("Reject", comment="not before Monday")
     page.until(".lead", "Rejected")
     found = shop.do("GET", f"/promotions/{waiting}")
     assert found["state"] == "rejected"
     assert ("carol", "reject", "not before Monday") in [
         (one["actor"], one["decision"], one["comment"]) for one in found["approvals"]]
+
+
+def test_a_cancellation(shop, open_browser):
+    waiting = new_waiting(shop, "2.0.3")
+    page = at(shop, open_browser, "ci")
+    page.go(f"#/promotion/{waiting}")
+    Form(page, opener="Cancel this promotion").take("End the promotion")
+    page.until(".lead", "Cancelled")
 
 
 def test_a_rollback(shop, open_browser):

@@ -13,8 +13,9 @@
 
 /* Single sign-on of people at an issuer (OpenID Connect).
  *
- *   GET  /api/v1/access/sources    {"sources": [{"name"}], "refused"}: the issuers for people, and
- *                                  why the last login failed (sign_on_failure.h); for everybody
+ *   GET  /api/v1/access/sources    {"sources": [{"name"}], "refused", "can_log_in"}: the issuers
+ *                                  for people, why the last login failed (sign_on_failure.h), and
+ *                                  whether this connection can have a session; for everybody
  *   GET  /api/v1/access/start      ?source=NAME: sends a browser to the issuer
  *   GET  /api/v1/access/callback   the issuer sends it back here, at any node; begins a session
  *                                  (node/http/session.h), and sends it to /

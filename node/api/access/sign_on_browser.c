@@ -453,8 +453,9 @@ static enum error providers_view(struct api_call *call)
         }
     }
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
-    call->answer =
-        json_pack("{s:o, s:o}", "sources", list, "refused", sign_on_take_failure(call->exchange));
+    call->answer = json_pack("{s:o, s:o, s:b}", "sources", list, "refused",
+                             sign_on_take_failure(call->exchange), "can_log_in",
+                             cookie_is_safe(call->exchange));
     return OK;
 }
 

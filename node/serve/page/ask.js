@@ -5,13 +5,14 @@ import {call, get, part, Silence} from './calls.js';
 import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
 import {field, form, formNamed} from './controls.js';
 import {act} from './decisions.js';
-import {h, path, section} from './elements.js';
+import {h, heading, path, section} from './elements.js';
 import {splitReference} from './references.js';
 
 /* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary ----------------------------------- */
 
 /** @type {import('./views.js').View} */
 export const ask = {
+    menu: 'board',
     follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses'],
     async load({rest, query}) {
         const [pipeline, to, ...names] = rest.split('/');
@@ -32,15 +33,16 @@ export const ask = {
 
         return [
             path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
-            h('h1', {}, `Promote ${namesOf(plan.items)} to ${to}`),
+            heading(`Promote ${namesOf(plan.items)} to ${to}`),
             h('div', {class: 'columns'},
-                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items),
-                    section('Your request', form('ask', `Promote to ${to}`, send,
+                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items)),
+                h('div', {},
+                    section('Gates', /* There are no answers yet. */
+                        gateList(plan.gates.filter((gate) => gate.type !== 'checklist' || !questions.length))),
+                    requestSection(form('ask', `Promote to ${to}`, send,
                         channels.length > 0 && channelTicks(place, channels, chosen),
                         questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
-                        reasonField()))),
-                /* There are no answers yet. */
-                section('Gates', gateList(plan.gates.filter((gate) => gate.type !== 'checklist' || !questions.length))))
+                        reasonField()))))
         ];
     }
 };
@@ -63,6 +65,10 @@ function channelTicks(place, channels, chosen) {
     return h('fieldset', {onchange}, h('legend', {}, 'Also move these channels'), channels.map((name) =>
         h('label', {class: 'tick'},
             h('input', {type: 'checkbox', name: 'channel', value: name, checked: chosen.includes(name)}), name)));
+}
+
+function requestSection(content) {
+    return section('Your request', h('div', {class: 'card'}, content));
 }
 
 function reasonField() {
@@ -98,6 +104,7 @@ const TAGS_MOST = 16;
 
 /** @type {import('./views.js').View} */
 export const rollback = {
+    menu: 'board',
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
     async load({rest}) {
         const [pipeline, to, revision] = rest.split('/');
@@ -122,7 +129,7 @@ export const rollback = {
         const {pipeline, to} = request;
         const top = [
             path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
-            h('h1', {}, `Roll back ${to} to revision ${revision}`),
+            heading(`Roll back ${to} to revision ${revision}`),
             hasHidden && h('p', {}, 'Repositories that you may not read have changed too, and are not rolled back.'),
             barred.count > 0 && h('p', {}, `The rules for tags of ${to} do not let these go back: `,
                 barred.tags.join(', '), barred.count > barred.tags.length && ', …')];
@@ -136,10 +143,10 @@ export const rollback = {
             h('p', {class: 'soft'},
                 'Tags that came after this revision stay, and those that retention removed stay removed.'),
             h('div', {class: 'columns'},
-                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items),
-                    section('Your request', form('rollback', `Roll back ${to}`,
-                        ({reason}) => sendRequest({...request, reason}), reasonField()))),
-                section('Gates', gateList(plan.gates)))
+                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items)),
+                h('div', {}, section('Gates', gateList(plan.gates)),
+                    requestSection(form('rollback', `Roll back ${to}`,
+                        ({reason}) => sendRequest({...request, reason}), reasonField()))))
         ];
     }
 };

@@ -1,5 +1,7 @@
 /* API calls (docs/openapi.yaml). The page gets all its data from them, and makes no decisions of its own. */
 
+import {me} from './visit.js';
+
 /* The page is at the root of the registry, which may be below a path of a proxy. */
 export const ROOT = location.pathname.replace(/\/?$/, '/');
 const PATIENCE = 20000; /* ms; 503 comes after 10 s. */
@@ -71,13 +73,16 @@ export function get(path, query = {}) {
     return call('GET', given.length > 0 ? `${path}?${new URLSearchParams(given)}` : path);
 }
 
-/* For optional parts of a view: null if the part does not exist, or the reader may not see it. An expired login or a
- * silent node still fails the whole view. */
+/**
+ * For optional parts of a view: null if the part does not exist, or the reader may not see it. An expired login or a
+ * silent node still fails the whole view.
+ * @param {Promise<any>} promise
+ */
 export async function optional(promise) {
     try {
         return await promise;
     } catch (error) {
-        if (error.status === 403 || error.status === 404) {
+        if (error.status === 403 || error.status === 404 || (error.status === 401 && me?.isVisitor)) {
             return null;
         }
         throw error;

@@ -8,12 +8,12 @@ import {h, the} from './elements.js';
  * Opens a dialog. It stands outside the view, so that a redraw leaves it alone.
  * @param {Object} question
  * @param {string} question.title
- * @param {() => any} question.preview returns or resolves to what will happen; if it throws, the dialog has the reason,
- *     and no way to go on
+ * @param {() => any} [question.preview] returns or resolves to what will happen; if it throws, the dialog has the
+ *     reason, and no way to go on
  * @param {any[]} [question.fields]
  * @param {string} question.verb the text of the button
  * @param {boolean} [question.isDestructive]
- * @param {(values: Object<string, any>) => Promise<any>} question.action as for form()
+ * @param {(values: any) => Promise<any>} question.action as for form()
  */
 export async function confirmAction({title, preview, fields = [], verb, isDestructive = false, action}) {
     const body = h('div', {}, h('p', {class: 'soft'}, 'Checking what will happen…'));
@@ -32,7 +32,7 @@ export async function confirmAction({title, preview, fields = [], verb, isDestru
     document.body.append(dialog);
     dialog.showModal();
     try {
-        const asked = form('question', verb, send, await preview(), fields);
+        const asked = form('question', verb, send, await preview?.(), fields);
 
         the('.main', asked).className = isDestructive ? 'main danger' : 'main';
         the('.actions', asked).append(cancel);
@@ -44,7 +44,16 @@ export async function confirmAction({title, preview, fields = [], verb, isDestru
     the('input, select, textarea, .actions [type=button]', body).focus(); /* Not the button that acts. */
 }
 
-/* For when the reader leaves the view that a dialog is about. */
+/**
+ * A button that opens a dialog.
+ * @param {any} text
+ * @param {Parameters<typeof confirmAction>[0]} question
+ */
+export function buttonWithDialog(text, question) {
+    return button(text, () => confirmAction(question), question.isDestructive ? 'danger' : undefined);
+}
+
+/** For when the reader leaves the view that a dialog is about. */
 export function closeDialogs() {
     document.querySelectorAll('dialog').forEach((one) => one.close());
 }

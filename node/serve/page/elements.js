@@ -1,4 +1,4 @@
-/* HTML elements, and the formats of times, sizes and digests.
+/* HTML elements, and the parts that views are made of.
  *
  * Pushed and reported texts become text nodes or attributes, never markup: browsers refuse innerHTML on this page
  * (node/serve/page/policy.c). */
@@ -133,8 +133,23 @@ export function sortedHead(place, label, order, {isDefault = false, isDescending
     }, label, isCurrent && icon(isDown ? 'down' : 'up'));
 }
 
+/**
+ * @param {any} title
+ * @param {...any} content
+ */
 export function section(title, ...content) {
     return h('section', {}, h('h2', {}, title), ...content);
+}
+
+/**
+ * A section with buttons beside its title.
+ * @param {any} title
+ * @param {any} actions
+ * @param {...any} content
+ */
+export function sectionWithActions(title, actions, ...content) {
+    return h('section', {},
+        h('div', {class: 'heading'}, h('h2', {}, title), h('div', {class: 'actions'}, actions)), ...content);
 }
 
 /* The path to this view: names and links; the last one is the current place. */

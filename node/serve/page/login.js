@@ -3,7 +3,10 @@
 import {call, get, ROOT} from './calls.js';
 import {field, form, formNamed} from './controls.js';
 import {say, sayWhyNot, sentence} from './decisions.js';
-import {h, the} from './elements.js';
+import {closeDialogs} from './dialog.js';
+import {h} from './elements.js';
+import {code} from './formats.js';
+import {brandMark, icon} from './icons.js';
 import {drawTop} from './menu.js';
 import {forgetReader, main, openView, setViewAside, visit} from './visit.js';
 
@@ -17,22 +20,56 @@ export async function logIn() {
         return; /* The reader may be typing. */
     }
     setViewAside();
-    const {sources} = await get('access/sources').catch(() => ({sources: []}));
+    closeDialogs();
+    const [{sources, can_log_in: canLogIn = true}, isPublic] = await Promise.all([
+        get('access/sources').catch(() => ({sources: []})), hasPublicImages()]);
     if (visit !== before || formNamed('login')) {
         return;
     }
-    main.replaceChildren(h('div', {class: 'login'}, h('h1', {}, 'Log in'),
+    main.replaceChildren(h('div', {class: 'login card'}, brandMark(48), h('h1', {}, 'Log in'),
+        canLogIn ? loginForm(sources) : httpsNotice(),
+        isPublic && h('p', {class: 'after'},
+            h('a', {href: '#/images', onclick: browseInstead}, 'Browse public images'))));
+    main.querySelector('input')?.focus();
+    document.title = 'Log in · Caisson';
+}
+
+function loginForm(sources) {
+    return [
         form('login', 'Log in', enter,
             field('Name', {name: 'name', autocomplete: 'username', required: true}),
             field('Password', {name: 'password', type: 'password', autocomplete: 'current-password', required: true})),
         sources.map(({name}) => h('p', {}, h('a', {
-            href: `${ROOT}api/v1/access/start?${new URLSearchParams({source: name})}`, onclick: rememberPlace
-        }, `Log in with ${name}`)))));
-    the('input', main).focus();
-    document.title = 'Log in · Caisson';
+            class: 'button', href: `${ROOT}api/v1/access/start?${new URLSearchParams({source: name})}`,
+            onclick: rememberPlace
+        }, `Log in with ${name}`)))
+    ];
 }
 
-/* For readers without a session: the registry needs no login, or the browser sends a stored password. */
+/* Stands in place of the form, so that no password is sent. */
+function httpsNotice() {
+    return h('div', {class: 'note'}, h('p', {}, h('b', {}, icon('lock'), 'Logging in needs HTTPS')),
+        location.protocol === 'https:'
+            ? h('p', {}, 'A proxy ends TLS, and does not tell the registry. It has to send ',
+                code('X-Forwarded-Proto: https'), ', and be among the nodes’ ', code('trusted_proxies'), '.')
+            : [h('p', {}, 'Over plain HTTP, others on the network could read your password.'),
+                h('p', {}, 'An administrator can give the nodes a certificate: see “TLS” in the manual. ',
+                    'Until then, open this page as ', code('localhost'), ' on a node, or through an SSH tunnel.')]);
+}
+
+/** Whether a caller without a login sees any repository. */
+export function hasPublicImages() {
+    return get('repositories', {n: 1}).then(({repositories}) => repositories.length > 0, () => false);
+}
+
+function browseInstead() {
+    if (location.hash === '#/images') {
+        openView(); /* The address does not change. */
+    }
+}
+
+/* For readers without a session: they see public images, the registry needs no login, or
+ * the browser sends a stored password. */
 export function logInInstead() {
     visit.stop();
     logIn();

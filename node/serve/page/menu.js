@@ -1,8 +1,8 @@
 /* The top of the page. */
 
-import {address, link} from './addresses.js';
+import {address} from './addresses.js';
 import {button} from './controls.js';
-import {h, the} from './elements.js';
+import {h, onlyThere, the} from './elements.js';
 import {brandMark, icon} from './icons.js';
 import {logInInstead, logOut} from './login.js';
 import {VIEWS} from './views.js';
@@ -24,20 +24,29 @@ const MENU = [
 export function drawTop() {
     const current = VIEWS[visit.place.view].menu ?? visit.place.view;
     const items = MENU.filter(([view, , , isForAdministrators]) =>
-        view in VIEWS && (me?.administrator || !isForAdministrators));
-    const find = (event) => {
+        (me?.isVisitor ? view === 'images' : view in VIEWS && (me?.administrator || !isForAdministrators)));
+
+    the('#top').replaceChildren(...onlyThere([
+        h('a', {class: 'brand', href: me?.isVisitor ? '#/images' : '#/board'}, brandMark(28), 'Caisson'),
+        me && [
+            h('nav', {'aria-label': 'Main'}, items.map(([view, name, drawing]) =>
+                h('a', {href: `#/${view}`, 'aria-current': view === current && 'page'}, icon(drawing), name))),
+            !me.isVisitor && searchForm(),
+            h('span', {class: 'who'}, me.expires
+                ? [h('a', {href: '#/account', 'aria-current': current === 'account' && 'page'}, me.name),
+                    button('Log out', logOut, 'quiet')]
+                : [!me.isVisitor && h('span', {}, me.name), button('Log in', logInInstead, 'quiet')])]]));
+}
+
+function searchForm() {
+    const onsubmit = (event) => {
         event.preventDefault();
         location.hash = address('search', '', {q: event.target.elements.q.value.trim()});
     };
 
-    the('#top').replaceChildren(h('a', {class: 'brand', href: '#/board'}, brandMark(28), 'Caisson'), ...(me ? [
-        h('nav', {'aria-label': 'Main'}, items.map(([view, name, drawing]) =>
-            h('a', {href: `#/${view}`, 'aria-current': view === current && 'page'}, icon(drawing), name))),
-        h('form', {role: 'search', onsubmit: find}, icon('search'), h('input', {
-            type: 'search', name: 'q', required: true, minlength: 2,
-            'aria-label': 'Find an image', placeholder: 'Name, tag, digest, commit, CVE, package',
-            value: visit.place.view === 'search' && visit.place.query.q})),
-        h('span', {class: 'who'}, me.expires
-            ? [link('#/account', me.name), button('Log out', logOut, 'quiet')]
-            : [me.name, button('Log in', logInInstead, 'quiet')])] : []));
+    return h('form', {role: 'search', onsubmit}, icon('search'), h('input', {
+        type: 'search', name: 'q', required: true, minlength: 2, 'aria-label': 'Find an image',
+        placeholder: 'Name, tag, digest, commit, CVE, package',
+        value: visit.place.view === 'search' && visit.place.query.q
+    }));
 }

@@ -2,13 +2,15 @@
 
 import {address, link} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {buttonTwice, choice, field, folded, form} from './controls.js';
+import {choice, field, form} from './controls.js';
 import {act, say, sayWhyNot, showSecret} from './decisions.js';
-import {h, mark, path, section, table} from './elements.js';
+import {buttonWithDialog} from './dialog.js';
+import {h, heading, mark, path, section, sectionWithActions, table} from './elements.js';
 import {code, count, moment} from './formats.js';
+import {icon} from './icons.js';
 import {me} from './visit.js';
 
-function grantText({actions, repositories, through}) {
+function grantText({actions, repositories, through = ''}) {
     return `${actions.join(', ')} in ${repositories}${through ? ` (through ${through})` : ''}`;
 }
 
@@ -16,7 +18,7 @@ function grantList(grants) {
     return grants?.length > 0 && h('ul', {}, grants.map((grant) => h('li', {}, grantText(grant))));
 }
 
-/* The cells "may" and "may not" of a user, group or robot, with what it has through groups. */
+/* The cells "allowed" and "denied" of a user, group or robot, with what it has through groups. */
 function rightCells({bindings, deny = [], inherited = {grants: [], deny: []}, disabled}) {
     return disabled ? [mark('bad', 'disabled'), '']
         : [grantList([...bindings, ...inherited.grants]), grantList([...deny, ...inherited.deny])];
@@ -36,27 +38,36 @@ export const people = {
             directories: directories.directories};
     },
     draw({users, groups, robots, issuers, directories}) {
+        const persons = users.users.filter((user) => !robots.some((robot) => robot.name === user.name));
+
         return [
-            h('h1', {}, 'People'),
+            heading('People'),
             h('p', {}, link('#/account', 'Why is somebody refused?')),
-            section('Users', table(['name', 'may', 'may not'], users.users.map((user) =>
-                [subjectLink(user.name), ...rightCells(user)])),
-            users.next && h('p', {class: 'after'}, link(address('people', '', {after: users.next}), 'More')),
-            folded('Add a user', newUserForm())),
-            section('Groups', groups.length > 0 ? table(['name', 'members', 'may', 'may not'], groups.map((group) =>
-                [subjectLink(`group:${group.name}`), [...group.members, ...(group.outside ?? [])].join(', '),
-                    ...rightCells(group)])) : h('p', {}, 'None.'),
-            folded('Add a group', newGroupForm())),
-            section('Robots', robots.length > 0
-                ? table(['name', 'person', 'may', 'may not', 'keys'], robots.map((robot) =>
+            sectionWithActions('Users', newUserButton(),
+                table(['name', 'allowed', 'denied'],
+                    persons.map((user) => [subjectLink(user.name), ...rightCells(user)])),
+                users.next && h('p', {class: 'after'}, link(address('people', '', {after: users.next}), 'More'))),
+            sectionWithActions('Groups', newGroupButton(), groups.length > 0
+                ? table(['name', 'members', 'allowed', 'denied'], groups.map((group) => [
+                    subjectLink(`group:${group.name}`), [...group.members, ...(group.outside ?? [])].join(', '),
+                    ...rightCells(group)]))
+                : nothingYet('No groups yet. Add one to give several people the same rights.')),
+            sectionWithActions('Robots', newRobotButton(), robots.length > 0
+                ? table(['name', 'owner', 'allowed', 'denied', 'keys'], robots.map((robot) =>
                     [subjectLink(robot.name), personOf(robot), ...rightCells(robot), robot.keys.map(keyState)]))
-                : h('p', {}, 'None.'), folded('Add a robot', newRobotForm())),
-            section('Logins from elsewhere', issuers.length + directories.length > 0
+                : nothingYet('No robots yet. Add one for each program that pushes or pulls.')),
+            section('Identity providers', issuers.length + directories.length > 0
                 ? table(['name', 'kind', 'state'], [...directories.map(directoryRow), ...issuers.map(issuerRow)])
-                : h('p', {}, 'None. Everybody logs in with a password of this registry.'))
+                : nothingYet('Everybody logs in with a password of this registry. For single sign-on, begin with ',
+                    code('caisson issuer create --help'), '.'))
         ];
     }
 };
+
+/* Stands for an empty list in a view that has several. */
+function nothingYet(...text) {
+    return h('p', {class: 'card soft'}, text);
+}
 
 /* The name of a subject. Those of groups start with "group:". */
 function nameOf(subject) {
@@ -96,7 +107,7 @@ const ROLES = [['reader', 'pull'], ['developer', 'pull and push'], ['approver', 
 
 /* The fields of one grant: role and repositories. */
 function grantFields() {
-    return h('div', {class: 'row'}, choice('May', 'role', ROLES, 'reader'),
+    return h('div', {class: 'row'}, choice('Right', 'role', ROLES, 'reader'),
         field('In the repositories', {name: 'repositories', required: true, placeholder: 'dev/**'}));
 }
 
@@ -126,21 +137,25 @@ async function addNew(kind, name, body) {
     return act('PUT', path, body);
 }
 
-function newUserForm() {
-    return form('new-user', 'Add the user', (fields) => addNew('users', fields.name,
-        {password: fields.password, bindings: [grantOf(fields)]}),
-    nameField({autocomplete: 'off'}),
-    field('First password', {name: 'password', type: 'password', required: true, minlength: 8,
-        autocomplete: 'new-password'}),
-    grantFields());
+/* A button whose dialog has the same title. */
+function addButton(title, verb, fields, action) {
+    return buttonWithDialog([icon('plus'), title], {title, fields, verb, action});
 }
 
-function newGroupForm() {
-    return form('new-group', 'Add the group', (fields) => addNew('groups', fields.name,
-        {members: namesIn(fields.members), bindings: [grantOf(fields)]}),
-    nameField(),
-    membersField(),
-    grantFields());
+function newUserButton() {
+    return addButton('Add a user', 'Add the user',
+        [nameField({autocomplete: 'off'}), passwordField('First password'), grantFields()],
+        (fields) => addNew('users', fields.name, {password: fields.password, bindings: [grantOf(fields)]}));
+}
+
+function newGroupButton() {
+    return addButton('Add a group', 'Add the group', [nameField(), membersField(), grantFields()],
+        (fields) => addNew('groups', fields.name, {members: namesIn(fields.members), bindings: [grantOf(fields)]}));
+}
+
+function passwordField(label) {
+    return field(label, {name: 'password', type: 'password', required: true, minlength: 8,
+        autocomplete: 'new-password'});
 }
 
 function membersField(attributes) {
@@ -161,18 +176,19 @@ async function makeRobotKey(method, path, body) {
     return made;
 }
 
-function newRobotForm() {
-    return form('new-robot', 'Add the robot', (fields) => makeRobotKey('PUT', `robots/${part(fields.name)}`,
-        {person: fields.person, bindings: [grantOf(fields)]}),
-    nameField(),
-    field('Person who stands behind it', {name: 'person', required: true, value: me.person}),
-    grantFields());
+function newRobotButton() {
+    const owner = field('Owner: the person who answers for it', {name: 'person', required: true, value: me.person});
+
+    return addButton('Add a robot', 'Add the robot', [nameField(), owner, grantFields()],
+        (fields) => makeRobotKey('PUT', `robots/${part(fields.name)}`,
+            {person: fields.person, bindings: [grantOf(fields)]}));
 }
 
 /* --- one of them: #/person/NAME -------------------------------------------------------------------------------- */
 
 /** @type {import('./views.js').View} */
 export const person = {
+    menu: 'people',
     follows: ['access'],
     async load({rest: subject}) {
         const found = await get(`access/subjects/${part(subject)}`);
@@ -185,59 +201,81 @@ export const person = {
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
         const change = (kind, grant) => act('POST', `access/subjects/${part(subject)}`, {[kind]: [grant]});
-        const revoke = ({actions, repositories}, text) =>
-            buttonTwice(text, `${text} now?`, () => change('revoke', {actions, repositories}));
-        const rows = (list, text) => list.map((grant) =>
-            [grant.actions.join(', '), code(grant.repositories), grant.through ?? revoke(grant, text)]);
+        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb, `${verb}?`,
+            `${name} ${effect}: ${grantText({actions, repositories})}.`,
+            () => change('revoke', {actions, repositories}));
+        const rights = (list, verb, effect) => table(['actions', 'repositories', 'source', 'change'],
+            list.map((grant) => [grant.actions.join(', '), code(grant.repositories), grant.through ?? 'direct',
+                !grant.through && revoke(grant, verb, effect)]));
 
         return [
             path(link('#/people', 'People')),
-            h('h1', {}, name),
+            heading(name, hasPassword && passwordButton(name),
+                subject !== 'anonymous' && removalButton(`Remove ${name}`, `Remove ${name}?`,
+                    group ? 'Its members lose the rights that they have through it. This cannot be undone.'
+                        : `${name} can no longer log in, and loses all rights. This cannot be undone.`,
+                    () => removeSubject(subject, name))),
+            subject === 'anonymous' && h('p', {}, 'Everybody who has not logged in.'),
+            h('p', {}, link(address('audit', '', {actor: name}), `What ${name} did`)),
             group && memberSection(group),
-            robot && section('Keys', robot.keys.map(keyState), folded('Renew the key', renewalForm(name))),
-            section('May', grants.length > 0 ? table(['actions', 'repositories', 'through'], rows(grants, 'Revoke'))
-                : h('p', {}, 'Nothing.'), folded('Grant a right',
-                form('grant', 'Grant', (fields) => change('grant', grantOf(fields)), grantFields()))),
-            section('Denied, whatever else allows it', deny.length > 0
-                ? table(['actions', 'repositories', 'through'], rows(deny, 'Allow again')) : h('p', {}, 'Nothing.'),
-            folded('Deny something',
-                form('deny', 'Deny', (fields) => change('deny', grantOf(fields)), grantFields()))),
-            hasPassword && folded('New password', passwordForm(name)),
-            h('p', {class: 'after'}, link(address('audit', '', {actor: name}), `What ${name} did`)),
-            subject !== 'anonymous' && h('p', {class: 'after'}, /* "anonymous" is everyone without a login. */
-                buttonTwice(`Remove ${name}`, `Remove ${name} for good?`, () => removeSubject(subject, name)))
+            robot && sectionWithActions('Keys', renewalButton(name),
+                h('div', {class: 'card'}, robot.keys.map(keyState))),
+            sectionWithActions('Allowed',
+                addButton('Grant a right', 'Grant', [grantFields()], (fields) => change('grant', grantOf(fields))),
+                grants.length > 0 ? rights(grants, 'Revoke', 'loses this grant') : nothingYet('No rights yet.')),
+            sectionWithActions('Denied',
+                addButton('Deny a right', 'Deny', [grantFields()], (fields) => change('deny', grantOf(fields))),
+                deny.length > 0 ? rights(deny, 'Allow again', 'is no longer denied')
+                    : nothingYet('Nothing is denied. A denial wins over every grant.'))
         ];
     }
 };
 
+/* effect: the sentence that says what will happen. */
+function removalButton(verb, title, effect, action) {
+    return buttonWithDialog(verb, {title, preview: () => h('p', {}, effect), verb, isDestructive: true, action});
+}
+
 function memberSection({name, members, outside = []}) {
     /* Not the whole list: others may be changing it at the same moment. */
     const change = (body) => act('PUT', `groups/${part(name)}`, body);
-    const remove = (member) => buttonTwice('Remove', 'Remove it now?', () => change({remove_members: [member]}));
-    const add = (fields) => change({add_members: namesIn(fields.members)});
+    const remove = (member) => removalButton('Remove', `Remove ${member} from ${name}?`,
+        `${member} loses the rights of this group.`, () => change({remove_members: [member]}));
+    const add = addButton('Add members', 'Add them', [membersField({required: true})],
+        (fields) => change({add_members: namesIn(fields.members)}));
 
-    return section('Members', members.length > 0
+    return sectionWithActions('Members', add, members.length > 0
         ? table(['name', 'change'], members.map((member) => [link(address('person', member), member), remove(member)]))
-        : h('p', {}, 'None.'),
-    outside.length > 0 && h('p', {}, `Also everybody in ${outside.join(', ')}.`),
-    folded('Add members', form('members', 'Add them', add, membersField({required: true}))));
+        : nothingYet('No members yet.'),
+    outside.length > 0 && h('p', {class: 'after'}, `Also everybody in ${outside.join(', ')}.`));
 }
 
-function renewalForm(name) {
-    return form('renewal', 'Make a new key', (fields) => makeRobotKey('POST', `robots/${part(name)}/keys`, fields),
-        choice('The old keys end', 'overlap', [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']], '24h'));
+function renewalButton(name) {
+    return buttonWithDialog('Renew the key', {
+        title: `Renew the key of ${name}`,
+        fields: [choice('The old keys end', 'overlap', [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']])],
+        verb: 'Make a new key',
+        action: (fields) => makeRobotKey('POST', `robots/${part(name)}/keys`, fields)
+    });
 }
 
 async function removeSubject(subject, name) {
-    if (await act('DELETE', `${subject === name ? 'users' : 'groups'}/${part(name)}`)) {
+    const answer = await act('DELETE', `${subject === name ? 'users' : 'groups'}/${part(name)}`);
+
+    if (answer) {
         location.hash = '#/people';
     }
+    return answer;
 }
 
-function passwordForm(name) {
-    return form('password', 'Set the password', ({password}) => act('PUT', `users/${part(name)}/password`, {password}),
-        field('New password', {name: 'password', type: 'password', required: true, minlength: 8,
-            autocomplete: 'new-password'}));
+function passwordButton(name) {
+    return buttonWithDialog([icon('lock'), 'Change the password'], {
+        title: `Change the password of ${name}`,
+        preview: () => h('p', {}, `All sessions of ${name} end.`),
+        fields: [passwordField('New password')],
+        verb: 'Set the password',
+        action: ({password}) => act('PUT', `users/${part(name)}/password`, {password})
+    });
 }
 
 /* --- one's own account: #/account?user=&action=&repository= ---------------------------------------------------- */
@@ -257,22 +295,21 @@ export const account = {
         const {query} = place;
 
         return [
-            h('h1', {}, me.name),
+            heading(me.name, me.has_password && passwordButton(me.name)),
             h('p', {class: 'soft'}, me.person !== me.name && `An account of ${me.person}. `,
                 me.groups.length > 0 ? `In the groups ${me.groups.join(', ')}.` : 'In no group.',
                 me.administrator && ' Administers the cluster.'),
-            section('Why am I refused?',
+            section('Why am I refused?', h('div', {class: 'card'},
                 form('explain', 'Explain', (fields) => { location.hash = address('account', '', fields); },
                     h('div', {class: 'row'},
                         me.administrator && field('Who', {name: 'user', value: query.user ?? me.name}),
                         choice('Wants to', 'action', ACTIONS, query.action ?? 'pull'),
                         field('In the repository', {name: 'repository', value: query.repository, required: true,
                             placeholder: 'dev/shop/web'}))),
-                answer && explanation(answer)),
-            section('Keys for programs', keys.length > 0
-                ? table(['name', 'until', 'state'], keys.map(keyRow)) : h('p', {}, 'None.'),
-            folded('Make a key', newKeyForm())),
-            me.has_password && folded('New password', passwordForm(me.name))
+                answer && explanation(answer))),
+            sectionWithActions('Keys for programs', newKeyButton(), keys.length > 0
+                ? table(['name', 'until', 'change'], keys.map(keyRow))
+                : nothingYet('No keys yet. Make one for docker login, so that your password is stored nowhere.'))
         ];
     }
 };
@@ -286,11 +323,11 @@ function explanation({allowed, because, grants, way_out: wayOut}) {
 }
 
 function keyRow(key) {
-    return [key.name, keyEnd(key), key.valid ? buttonTwice('Revoke', 'Revoke it now?',
-        () => act('DELETE', `access/keys/${part(key.name)}`)) : 'ended'];
+    return [key.name, keyEnd(key), key.valid ? removalButton('Revoke', `Revoke the key ${key.name}?`,
+        'Programs that use it can no longer log in.', () => act('DELETE', `access/keys/${part(key.name)}`)) : 'ended'];
 }
 
-function newKeyForm() {
+function newKeyButton() {
     const make = async ({name, expires}) => {
         const made = await act('POST', 'access/keys', {name, expires});
 
@@ -300,7 +337,7 @@ function newKeyForm() {
         return made;
     };
 
-    return form('new-key', 'Make the key', make,
+    return addButton('Make a key', 'Make the key', [
         field('Where it is used', {name: 'name', required: true, placeholder: 'laptop'}),
-        choice('For', 'expires', [['12h', '12 hours'], ['7d', 'a week'], ['30d', '30 days']], '12h'));
+        choice('Valid for', 'expires', [['12h', '12 hours'], ['7d', 'a week'], ['30d', '30 days']])], make);
 }

@@ -1,27 +1,31 @@
 /* The current view, its reader, and its updates. */
 
 import {placeOf} from './addresses.js';
-import {follow, get, Refusal, Silence} from './calls.js';
+import {follow, get, optional, Refusal, Silence} from './calls.js';
 import {formNamed} from './controls.js';
 import {notice, say, sentence} from './decisions.js';
 import {closeDialogs} from './dialog.js';
-import {h, onlyThere, the} from './elements.js';
+import {h, heading, onlyThere, the} from './elements.js';
 import {keep} from './keep.js';
-import {logIn} from './login.js';
+import {hasPublicImages, logIn} from './login.js';
 import {drawTop} from './menu.js';
+import {findRepository} from './references.js';
 import {VIEWS} from './views.js';
 
 export const main = the('#main');
 
 /** @type {any} */
-export let me = null;                     /* GET /session; null: not known, or nobody. */
+export let me = null;                     /* GET /session, or VISITOR; null: not known, or nobody. */
 /** @type {any} */
 export let visit = {stop() {}};           /* Of the address in the browser's bar; see openView(). */
 let drawn = '';                    /* The view that main shows, or showed before the login. */
 let putBackAfterLogin = null;      /* See keep(). */
 let pressedUntil = 0;              /* performance.now(); a button of the mouse may be down. */
 
-/* Opens the view at the current address. */
+/* A reader without a login, of a registry that has public images. */
+const VISITOR = {name: 'anonymous', groups: [], administrator: false, isVisitor: true};
+
+/** Opens the view at the current address. */
 export function openView() {
     visit.stop();
     formNamed('login')?.remove();
@@ -64,12 +68,13 @@ function attend(visiting) {
     }
     const view = VIEWS[visiting.place.view];
     const lookAgain = () => look(visiting);
-    const unfollow = follow(view.follows, view.about?.(visiting.place) ?? {}, lookAgain);
-    const first = setTimeout(() => visiting.shown === null && !visiting.isLooking && lookAgain(), NEWS_MS);
+    const unfollow = me.isVisitor ? null : follow(view.follows, view.about?.(visiting.place) ?? {}, lookAgain);
+    const first = setTimeout(() => visiting.shown === null && !visiting.isLooking && lookAgain(),
+        unfollow ? NEWS_MS : 0);
     const timer = setInterval(lookAgain, view.every ?? EVERY_MS);
 
     visiting.stop = () => {
-        unfollow();
+        unfollow?.();
         clearTimeout(first);
         clearInterval(timer);
     };
@@ -78,12 +83,17 @@ function attend(visiting) {
 /* Finds out who the reader is. */
 async function meet(visiting) {
     try {
-        const reader = await get('session');
+        const reader = await get('session').catch(asVisitor);
 
         if (formNamed('login') && !reader.expires) {
             return; /* The reader wants to log in although it is not necessary: see logInInstead(). */
         }
         me = reader;
+        if (me.isVisitor && !location.hash) {
+            history.replaceState(null, '', '#/images');
+            openView();
+            return;
+        }
         drawTop();
         if (visiting === visit) {
             attend(visiting);
@@ -91,6 +101,29 @@ async function meet(visiting) {
     } catch (error) {
         explain(visiting, error);
     }
+}
+
+async function asVisitor(error) {
+    if (error.status === 401 && await hasPublicImages()) {
+        return VISITOR;
+    }
+    throw error;
+}
+
+/* Views of images answer without a login too, with the public ones only. A visitor who follows a link to another one,
+ * and a reader whose session has ended, must get the login form instead of "there is no such image". */
+async function checkReader(place) {
+    const view = VIEWS[place.view];
+    const isOfImages = (view.menu ?? place.view) === 'images';
+    const name = view.about?.(place).repository;
+
+    if (!me?.isVisitor) {
+        return isOfImages && get('session');
+    }
+    if (!isOfImages || (name && !await optional(findRepository(name)))) {
+        throw new Refusal(401, {message: 'log in to see this'});
+    }
+    return true;
 }
 
 /* Loads the view, and redraws it if anything differs. One load at a time; changes meanwhile cause another one. */
@@ -121,7 +154,8 @@ export async function look(visiting) {
 
 async function show(visiting) {
     const view = VIEWS[visiting.place.view];
-    const data = await view.load(visiting.place);
+    const checked = checkReader(visiting.place);
+    const [data] = await Promise.all([view.load(visiting.place).finally(() => checked), checked]);
     const text = JSON.stringify(data);
 
     while (performance.now() < pressedUntil) { /* A button that is replaced between press and release gets no click. */
@@ -164,7 +198,7 @@ function explain(visiting, error) {
         logIn();
     } else if (isRefused) {
         visiting.shown = '';
-        drawMain(visiting.place, [h('h1', {}, sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
+        drawMain(visiting.place, [heading(sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
     } else if (error instanceof Refusal || error instanceof Silence) {
         say('No answer. What you see may be old; trying again.', 'gone');
         visiting.stop();
