@@ -85,6 +85,8 @@ bool session_is_of_page(const struct exchange *exchange)
 {
     struct bytes mode = exchange_header(exchange, "Sec-Fetch-Mode");
 
+    /* Browsers send the mode over HTTPS only, so the page also says so itself. */
     return session_is_given(exchange) || (mode.size > 0 && !bytes_equal_string(mode, "navigate")) ||
+           bytes_equal_string(exchange_header(exchange, "X-Requested-With"), "caisson-page") ||
            bytes_equal_string(exchange_path(exchange), "/api/v1/session");
 }

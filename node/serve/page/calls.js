@@ -47,7 +47,8 @@ async function exchange(method, path, body) {
     try {
         const answer = await fetch(`${ROOT}api/v1/${path}`, {
             method,
-            headers: body ? {'Content-Type': 'application/json'} : {},
+            /* Without the first, a 401 over plain HTTP would make the browser ask for a password. */
+            headers: {'X-Requested-With': 'caisson-page', ...(body && {'Content-Type': 'application/json'})},
             body: body && JSON.stringify(body),
             signal: AbortSignal.timeout(PATIENCE)
         });

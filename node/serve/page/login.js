@@ -51,7 +51,7 @@ function httpsNotice() {
     return h('div', {class: 'note'}, h('p', {}, h('b', {}, icon('lock'), 'Logging in needs HTTPS')),
         location.protocol === 'https:'
             ? h('p', {}, 'A proxy ends TLS, and does not tell the registry. It has to send ',
-                code('X-Forwarded-Proto: https'), ', and be among the nodes’ ', code('trusted_proxies'), '.')
+                code('X-Forwarded-Proto: https'), '.')
             : [h('p', {}, 'Over plain HTTP, others on the network could read your password.'),
                 h('p', {}, 'An administrator can give the nodes a certificate: see “TLS” in the manual. ',
                     'Until then, open this page as ', code('localhost'), ' on a node, or through an SSH tunnel.')]);
