@@ -926,6 +926,8 @@ paths:
       operationId: getConfig
       tags: [Settings]
       x-caisson-right: admin
+      parameters:
+        - {name: kind, in: query, schema: {type: string}, description: 'Only this kind, such as remote, with form, documents and yaml. Not pipeline or gc'}
       responses:
         '200':
           description: The settings, without passwords and keys
@@ -937,12 +939,26 @@ paths:
                 properties:
                   revision: {type: integer, description: Changes with every change of a setting}
                   settings: {$ref: '#/components/schemas/Settings'}
+                  form:
+                    type: object
+                    required: [list, about, fields]
+                    properties:
+                      list: {type: string, description: The list of this kind in settings}
+                      about: {type: string}
+                      fields:
+                        type: array
+                        items: {type: object}
+                        description: 'Each has name (in documents), api (in settings), type and about, and may have default, words and fields'
+                  documents: {type: array, items: {type: object}, description: As caisson apply reads them}
+                  yaml: {type: array, items: {type: string}, description: 'Each document, as caisson config export writes it'}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Compare settings with those of the cluster, or make them those of the cluster
       operationId: postConfig
       tags: [Settings]
       x-caisson-right: admin
+      parameters:
+        - {name: as, in: query, schema: {type: string, enum: [documents]}, description: 'Spell before and after as in files, without defaults'}
       requestBody:
         required: true
         content:
@@ -4925,6 +4941,7 @@ components:
           required: ['yes', why]
           properties: {'yes': {type: boolean}, why: {type: string}}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
+        last_backup: {type: string, format: date-time, nullable: true, description: When a backup was last completed}
         collection:
           type: object
           required: [state, why, due_leases, lag_seconds, starts_in_seconds]

@@ -10,6 +10,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
+#include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
 
 #include <stdio.h>

@@ -10,6 +10,7 @@
 #include "cli/config/files.h"
 #include "cli/config/schema.h"
 #include "cli/report.h"
+#include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
 
 #include <dirent.h>

@@ -115,12 +115,15 @@ def views(shop, is_admin):
     yield "#/image/test/shop/api:2.1.0", "th", "CVE-2026-1111"
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"
     yield "#/cluster", "h1", "node"
+    yield "#/settings", "h1", "Settings"
     yield "#/audit", "td", "promotion."
     yield "#/deleted", "h1", "Deleted repositories"
     yield "#/deleted/dev/shop/web", "h1", "Deleted from"
     yield "#/account?action=push&repository=prod%2Fshop%2Fweb", ".mark", "ed"
     if is_admin:
         yield "#/ask/shop/prod/test/shop/web:1.4.2", "h1", "Promote web 1.4.2 to prod"
+        shop.do("PUT", "/retention/walk", {"repositories": ["walk/**"], "keep": {"newest": 9}})
+        yield "#/setting/retention/walk", "pre", "newest: 9"
         yield "#/people", "th", "alice"
         yield "#/person/alice", "td", "prod/**"
         shop.do("PUT", "/groups/testers", {"members": ["dave"]})
@@ -163,8 +166,8 @@ def test_what_is_read_only_and_what_is_removed(shop, open_browser):
     page = at(shop, open_browser, "admin")
     page.go("#/cluster", "main p", "old/** is read-only")
     page.until("section", "Writes lost")
-    page.until("td", "the newest 5")
-    page.until("section", "Caches")
+    page.go("#/settings?tab=retention", "td", "the newest 5")
+    page.go("#/settings?tab=cache", "th", "proxy/**")
     page.go("#/images", "main p", "moved to new")
     shop.do("DELETE", "/read-only?repositories=old%2F**", None, 204)
     page.until_gone("main p", "moved to new")

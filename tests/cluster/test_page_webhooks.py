@@ -21,7 +21,7 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
         for tag in "12":
             cluster.push_image(1, "dev/a", tag, tag)
         page = open_browser(cluster.url(1)).log_in(cluster.admin)
-        page.go("#/cluster", "tbody tr", "idle the URL in the file chat paused 2 events, from")
+        page.go("#/settings?tab=webhook", "tbody tr", "idle the URL in the file chat paused 2 events, from")
         page.until("td .mark.bad", "503")
         page.until("tbody tr", f"picky {picky.url}/ (hidden) works nothing")
         page.until("td", "400")
@@ -33,5 +33,5 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
         assert "answered 200" in run("webhook test down")
 
         page = open_browser(cluster.url(1)).log_in(new_user(cluster, "reader", "**"))
-        page.go("#/cluster", "h2", "Nodes")
-        assert "Webhooks" not in page.texts("h2")
+        page.go("#/settings?tab=webhook", ".empty", "There is no quota")
+        assert page.texts(".tabs a") == ["Quotas", "Backups"] and not page.texts("main button")

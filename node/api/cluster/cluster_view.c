@@ -512,7 +512,7 @@ json_t *cluster_view_json(const struct cluster_view *view)
     }
     certificates_warn(view, warnings);
     return json_pack(
-        "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:{s:b, s:s}, s:o, s:o, s:o, s:o}",
+        "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:{s:b, s:s}, s:o, s:o, s:o, s:o, s:o}",
         "cluster", view->cluster, "level", (json_int_t)view->level, "term",
         (json_int_t)view->log.progress.term, "leader", json_id(view->log.leader), "has_quorum",
         (int)view->log.has_quorum, "members", members, "under_replicated",
@@ -520,5 +520,5 @@ json_t *cluster_view_json(const struct cluster_view *view)
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
         "can_lose_a_node", "yes", (int)view->can_lose_a_node, "why", view->can_lose_why, "node",
         node_json(view), "repair", repair_json(view), "collection", collection_json(view),
-        "warnings", warnings);
+        "warnings", warnings, "last_backup", view_time(view->collection.backup_ms));
 }

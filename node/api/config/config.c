@@ -7,8 +7,12 @@
 #include "base/text/document.h"
 #include "node/api/config/config_plan.h"
 #include "node/api/config/kinds.h"
+#include "node/api/forms/documents.h"
+#include "node/api/forms/form.h"
 #include "node/api/operation.h"
+#include "node/api/yaml_write.h"
 #include "promotion/policy/policy_change.h"
+#include "promotion/view.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
 
@@ -18,8 +22,53 @@
 #define CONFIG_SIZE_MAX   (8u * 1024 * 1024)
 #define CONFIG_VALUES_MAX 2000000u
 
+static json_t *yaml_of(const json_t *documents)
+{
+    json_t *texts = json_array();
+
+    for (size_t i = 0; i < json_array_size(documents); i++) {
+        struct buffer text;
+
+        buffer_init(&text, CONFIG_SIZE_MAX);
+        yaml_write(&text, json_array_get(documents, i));
+        json_array_append_new(texts, view_text(buffer_view(&text)));
+        buffer_release(&text);
+    }
+    return texts;
+}
+
+/* One kind, with all that an editor needs. */
+static enum error show_kind(struct api_call *call, struct bytes noun)
+{
+    for (size_t i = 0; i < setting_kinds_n; i++) {
+        const struct form_kind *form = form_kind_find(setting_kinds[i].name);
+        json_t *settings, *documents;
+
+        /* No plain form fits pipelines, or a kind that has several lists. */
+        if (form == NULL || form->is_verbatim || form->part != NULL ||
+            !bytes_equal_string(noun, form->noun)) {
+            continue;
+        }
+        settings = json_pack("{s:o}", form->list, setting_kinds[i].list(call->txn));
+        documents = documents_of(settings, form->noun, NULL);
+        call->answer = json_pack("{s:I, s:o, s:{s:s, s:s, s:o}, s:o, s:o}", "revision",
+                                 (json_int_t)catalog_settings_index(call->txn), "settings",
+                                 settings, "form", "list", form->list, "about", form->about,
+                                 "fields", form_describe(form->fields), "documents", documents,
+                                 "yaml", yaml_of(documents));
+        return OK;
+    }
+    return fail(call->why, ERROR_INVALID,
+                "kind must be a kind of settings other than pipeline and gc, such as remote");
+}
+
 static enum error config_show(struct api_call *call)
 {
+    struct bytes noun = api_query(call, "kind");
+
+    if (noun.size > 0) {
+        return show_kind(call, noun);
+    }
     call->answer = json_pack("{s:I, s:o}", "revision",
                              (json_int_t)catalog_settings_index(call->txn), "settings",
                              config_export(call->txn));
@@ -202,13 +251,14 @@ static enum error config_show_plan(struct api_call *call)
 {
     const struct applying *applying = call->state;
     const struct config_plan *plan = &applying->plan;
+    bool as_documents = bytes_equal_string(api_query(call, "as"), "documents");
 
     for (size_t i = 0; i < plan->n; i++) {
         call->status = plan->steps[i].waits != NULL ? 202 : call->status;
     }
     call->answer = json_pack("{s:I, s:o}", "revision",
                              (json_int_t)(call->result != NULL ? call->result->index : plan->seen),
-                             "changes", config_plan_json(plan));
+                             "changes", config_plan_json(plan, as_documents));
     return OK;
 }
 

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/config/kinds.h"
+#include "node/api/forms/form.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/http/handler/propose.h"
 #include "promotion/view.h"
@@ -386,7 +387,13 @@ static json_t *difference(const struct setting_kind *kind, const json_t *object,
     return shown;
 }
 
-json_t *config_plan_json(const struct config_plan *plan)
+static json_t *spelled(const struct setting_kind *kind, json_t *object, bool as_document)
+{
+    return as_document && object != NULL ? form_write(form_kind_find(kind->name), object)
+                                         : json_incref(object);
+}
+
+json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
 {
     static const char *const actions[] = {
         [CONFIG_ADD] = "add", [CONFIG_CHANGE] = "change", [CONFIG_REMOVE] = "remove"};
@@ -396,13 +403,15 @@ json_t *config_plan_json(const struct config_plan *plan)
         const struct config_step *step = &plan->steps[i];
         json_t *object = json_pack("{s:s, s:o, s:s}", "kind", step->kind->name, "name",
                                    view_text(step->name), "action", actions[step->action]);
+        json_t *before = spelled(step->kind, step->before, as_documents);
+        json_t *after = spelled(step->kind, step->after, as_documents);
 
         json_object_set_new(object, "before",
-                            step->before != NULL ? difference(step->kind, step->before, step->after)
-                                                 : json_null());
+                            before != NULL ? difference(step->kind, before, after) : json_null());
         json_object_set_new(object, "after",
-                            step->after != NULL ? difference(step->kind, step->after, step->before)
-                                                : json_null());
+                            after != NULL ? difference(step->kind, after, before) : json_null());
+        json_decref(before);
+        json_decref(after);
         if (step->waits != NULL) {
             json_object_set(object, "waits", step->waits);
         }

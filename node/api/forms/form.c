@@ -236,9 +236,14 @@ static json_t *write_value(struct translation *translation, const struct form_fi
     return out;
 }
 
+static json_t *usual_of(const struct form_field *field)
+{
+    return field->usual != NULL ? json_loads(field->usual, JSON_DECODE_ANY, NULL) : NULL;
+}
+
 static bool is_usual(const struct form_field *field, const json_t *object, const json_t *value)
 {
-    json_t *usual = field->usual != NULL ? json_loads(field->usual, JSON_DECODE_ANY, NULL) : NULL;
+    json_t *usual = usual_of(field);
     bool is = json_equal(usual, value) &&
               (field->unless == NULL || json_object_get(object, field->unless) == NULL);
 
@@ -283,6 +288,34 @@ json_t *form_write(const struct form_kind *kind, const json_t *object)
     struct translation translation = {write_object, kind->is_verbatim};
 
     return write_object(&translation, kind->fields, object);
+}
+
+json_t *form_describe(const struct form_field *fields)
+{
+    static const char *const types[FORM_SHOWN] = {[FORM_TEXT] = "text",
+                                                  [FORM_TEXTS] = "texts",
+                                                  [FORM_NUMBER] = "number",
+                                                  [FORM_BOOL] = "bool",
+                                                  [FORM_DURATION] = "duration",
+                                                  [FORM_SIZE] = "size",
+                                                  [FORM_GRANTS] = "grants",
+                                                  [FORM_OBJECT] = "object",
+                                                  [FORM_OBJECTS] = "objects",
+                                                  [FORM_NAMED] = "named",
+                                                  [FORM_ANY] = "any"};
+    json_t *out = json_array();
+
+    for (const struct form_field *field = fields; field->name != NULL; field++) {
+        if (field->type != FORM_SHOWN) {
+            json_array_append_new(
+                out,
+                json_pack("{s:s, s:s, s:s, s:s, s:o*, s:s*, s:o*}", "name", field->name, "api",
+                          form_api_name(field), "type", types[field->type], "about", field->about,
+                          "default", usual_of(field), "words", field->words, "fields",
+                          field->fields != NULL ? form_describe(field->fields) : NULL));
+        }
+    }
+    return out;
 }
 
 /* --- sentences -------------------------------------------------------------------------------- */

@@ -88,6 +88,10 @@ json_t *form_write(const struct form_kind *kind, const json_t *object);
 /* Replace the API's words in a sentence of a parser: maxAge becomes max_age. */
 void form_reword(struct reason *sentence);
 
+/* For editors: [{"name", "api", "type", "about", and maybe "default", "words", "fields"}], without
+ * what is only shown. Not for pipelines, whose fields contain themselves. The caller owns it. */
+json_t *form_describe(const struct form_field *fields);
+
 /* "pull,push:dev/web" as the API takes it; the caller owns that. NULL: it has not this form. */
 json_t *form_grant_read(struct bytes grant);
 

@@ -5,28 +5,21 @@ import {sentence} from './decisions.js';
 import {bar, facts, h, mark, section, table} from './elements.js';
 import {ago, bytes, code, count, day, duration} from './formats.js';
 import {readOnlyNote} from './repositories.js';
-import {me} from './visit.js';
 
 const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
 
 /** @type {import('./views.js').View} */
 export const cluster = {
-    follows: ['members', 'quotas', 'access'],
+    follows: ['members', 'access'],
     every: 3000, /* Disks and repairs are not in the log, so no events report them. */
     async load() {
-        const own = (path) => (me.administrator ? get(path) : {});
-        const [state, {drills}, {quotas}, {read_only: readOnly}, {remotes = []}, {mirrors = []}, {caches = []},
-            {retention = []}, {webhooks = []}] = await Promise.all([get('cluster'), get('drills'), get('quotas'),
-            get('read-only'), own('remotes?nodes=all'), own('mirrors'), own('caches'), own('retention'),
-            own('webhooks')]);
-        const isCache = (quota) => caches.some((one) => one.repositories === quota.repositories);
+        const [state, {drills}, {read_only: readOnly}] = await Promise.all([get('cluster'), get('drills'),
+            get('read-only')]);
 
-        return {state: withoutNoise(state), drill: drills[0], quotas: quotas.filter((one) => !isCache(one)), readOnly,
-            remotes: remotes.map(remoteFacts), mirrors: mirrors.map(mirrorFacts), caches, retention,
-            webhooks: webhooks.map(webhookFacts)};
+        return {state: withoutNoise(state), drill: drills[0], readOnly};
     },
-    draw({state, drill, quotas, readOnly, remotes, mirrors, caches, retention, webhooks}) {
+    draw({state, drill, readOnly}) {
         const {yes, why} = state.can_lose_a_node;
 
         return [
@@ -39,22 +32,7 @@ export const cluster = {
             h('div', {class: 'columns'},
                 section('Content', contentFacts(state)),
                 section('Last failover drill', drill ? drillFacts(drill)
-                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.'))),
-            remotes.length > 0 && section('Other registries',
-                table(['remote', 'registry', 'state', 'last good answer', 'pulls left', 'size'],
-                    remotes.map(remoteRow))),
-            mirrors.length > 0 && section('Mirrors',
-                table(['mirror', 'of', 'state', 'up to date', 'tags'], mirrors.map(mirrorRow))),
-            webhooks.length > 0 && section('Webhooks',
-                table(['webhook', 'to', 'state', 'behind'], webhooks.map(webhookRow))),
-            webhooks.some((one) => one.skipped.length > 0) && section('Events that receivers refused',
-                table(['webhook', 'event', 'skipped', 'why'], webhooks.flatMap(skippedRows))),
-            quotas.length > 0 && section('Quotas',
-                table(['repositories', 'used', 'part', 'tags'], quotas.map((one) => quotaRow(one, 0.8)))),
-            caches.length > 0 && section('Caches', /* They are full most of the time. */
-                table(['repositories', 'used', 'part', 'tags'], caches.map((one) => quotaRow(one, 1)))),
-            retention.length > 0 && section('Which tags stay',
-                table(['rule', 'repositories', 'keeps', 'changed by'], retention.map(retentionRow)))
+                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.')))
         ];
     }
 };
@@ -126,112 +104,4 @@ function certificateEnd(expires) {
         return mark('bad', 'ended ', day(expires));
     }
     return days < SOON_DAYS ? mark('wait', `end in ${count(days, 'day')}`) : ['until ', day(expires)];
-}
-
-function remoteState({offline, state: {frozen: freeze, up, trouble}}) {
-    if (freeze) {
-        return mark('wait', `frozen by ${freeze.by}: ${freeze.reason}`);
-    }
-    if (offline) {
-        return 'is not asked';
-    }
-    if (up === undefined) {
-        return 'was not asked lately';
-    }
-    return up ? mark('good', 'answers') : mark('bad', trouble ?? 'does not answer');
-}
-
-/* Cut the time to minutes: otherwise each request to the registry would redraw the view. */
-function remoteFacts({name, upstream, offline, state}) {
-    const answered = state.answered && `${state.answered.slice(0, 16)}Z`;
-
-    return {name, upstream, offline, state: {...state, answered}};
-}
-
-function remoteRow(remote) {
-    const {name, upstream, state} = remote;
-
-    return [
-        name,
-        upstream,
-        remoteState(remote),
-        state.answered && [ago(state.answered), ' ago'],
-        state.limit_remaining === undefined ? '' : state.limit_remaining.toLocaleString(),
-        bytes(state.bytes)];
-}
-
-/* Only the values that do not change at every load. */
-function mirrorFacts({name, remote, follow, state: {repositories, failed, complete, tags, waits}}) {
-    return {name, of: follow ?? remote, repositories, failed, complete, tags, waits};
-}
-
-function mirrorRow({name, of, repositories, failed, complete, tags, waits}) {
-    return [
-        name,
-        of,
-        waits ? mark('wait', `waits: ${waits}`)
-            : failed > 0 ? mark('bad', repositories === 0 ? 'chose nothing'
-                : `${failed} of ${count(repositories, 'repository', 'repositories')} failed`)
-                : mark('good', 'works'),
-        complete ? [ago(complete), ' ago'] : 'not yet',
-        String(tags)];
-}
-
-/* Without the cursors, which move with every event. */
-function webhookFacts({name, url, url_secret: file, state}) {
-    return {...state, cursor: null, newest: null, name, to: url ?? `the URL in the file ${file}`};
-}
-
-function webhookState({condition, recovered, error, failing_since: since}) {
-    if (condition === 'paused') {
-        return mark('wait', recovered ? 'paused, because the cluster was restored or recovered' : 'paused');
-    }
-    return condition === 'failing' ? [mark('bad', error), since && [' for ', ago(since)]] : mark('good', 'works');
-}
-
-function webhookRow(webhook) {
-    const {name, to, waiting, partial, oldest, dropped} = webhook;
-
-    return [
-        name,
-        to,
-        webhookState(webhook),
-        [waiting > 0 ? [partial && 'at least ', count(waiting, 'event'), ', from ', ago(oldest), ' ago']
-            : partial ? 'unknown' : 'nothing',
-        dropped > 0 && [' ', mark('bad', `${count(dropped, 'event')} lost`)]]];
-}
-
-function skippedRows({name, skipped}) {
-    return skipped.map(({id, time, why}) => [name, code(id), [ago(time), ' ago'], why]).reverse();
-}
-
-function retentionRow({retention: name, repositories, tags, kinds, stages, keep, by}) {
-    const isAboutSome = tags.length > 0 && !tags.includes('*');
-
-    return [
-        name,
-        [code(repositories.join(', ')), isAboutSome && `, tags ${tags.join(', ')}`,
-            kinds && `, kinds ${kinds.join(', ')}`, stages.length > 0 && `, in ${stages.join(', ')}`],
-        keepText(keep),
-        by];
-}
-
-function keepText({all, newest, images, versions, within, pulled}) {
-    return all ? 'all tags' : [
-        newest > 0 && (newest === 1 ? 'the newest' : `the newest ${newest}`),
-        images > 0 && (images === 1 ? 'the newest image' : `the newest ${images} images`),
-        versions > 0 && (versions === 1 ? 'the highest version' : `the ${versions} highest versions`),
-        within && `those pushed in the last ${within}`,
-        pulled && `those pulled in the last ${pulled}`].filter(Boolean).join(', ');
-}
-
-/* full: the fraction from which on it is highlighted. */
-function quotaRow({repositories, bytes: used, max_bytes: most, tags, max_tags: tagsMost}, full) {
-    const of = (limit, text) => (limit === null || limit === undefined ? '' : ` of ${text(limit)}`);
-
-    return [
-        code(repositories),
-        `${bytes(used)}${of(most, bytes)}`,
-        most > 0 && bar(0, Math.min(1, used / most), used > full * most ? 'full' : ''),
-        `${tags}${of(tagsMost, String)}`];
 }

@@ -13,6 +13,8 @@ import {images} from './repositories.js';
 import {repository} from './repository.js';
 import {scans} from './scans.js';
 import {search} from './search.js';
+import {setting} from './setting.js';
+import {settings} from './settings.js';
 import {stage} from './stage.js';
 import {usage} from './usage.js';
 
@@ -42,6 +44,8 @@ export const VIEWS = {
     search,
     usage,
     cluster,
+    settings,
+    setting,
     scans,
     people,
     person,
