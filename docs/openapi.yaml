@@ -3499,6 +3499,9 @@ paths:
   /api/v1/repositories:
     get:
       summary: List repositories with their size, newest tag and stage
+      description: >-
+        If `anonymous` has a grant, callers without a login get what it may pull. For them, `by` is empty, here and in
+        lists of tags, and pipeline and stage are null.
       operationId: listRepositories
       tags: [Images]
       x-caisson-right: pull
@@ -3507,7 +3510,10 @@ paths:
         - {name: repositories, in: query, description: 'Only those that match this pattern, or the one with this name', schema: {type: string}}
         - {name: stage, in: query, description: Only those of this stage; takes pipeline, schema: {type: string}}
         - {name: pipeline, in: query, description: 'That of the stage', schema: {type: string}}
-        - {name: order, in: query, description: 'newest: by the time of the newest tag', schema: {type: string, enum: [name, newest], default: name}}
+        - {name: folder, in: query, description: 'Only those directly in this folder, such as dev/shop, or / for the top. Deeper ones are summed up in folders, which come first and count for n', schema: {type: string}}
+        - {name: kind, in: query, description: Only those whose newest tag is of this kind, schema: {type: string, enum: [image, chart, artifact]}}
+        - {name: order, in: query, description: 'newest: by the time of the newest tag; pulled: of the last pull. All but name begin with the largest or latest', schema: {type: string, enum: [name, newest, size, tags, pulls, pulled], default: name}}
+        - {name: reverse, in: query, description: Turn the order round, schema: {type: boolean}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
         - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
       responses:
@@ -3532,6 +3538,25 @@ paths:
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: May the caller ask for promotions of its images}
+                        kind: {type: string, nullable: true, description: 'Of the newest tag: image, chart or artifact'}
+                        description: {type: string, nullable: true, description: 'The annotation org.opencontainers.image.description of the newest tag, cut after 200 bytes'}
+                        pulls: {type: integer}
+                        pulled: {type: string, format: date-time, nullable: true, description: The last pull}
+                  folders:
+                    type: array
+                    description: With folder. The numbers are about the repositories that the caller may pull from and that pass the filters
+                    items:
+                      type: object
+                      required: [name, common, repositories, tags, bytes, pushed, pulls, pulled]
+                      properties:
+                        name: {type: string}
+                        common: {type: string, description: The deepest folder that holds all its repositories}
+                        repositories: {type: integer, description: At any depth}
+                        tags: {type: integer}
+                        bytes: {type: integer, description: Shared content counts in each repository}
+                        pushed: {type: string, format: date-time, nullable: true}
+                        pulls: {type: integer}
+                        pulled: {type: string, format: date-time, nullable: true}
                         may_push: {type: boolean, description: 'May the caller push, restore and set expiries here, now'}
                         may_delete: {type: boolean, description: 'May the caller delete here, now'}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}

@@ -137,6 +137,10 @@ static int run_show(const struct cli_args *args)
         {"NEWEST TAG", "tag", .in = "newest"},
         {"ITS DIGEST", "digest", cli_cell_short, .in = "newest", .absent = ""},
         {"SINCE", "since", cli_cell_time, .in = "newest", .absent = ""},
+        {"KIND", "kind"},
+        {"PULLS", "pulls", cli_cell_number, .absent = ""},
+        {"LAST PULL", "pulled", cli_cell_time, .absent = ""},
+        {"DESCRIPTION", "description"},
         {0},
     };
     struct cli_image name;

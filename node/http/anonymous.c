@@ -11,6 +11,9 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
+#include "store/catalog/access/groups.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/table.h"
 
 #include <unistd.h>
 
@@ -108,4 +111,26 @@ const char *anonymous_recognise(struct exchange *exchange)
         exchange->identity.kind = IDENTITY_TRUSTED;
     }
     return refusal;
+}
+
+bool anonymous_is_visitor(const struct exchange *exchange)
+{
+    return exchange->identity.kind == IDENTITY_ANONYMOUS;
+}
+
+static void grants_visit(void *data, struct bytes through, struct bytes grants)
+{
+    (void)through;
+    *(bool *)data |= grants.size > 1; /* More than an empty list. */
+}
+
+bool anonymous_has_grants(const struct exchange *exchange)
+{
+    struct catalog_txn txn;
+    bool has_grants = false;
+
+    catalog_read(exchange->worker->catalog, &txn);
+    subject_walk(&txn, exchange_actor(exchange), grants_visit, &has_grants);
+    catalog_read_end(&txn);
+    return has_grants;
 }

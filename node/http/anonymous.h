@@ -26,4 +26,9 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
  * return the reason from anonymous_refusal(); NULL: there is none. */
 const char *anonymous_recognise(struct exchange *exchange);
 
+/* Is the caller without a login, and not trusted either? Answers tell it no names of people. */
+bool anonymous_is_visitor(const struct exchange *exchange);
+/* For such a caller: has "anonymous" any grant, by this node's catalog? */
+bool anonymous_has_grants(const struct exchange *exchange);
+
 #endif

@@ -12,6 +12,7 @@
 #include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/anonymous.h"
 #include "node/http/certificate.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
@@ -120,11 +121,22 @@ static bool is_opened_by_key(const struct exchange *exchange, const struct ident
     return is_open;
 }
 
+/* Where something is public, the list of repositories needs no login. It shows only that. */
+static bool is_browsing(const struct exchange *exchange, const struct identity *identity)
+{
+    return identity->kind == IDENTITY_ANONYMOUS && exchange->match.route->access == ACCESS_LOGIN &&
+           strcmp(exchange->match.route->pattern, "/api/v1/repositories") == 0 &&
+           anonymous_has_grants(exchange);
+}
+
 enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
                          struct reason *why)
 {
     enum access access = exchange->match.route->access;
 
+    if (is_browsing(exchange, identity)) {
+        return OK;
+    }
     if (exchange->match.repository.size > 0 && exchange_has_image_key(exchange)) {
         if (!is_opened_by_key(exchange, identity)) {
             return fail(why, ERROR_DENIED,

@@ -6,6 +6,7 @@
 #include "node/access/access.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "node/http/fair.h"
 #include "node/http/hidden_names.h"
@@ -15,7 +16,6 @@
 #include "node/http/response.h"
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"
-#include "store/catalog/access/groups.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
@@ -117,26 +117,11 @@ bool exchange_refuses_old_names(struct exchange *exchange)
 
 /* --- refusals --------------------------------------------------------------------------------- */
 
-static void grants_visit(void *data, struct bytes through, struct bytes grants)
-{
-    (void)through;
-    *(bool *)data |= grants.size > 1; /* More than an empty list. */
-}
-
 /* Would the refusal stand for every repository? Clients begin each pull without a login, so that
  * must not cost a round for nothing. */
 static bool is_refused_everywhere(struct exchange *exchange)
 {
-    struct catalog_txn txn;
-    bool has_grants = false;
-
-    if (exchange->identity.kind != IDENTITY_ANONYMOUS) {
-        return false;
-    }
-    catalog_read(exchange->worker->catalog, &txn);
-    subject_walk(&txn, exchange_actor(exchange), grants_visit, &has_grants);
-    catalog_read_end(&txn);
-    return !has_grants;
+    return anonymous_is_visitor(exchange) && !anonymous_has_grants(exchange);
 }
 
 /* Never 401: Docker would send its login for the mirrored registry. */

@@ -25,7 +25,7 @@ enum error charts_get(struct api_call *call) MUST_USE;
 enum error digests_get(struct api_call *call) MUST_USE;
 /* The images of a repository, also those without a tag. */
 enum error images_get(struct api_call *call) MUST_USE;
-/* Repositories, by name or by their newest tag. */
+/* Repositories, all or by folder, in several orders. */
 enum error repositories_get(struct api_call *call) MUST_USE;
 /* Find images by tag, digest, commit, repository or vulnerability. */
 enum error search_get(struct api_call *call) MUST_USE;

@@ -1,14 +1,18 @@
 #include "node/api/lists/lists.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/page.h"
+#include "node/api/lists/repository_rows.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/read.h"
 #include "node/api/version_tags.h"
+#include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
 #include "promotion/policy/pipeline.h"
@@ -16,110 +20,256 @@
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-/* GET /repositories: the repositories that the caller may pull from, by name or by their newest
- * tag. */
+/* GET /repositories: the repositories that the caller may pull from, all or those of a folder. The
+ * catalog has them by name and by their newest tag. Folders and other orders take a few numbers of
+ * every repository; the details are read only for one page. */
+
+#define DESCRIPTION     "org.opencontainers.image.description"
+#define DESCRIPTION_MAX 200u /* Bytes. */
+
+/* By enum repository_column. */
+static const char *const orders[] = {"name", "newest", "size", "tags", "pulls", "pulled", NULL};
 
 struct listing {
     struct catalog_txn *txn;
     const struct stage *stage; /* Only its repositories; NULL: all. */
     struct pipeline *latest;   /* For repository_stage(). */
     struct bytes glob;
+    struct bytes kind;   /* Empty: all. */
+    struct bytes folder; /* Without a '/' at its end; empty: the top. */
+    bool has_folders;
+    bool is_visitor; /* Is told nothing about people and pipelines. */
     struct access_view access;
     struct page page;
-    struct newest_place last; /* The last one in the list. */
-    bool is_more;
-    json_t *list;
+    struct repository_order order;
+    struct newest_place after;
+    struct repository_rows rows;
 };
+
+/* --- an entry --------------------------------------------------------------------------------- */
 
 static json_t *text_or_null(struct bytes text)
 {
     return text.size > 0 ? view_text(text) : json_null();
 }
 
-/* By the caller's rights, the stage's rule, and the read-only mode. */
-static bool may_write(const struct listing *listing, unsigned action, struct bytes name)
+static struct bytes kind_of(struct catalog_txn *txn, struct bytes name, const struct digest *digest)
 {
-    struct decision decision = {.view = &listing->access, .action = action, .repository = name};
+    struct bytes type = artifact_kind(txn, name, digest);
 
-    return decision_take(&decision, STEP_CALLER, STEP_READ_ONLY) == DECISION_STEPS;
+    return bytes_equal_string(type, ARTIFACT_IMAGE)   ? type
+           : bytes_equal_string(type, ARTIFACT_CHART) ? BYTES_LITERAL("chart")
+                                                      : BYTES_LITERAL("artifact");
 }
 
-static json_t *repository_json(struct listing *listing, struct bytes name)
+/* NULL: it has none. */
+static json_t *own_description(const struct manifest_record *manifest)
+{
+    json_t *notes =
+        json_loadb((const char *)manifest->annotations.data, manifest->annotations.size, 0, NULL);
+    struct bytes text = json_member_bytes(notes, DESCRIPTION);
+    size_t size = text.size < DESCRIPTION_MAX ? text.size : DESCRIPTION_MAX;
+    json_t *description;
+
+    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
+        size--; /* Not in the middle of a character. */
+    }
+    description = size == 0 ? NULL
+                            : json_sprintf(BYTES_FMT "%s", BYTES_ARG(bytes_slice(text, 0, size)),
+                                           size < text.size ? "..." : "");
+    json_decref(notes);
+    return description;
+}
+
+/* By default, BuildKit annotates the platforms' images and not their index. NULL: none. */
+static json_t *description_of(struct catalog_txn *txn, struct bytes name,
+                              const struct digest *digest)
+{
+    struct manifest_record manifest, part;
+    struct reference first;
+    json_t *description;
+
+    if (catalog_manifest(txn, name, digest, &manifest) != OK) {
+        return NULL;
+    }
+    description = own_description(&manifest);
+    REFERENCE_FOR_EACH (first, &manifest) {
+        if (description == NULL && first.kind == REFERENCE_MANIFEST &&
+            catalog_manifest(txn, name, &first.digest, &part) == OK) {
+            description = own_description(&part);
+        }
+        break;
+    }
+    return description;
+}
+
+static json_t *repository_json(struct listing *listing, const struct repository_row *row)
 {
     struct catalog_txn *txn = listing->txn;
     const struct stage *stage = listing->stage;
+    struct bytes name = row->name;
     struct write_rule rule;
-    struct usage usage;
+    struct digest digest;
+    bool has_tag = newest_digest(txn, name, &digest);
+    json_t *newest;
 
-    catalog_usage(txn, name, &usage);
     catalog_write_rule(txn, name, &rule);
     if (stage == NULL && rule.mode == WRITE_PROMOTION_ONLY) { /* Only such stages have channels. */
         stage = repository_stage(txn, name, &listing->latest);
     }
-    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b}", "name", view_text(name),
-                     "tags", (json_int_t)usage.tags, "bytes", (json_int_t)usage.bytes, "newest",
-                     newest_tag_json(&(struct tags_view){txn, &listing->access, name}, stage),
-                     "pipeline", text_or_null(rule.pipeline), "stage", text_or_null(rule.stage),
-                     "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name),
-                     "may_push", may_write(listing, ACTION_PUSH, name), "may_delete",
-                     may_write(listing, ACTION_DELETE, name));
+    newest = newest_tag_json(&(struct tags_view){txn, &listing->access, name}, stage);
+    if (listing->is_visitor) {
+        rule.pipeline = rule.stage = BYTES_NONE;
+        json_object_set_new(newest, "by", json_string(""));
+    }
+    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:o, s:o?, s:I, s:o}", "name",
+                     view_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
+                     (json_int_t)row->values[COLUMN_BYTES], "newest", newest, "pipeline",
+                     text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "may_promote",
+                     access_view_may(&listing->access, ACTION_PROMOTE, name), "kind",
+                     has_tag ? view_text(kind_of(txn, name, &digest)) : json_null(), "description",
+                     has_tag ? description_of(txn, name, &digest) : NULL, "pulls",
+                     (json_int_t)row->values[COLUMN_PULLS], "pulled",
+                     view_time(row->values[COLUMN_PULLED]));
 }
 
-static bool is_in_stage(const struct listing *listing, struct bytes name)
+static json_t *folder_json(const struct repository_row *row)
+{
+    return json_pack("{s:o, s:o, s:I, s:I, s:I, s:o, s:I, s:o}", "name",
+                     view_text(bytes_slice(row->name, 0, row->name.size - 1)), "common",
+                     view_text(bytes_slice(row->common, 0, row->common.size - 1)), "repositories",
+                     (json_int_t)row->repositories, "tags", (json_int_t)row->values[COLUMN_TAGS],
+                     "bytes", (json_int_t)row->values[COLUMN_BYTES], "pushed",
+                     view_time(row->values[COLUMN_PUSHED]), "pulls",
+                     (json_int_t)row->values[COLUMN_PULLS], "pulled",
+                     view_time(row->values[COLUMN_PULLED]));
+}
+
+/* --- the rows --------------------------------------------------------------------------------- */
+
+static bool is_in_folder(struct bytes name, struct bytes folder)
+{
+    return folder.size == 0 || (name.size > folder.size && name.data[folder.size] == '/' &&
+                                bytes_starts_with(name, folder));
+}
+
+static bool is_wanted(const struct listing *listing, struct bytes name)
 {
     struct bytes capture;
+    struct digest digest;
 
-    return listing->stage == NULL ||
-           repository_pattern_match(&listing->stage->repos, name, &capture);
+    return is_in_folder(name, listing->folder) && text_contains(name, listing->page.q) &&
+           repository_glob_match(listing->glob, name) &&
+           (listing->stage == NULL ||
+            repository_pattern_match(&listing->stage->repos, name, &capture)) &&
+           access_view_may(&listing->access, ACTION_PULL, name) &&
+           (listing->kind.size == 0 ||
+            (newest_digest(listing->txn, name, &digest) &&
+             bytes_equal(kind_of(listing->txn, name, &digest), listing->kind)));
 }
 
-/* List the repository if it is wanted. False: the page is full without it. */
-static bool examine(struct listing *listing, const struct newest_place *place)
+static void examine(struct listing *listing, const struct newest_place *place)
 {
-    if (!text_contains(place->name, listing->page.q) ||
-        !repository_glob_match(listing->glob, place->name) || !is_in_stage(listing, place->name) ||
-        !access_view_may(&listing->access, ACTION_PULL, place->name)) {
-        return true;
+    struct repository_row row = {.name = place->name};
+    struct usage usage;
+
+    if (!is_wanted(listing, place->name)) {
+        return;
     }
-    listing->is_more = json_array_size(listing->list) == listing->page.n;
-    if (!listing->is_more) {
-        json_array_append_new(listing->list, repository_json(listing, place->name));
-        listing->last = *place;
-    }
-    return !listing->is_more;
+    catalog_usage(listing->txn, place->name, &usage);
+    row.values[COLUMN_PUSHED] = place->since_ms;
+    row.values[COLUMN_BYTES] = usage.bytes;
+    row.values[COLUMN_TAGS] = usage.tags;
+    repository_rows_add(&listing->rows, &row);
 }
 
-static json_t *page_json(struct listing *listing, bool is_newest, const struct newest_place *after)
+/* These three find the rows of the page, and at least one more if there are any. */
+
+static void find_by_name(struct listing *listing)
+{
+    struct bytes name;
+
+    REPOSITORY_FOR_EACH (name, listing->txn, listing->after.name) {
+        examine(listing, &(struct newest_place){.name = name});
+        if (listing->rows.n > listing->page.n) {
+            break;
+        }
+    }
+}
+
+static void find_by_time(struct listing *listing)
 {
     struct newest_place place;
-    struct bytes name;
-    json_t *last = NULL;
 
-    listing->list = json_array();
-    if (is_newest) {
-        NEWEST_REPOSITORY_FOR_EACH (place, listing->txn, after) {
-            if (!examine(listing, &place)) {
-                break;
-            }
-        }
-    } else {
-        REPOSITORY_FOR_EACH (name, listing->txn, listing->page.last) {
-            if (!examine(listing, &(struct newest_place){.name = name})) {
-                break;
-            }
+    NEWEST_REPOSITORY_FOR_EACH (place, listing->txn, &listing->after) {
+        examine(listing, &place);
+        if (listing->rows.n > listing->page.n) {
+            break;
         }
     }
-    if (listing->is_more && listing->last.name.size > 0) {
-        last = is_newest ? place_json(&listing->last) : view_text(listing->last.name);
-    }
-    return json_pack("{s:o, s:o?}", "repositories", listing->list, "last", last);
 }
+
+static void find_and_sort(struct listing *listing)
+{
+    static const struct newest_place start = {0, {NULL, 0}};
+    struct newest_place place;
+
+    NEWEST_REPOSITORY_FOR_EACH (place, listing->txn, &start) {
+        examine(listing, &place);
+    }
+    if (listing->has_folders) {
+        repository_rows_fold(&listing->rows,
+                             listing->folder.size > 0 ? listing->folder.size + 1 : 0);
+    }
+    repository_rows_sort(&listing->rows, listing->order, &listing->after);
+}
+
+static json_t *last_json(const struct listing *listing)
+{
+    enum repository_column column = listing->order.column;
+    const struct repository_row *row;
+
+    if (listing->page.n == 0 || listing->rows.n <= listing->page.n) {
+        return json_null();
+    }
+    row = &listing->rows.all[listing->page.n - 1];
+    return column == COLUMN_NAME
+               ? view_text(row->name)
+               : place_json(&(struct newest_place){row->values[column], row->name});
+}
+
+static json_t *page_json(struct listing *listing)
+{
+    json_t *repositories = json_array(), *folders = listing->has_folders ? json_array() : NULL;
+
+    if (listing->has_folders || listing->order.is_reversed ||
+        listing->order.column > COLUMN_PUSHED) {
+        find_and_sort(listing);
+    } else {
+        (listing->order.column == COLUMN_NAME ? find_by_name : find_by_time)(listing);
+    }
+    for (size_t i = 0; i < listing->rows.n && i < listing->page.n; i++) {
+        const struct repository_row *row = &listing->rows.all[i];
+
+        if (row->repositories > 0) {
+            json_array_append_new(folders, folder_json(row));
+        } else {
+            json_array_append_new(repositories, repository_json(listing, row));
+        }
+    }
+    return json_pack("{s:o, s:o, s:o*}", "repositories", repositories, "last", last_json(listing),
+                     "folders", folders);
+}
+
+/* --- the request ------------------------------------------------------------------------------ */
 
 /* The stage of ?pipeline=&stage=, if there is one. The caller releases the pipeline in any case. */
 static enum error read_stage(struct api_call *call, struct pipeline **pipeline,
@@ -131,6 +281,9 @@ static enum error read_stage(struct api_call *call, struct pipeline **pipeline,
     if (!exchange_query(call->exchange, "stage", 0, &name)) {
         return OK;
     }
+    if (anonymous_is_visitor(call->exchange)) {
+        return fail(call->why, ERROR_UNAUTHORIZED, "log in to see stages");
+    }
     error = query_pipeline(call, pipeline);
     if (error != OK) {
         return error;
@@ -139,35 +292,70 @@ static enum error read_stage(struct api_call *call, struct pipeline **pipeline,
     return *stage != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, "the pipeline has no such stage");
 }
 
+static enum error read_order(struct api_call *call, struct listing *listing)
+{
+    struct bytes reverse = api_query(call, "reverse");
+    size_t column = COLUMN_NAME;
+    enum error error = page_order(call, orders, &column);
+
+    if (error != OK) {
+        return error;
+    }
+    listing->order = (struct repository_order){(enum repository_column)column,
+                                               bytes_equal_string(reverse, "true")};
+    if (reverse.size > 0 && !listing->order.is_reversed && !bytes_equal_string(reverse, "false")) {
+        return fail(call->why, ERROR_INVALID, "reverse must be true or false");
+    }
+    if (column == COLUMN_NAME) {
+        listing->after.name = listing->page.last;
+        return OK;
+    }
+    return place_read(listing->page.last, &listing->after) ? OK : page_invalid(call);
+}
+
+static enum error read_filters(struct api_call *call, struct listing *listing)
+{
+    struct bytes folder = api_query(call, "folder"), kind = api_query(call, "kind");
+
+    listing->has_folders = folder.size > 0;
+    listing->folder =
+        bytes_slice(folder, 0, folder.size - bytes_ends_with(folder, BYTES_LITERAL("/")));
+    listing->kind = kind;
+    if (listing->folder.size > 0 && !repository_name_is_valid(listing->folder)) {
+        return fail(call->why, ERROR_INVALID,
+                    "folder must be the first parts of a repository's name, or / for the top");
+    }
+    if (kind.size > 0 && !bytes_equal_string(kind, "image") && !bytes_equal_string(kind, "chart") &&
+        !bytes_equal_string(kind, "artifact")) {
+        return fail(call->why, ERROR_INVALID, "kind must be image, chart or artifact");
+    }
+    return OK;
+}
+
 enum error repositories_get(struct api_call *call)
 {
-    struct listing listing = {.txn = call->txn};
-    struct newest_place after = {0, BYTES_NONE};
-    struct bytes order = api_query(call, "order"), glob = api_query(call, "repositories");
-    bool is_newest = bytes_equal_string(order, "newest");
+    struct listing listing = {.txn = call->txn, .is_visitor = anonymous_is_visitor(call->exchange)};
+    struct bytes glob = api_query(call, "repositories");
     struct pipeline *pipeline = NULL;
     enum error error = page_read(call, PAGE_DEFAULT, PAGE_MAX, &listing.page);
 
     error = error != OK ? error : repositories_check(glob, call->why);
+    error = error != OK ? error : read_order(call, &listing);
+    error = error != OK ? error : read_filters(call, &listing);
     if (error != OK) {
         return error;
     }
     /* It may be the name of a repository. */
     listing.glob = glob.size > 0 ? exchange_repository(call->exchange, glob) : BYTES_LITERAL("**");
-    if (order.size > 0 && !is_newest && !bytes_equal_string(order, "name")) {
-        return fail(call->why, ERROR_INVALID, "order must be newest or name");
-    }
-    if (is_newest && !place_read(listing.page.last, &after)) {
-        return page_invalid(call);
-    }
     error = read_stage(call, &pipeline, &listing.stage);
     if (error == OK) {
         exchange_view_access(call->exchange, call->txn, &listing.access);
-        call->answer = page_json(&listing, is_newest, &after);
+        call->answer = page_json(&listing);
         if (glob.size > 0) { /* Earlier versions ignore it, and clients must be able to tell. */
             json_object_set_new(call->answer, "pattern", view_text(glob));
         }
     }
+    repository_rows_release(&listing.rows);
     pipeline_release(listing.latest);
     pipeline_release(pipeline);
     return error;

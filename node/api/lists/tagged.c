@@ -43,6 +43,18 @@ static struct bytes newest_tag(const struct tags_view *in)
     return BYTES_NONE;
 }
 
+bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct digest *out)
+{
+    struct bytes tag = newest_tag(&(struct tags_view){txn, NULL, repository});
+    struct tag_record record;
+
+    if (tag.size == 0 || catalog_tag(txn, repository, tag, &record) != OK) {
+        return false;
+    }
+    *out = record.digest;
+    return true;
+}
+
 json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage)
 {
     struct bytes tag = newest_tag(in);

@@ -14,6 +14,8 @@ struct exchange;
 struct stage;
 struct tags_view;
 
+/* The image of the repository's newest tag. False: it has none. */
+bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct digest *out);
 /* The schema NewestTag of docs/openapi.yaml: the repository's newest tag, with the version of its
  * image and the channels; null if it has none. stage: the repository's; may be NULL. */
 json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage);
