@@ -109,7 +109,8 @@ def views(shop, is_admin):
     yield "#/stage/shop/prod", "td", "1.4.1"
     yield time.strftime("#/stage/shop/prod?at=%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()), "td", "1.4.1"
     yield "#/rollback/shop/prod/1", "h1", "Roll back prod to revision 1"
-    yield "#/images", "th", "dev/shop/web"
+    yield "#/images", "th", "dev/shop/"
+    yield "#/images/dev/shop?order=size", "th", "web"
     yield "#/repository/dev/shop/web", "td", "linux/arm64"
     yield f"#/image/dev/shop/web@{image.headers['Docker-Content-Digest']}", "th", "COPY app"
     yield "#/image/test/shop/api:2.1.0", "th", "CVE-2026-1111"
@@ -207,7 +208,7 @@ def test_a_pushed_page_is_a_download(shop, open_browser):
     digest = shop.cluster.push_blob(1, "sandbox/page", b"<script>document.title = 'owned'</script>", login("ci"))
     title = page.driver.title
     page.script("location.href = arguments[0]", f"{page.url}v2/sandbox/page/blobs/{digest}")
-    page.go("#/images", "th", "dev/shop/web")
+    page.go("#/images?tab=all", "th", "dev/shop/web")
     assert "owned" not in title + page.driver.title
     assert page.script("return location.pathname") == "/"
 
@@ -218,7 +219,7 @@ def test_who_may_see_one_repository_sees_that_one(shop, open_browser):
     page = at(shop, open_browser, "dave")
     page.go("#/board/shop", ".board td", "1.5.0")
     assert page.texts(".board tbody th") == ["web"]
-    page.go("#/images", "tbody th", "dev/shop/web")
+    page.go("#/images?tab=all", "tbody th", "dev/shop/web")
     assert page.texts("tbody th") == ["dev/shop/web"]
     page.go(f"#/promotion/{shop.waiting}", "h1", "no promotion")
 
@@ -235,7 +236,7 @@ def test_who_may_not_approve_sees_why(shop, open_browser, user):
 
 def test_a_filter_keeps_what_is_typed_while_the_list_changes(shop, open_browser):
     page = at(shop, open_browser, "erin")
-    page.go("#/images", "tbody th", "dev/shop/api")
+    page.go("#/images?tab=all", "tbody th", "dev/shop/api")
     page.until("main [name=q]").send_keys("shop/we")
     page.until_gone("tbody th", "api")
     page.driver.switch_to.active_element.send_keys("b")

@@ -50,7 +50,7 @@ def test_ten_tabs_at_once(shop, open_browser):
         page.until("h1", "web 1.4.2 to prod")
     assert time.monotonic() - begun < 2 * caisson.BUSY
     page.show_tab(first)
-    page.go("#/images", "th", "dev/shop/web")
+    page.go("#/images?tab=all", "th", "dev/shop/web")
 
 
 def test_a_tab_that_nobody_looks_at_does_nothing(shop, open_browser):
@@ -97,21 +97,21 @@ def test_a_new_password_and_a_removed_user_end_it(shop, open_browser):
     shop.do("PUT", "/users/frank", {"password": "a first password", "bindings": [
         {"actions": ["pull"], "repositories": "**"}]})
     page = open_browser(shop.cluster.url(1)).log_in(("frank", "a first password"))
-    page.go("#/images", "th", "dev/shop/web")
+    page.go("#/images?tab=all", "th", "dev/shop/web")
     shop.do("PUT", "/users/frank", {"password": "another password"})
     page.script("location.hash = '#/cluster'")
     page.log_in(("frank", "another password"))
     page.until("h1", "node")
     assert page.script("return location.hash") == "#/cluster"
     shop.do("DELETE", "/users/frank", None, 204)
-    page.script("location.hash = '#/images'")
+    page.script("location.hash = '#/images?tab=all'")
     page.until("form[name=login]")
     assert "dev/shop/web" not in page.text("main")
 
 
 def test_logging_out_leaves_nothing(shop, open_browser):
     page = at(shop, open_browser, "erin")
-    page.go("#/images", "th", "dev/shop/web")
+    page.go("#/images?tab=all", "th", "dev/shop/web")
     page.press("#top button", "Log out")
     page.until("form[name=login]")
     assert "dev/shop" not in page.text("body") and not page.driver.get_cookies()

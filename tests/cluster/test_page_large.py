@@ -1,10 +1,9 @@
-"""The web page with much content. It is designed for CAISSON_PAGE_REPOSITORIES=10000 CAISSON_PAGE_TAGS=50000; the
-requests and the content of a view do not depend on these sizes. `pytest -s` prints the measured times."""
+"""The web page with much content. The requests and the content of a view do not depend on how much there is;
+`scripts/bench page` measures the same views in a far larger registry."""
 import base64
 import concurrent.futures
 import http.client
 import json
-import os
 import time
 
 import pytest
@@ -15,8 +14,6 @@ from releases import id_of, login
 from test_page import at
 
 pytestmark = pytest.mark.long
-REPOSITORIES = int(os.environ.get("CAISSON_PAGE_REPOSITORIES", "400"))
-TAGS = int(os.environ.get("CAISSON_PAGE_TAGS", "1000"))
 PROMOTIONS = 200
 WORKERS = 12
 EMPTY = b"{}"
@@ -71,26 +68,64 @@ def fill(cluster, repositories, tags):
         list(pool.map(work, range(WORKERS)))
 
 
-def test_first_rows_come_at_once(shop, open_browser):
-    names = [f"dev/shop/many-{number:05}" for number in range(REPOSITORIES)]
-    fill(shop.cluster, names, [f"t{number}" for number in range(TAGS)])
+def make_large(shop, repositories, tags):
+    """Fills the registry. Returns every view: (what it is, its address, CSS of its first rows)."""
+    names = [f"dev/shop/many-{number:05}" for number in range(repositories)]
+    fill(shop.cluster, names, [f"t{number}" for number in range(tags)])
     for name in names[:PROMOTIONS]:
         shop.ask(name.removeprefix("dev/shop/"), "1.0", "test")
-    digest = shop.push(names[0], "own")
-    page = at(shop, open_browser, "alice")
-    for address, css in (("#/board/shop", ".board td"), ("#/images", "tbody th"),
-                         (f"#/repository/{names[0]}", "tbody th"), (f"#/image/{names[0]}@{digest}", "tbody th"),
-                         ("#/stage/shop/dev", "tbody th"),
-                         (time.strftime("#/stage/shop/dev?at=%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()), "tbody th"),
-                         ("#/search?q=many-0", "section li")):
-        times = []
-        for _ in range(3):
-            page.go("#/account", "h1", "alice")
-            times.append(page.driver.execute_async_script(UNTIL_ROWS, address, css))
-            size = page.script(LOADED)
-            assert 0 < size < 200_000, (address, size)
-        print(f"{address}: {min(times):.0f} ms, {size / 1000:.0f} kB")
-        assert min(times) < 3000, (address, times)  # 300 ms on an idle machine.
+    big, row, title = names[0], "main tbody th", "main h1"
+    digest = shop.push(big, "own")
+    return [
+        ("releases", "#/board/shop", ".board td"),
+        ("their graph", "#/board/shop?tab=graph", title),
+        ("their statistics", "#/board/shop?tab=statistics", title),
+        ("a pipeline", "#/pipeline/shop", title),
+        ("a promotion", f"#/promotion/{shop.waiting}", title),
+        ("a request for one", f"#/ask/shop/test/{big}:own", "main form"),
+        ("a rollback", "#/rollback/shop/prod/1", title),
+        ("a stage with all repositories", "#/stage/shop/dev", row),
+        ("the same stage at an earlier time",
+         time.strftime("#/stage/shop/dev?at=%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()), row),
+        ("the top folders", "#/images", row),
+        ("the folder with all repositories", "#/images/dev/shop", row),
+        ("its images, by size", "#/images/dev/shop?kind=image&order=size", row),
+        ("all repositories", "#/images?tab=all", row),
+        ("the repository with most tags", f"#/repository/{big}", row),
+        ("its tags by version", f"#/repository/{big}?order=version", row),
+        ("its README", f"#/repository/{big}?tab=readme", title),
+        ("the history of a tag", f"#/history/{big}:own", row),
+        ("what was deleted from it", f"#/deleted/{big}", title),
+        ("an image in it", f"#/image/{big}@{digest}", title),
+        ("an image with vulnerabilities", "#/image/test/shop/api:2.1.0", title),
+        ("a search that finds most repositories", "#/search?q=many-0", "section li"),
+        ("deleted repositories", "#/deleted", title),
+        ("scans", "#/scans", title),
+        ("usage", "#/usage", title),
+        ("the cluster", "#/cluster", row),
+        ("settings", "#/settings", title),
+        ("the form of a setting", "#/setting/retention", title),
+        ("people", "#/people", row),
+        ("a person", "#/person/alice", title),
+        ("one's own account", "#/account", title),
+        ("the audit trail", "#/audit", row)]
+
+
+def measure(page, address, css, turns=3):
+    """(The best time to the first rows in ms, the bytes until then)"""
+    times = []
+    for _ in range(turns):
+        page.go("#/person/dave", "h1", "dave")
+        times.append(page.driver.execute_async_script(UNTIL_ROWS, address, css))
+    return min(times), page.script(LOADED)
+
+
+def test_no_view_loads_much(shop, open_browser):
+    views = make_large(shop, 400, 1000)
+    page = at(shop, open_browser, "admin")
+    for _, address, css in views:
+        _, size = measure(page, address, css, turns=1)
+        assert 0 < size < 200_000, (address, size)
 
 
 def test_long_names_and_many_parts_stay_readable(shop, open_browser):

@@ -26,6 +26,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/name.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
 /* GET /repositories: the repositories that the caller may pull from, all or those of a folder. The
@@ -179,15 +180,19 @@ static bool is_wanted(const struct listing *listing, struct bytes name)
 static void examine(struct listing *listing, const struct newest_place *place)
 {
     struct repository_row row = {.name = place->name};
+    struct repository_pulls pulls;
     struct usage usage;
 
     if (!is_wanted(listing, place->name)) {
         return;
     }
     catalog_usage(listing->txn, place->name, &usage);
+    pulls = catalog_repository_pulls(listing->txn, place->name);
     row.values[COLUMN_PUSHED] = place->since_ms;
     row.values[COLUMN_BYTES] = usage.bytes;
     row.values[COLUMN_TAGS] = usage.tags;
+    row.values[COLUMN_PULLS] = pulls.count;
+    row.values[COLUMN_PULLED] = pulls.last_ms;
     repository_rows_add(&listing->rows, &row);
 }
 

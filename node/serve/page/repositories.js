@@ -1,47 +1,144 @@
-/* The list of repositories. */
+/* The repositories, in folders or in one list. #/images/dev/shop is the folder dev/shop. */
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {filterField} from './controls.js';
-import {h, heading, nextPage, table} from './elements.js';
-import {ago, bytes, moment} from './formats.js';
+import {copyable, filterField} from './controls.js';
+import {empty, h, heading, nextPage, path, sortedHead, table, tabs} from './elements.js';
+import {ago, bytes, count, moment} from './formats.js';
+import {icon} from './icons.js';
 import {versionLines} from './versions.js';
+import {me} from './visit.js';
+
+const BROWSE_TABS = [['folders', 'Folders'], ['all', 'All repositories']];
+const REPOSITORY_KINDS = [['', 'Any kind'], ['image', 'Images'], ['chart', 'Helm charts'],
+    ['artifact', 'Other artifacts']];
+
+/* What is typed in the filter is looked for at any depth. */
+function isFlat({query}) {
+    return query.tab === 'all' || Boolean(query.q);
+}
+
+function defaultOrder({query}) {
+    return query.tab === 'all' ? 'newest' : 'name';
+}
 
 /** @type {import('./views.js').View} */
 export const images = {
     follows: ['tags', 'pipelines', 'holds', 'access'],
-    async load({query}) {
-        const [{repositories, last}, {read_only: readOnly}] = await Promise.all([
-            get('repositories', {q: query.q, order: 'newest', n: 50, last: query.last}), get('read-only')]);
+    async load(place) {
+        const {q, kind, order = defaultOrder(place), reverse, last} = place.query;
+        const [pipeline, stageName] = place.query.stage?.split('/') ?? [];
+        const folder = folderOf(place);
+        const within = isFlat(place) ? {repositories: folder && `${folder}/**`} : {folder: folder || '/'};
+        const getList = (list) => (me.isVisitor ? {read_only: [], pipelines: []} : get(list));
+        const [found, {read_only: readOnly}, {pipelines}] = await Promise.all([
+            get('repositories', {...within, q, kind, pipeline, stage: stageName, order, reverse, n: 50, last}),
+            getList('read-only'), getList('pipelines')]);
 
-        return {repositories, last, readOnly};
+        return {...found, readOnly,
+            stages: pipelines.flatMap((one) => one.document.stages.map(({name}) => `${one.name}/${name}`))};
     },
-    draw({repositories, last, readOnly}, place) {
+    draw({repositories, folders = [], last, readOnly, stages}, place) {
+        const steps = folderOf(place).split('/').filter(Boolean);
+        const rows = [...folders.map((one) => folderRow(one, place)),
+            ...repositories.map((one) => repositoryRow(one, place))];
+
         return [
-            heading('Images', link('#/scans', 'Scans')),
+            steps.length > 0 && path(link(folderAddress('', place), 'Images'), steps.slice(0, -1).map((step, i) =>
+                link(folderAddress(steps.slice(0, i + 1).join('/'), place), step)), steps.at(-1)),
+            heading(steps.join('/') || 'Images', !me.isVisitor && steps.length === 0 &&
+                h('span', {class: 'browse-links'}, link('#/scans', 'Scans'), link('#/deleted', 'Deleted'))),
             readOnly.map(readOnlyNote),
-            filterField(place, 'Part of a name'),
-            repositories.length > 0
-                ? table(['repository', 'newest', 'updated', 'size', 'stage'], repositories.map(repositoryRow))
-                : h('p', {}, place.query.q ? 'No repository that you may see has this in its name.'
-                    : 'There is no repository that you may see.'),
+            tabs(place, BROWSE_TABS),
+            h('div', {class: 'browse-filters'}, filterField(place, 'Part of a name'),
+                queryChoice(place, 'Kind', 'kind', REPOSITORY_KINDS),
+                stages.length > 0 && queryChoice(place, 'Stage', 'stage',
+                    [['', 'Any stage'], ...stages.map((one) => [one, one.replace('/', ' / ')])])),
+            rows.length > 0 ? table(repositoryHeads(place), rows, 'browse') : noRepositories(place),
             nextPage(place, last)
         ];
     }
 };
 
-/* A note about repositories that refuse pushes. */
+function folderOf({rest}) {
+    return rest.replace(/\/+$/, '');
+}
+
+/* The order and the filters go along. */
+function folderAddress(folder, {query}) {
+    return address('images', folder, {...query, last: null});
+}
+
+/* A filter that applies as soon as it is chosen. */
+function queryChoice(place, label, key, options) {
+    const onchange = (event) => {
+        location.hash = address(place.view, place.rest, {...place.query, [key]: event.target.value, last: null});
+    };
+
+    return h('select', {'aria-label': label, name: key, onchange}, options.map(([value, text]) =>
+        h('option', {value, selected: value === place.query[key]}, text)));
+}
+
+function noRepositories(place) {
+    const {q, kind, stage: stageName} = place.query;
+
+    if (q || kind || stageName) {
+        return empty('No repository matches', link(address('images', place.rest), 'Clear the filters'));
+    }
+    if (place.rest) {
+        return empty('This folder has nothing that you may see', link('#/images', 'Back to the top'));
+    }
+    return empty('No images yet', h('p', {}, 'A repository appears here with its first push, if you may pull from it.'),
+        copyable(`docker push ${location.host}/team/app:1.0`));
+}
+
+/**
+ * A note about repositories that refuse pushes.
+ * @param {any} entry of GET /read-only
+ */
 export function readOnlyNote({repositories, text, since, by}) {
-    return h('p', {class: 'wait'}, repositories === '**' ? 'All repositories are' : `${repositories} is`,
+    return h('p', {class: 'note wait'}, repositories === '**' ? 'All repositories are' : `${repositories} is`,
         ' read-only since ', moment(since), `, by ${by}`, text && `: ${text}`);
 }
 
-function repositoryRow({name, newest, bytes: size, pipeline, stage: stageName}) {
+function repositoryHeads(place) {
+    const head = (label, order) =>
+        sortedHead(place, label, order, {isDefault: order === defaultOrder(place), isDescending: order !== 'name'});
+
+    return [head('Name', 'name'), 'Newest', head('Tags', 'tags'), head('Size', 'size'), head('Last push', 'newest'),
+        head('Pulls', 'pulls'), head('Last pull', 'pulled')];
+}
+
+function nameInFolder(name, place) {
+    return isFlat(place) || !place.rest ? name : name.slice(folderOf(place).length + 1);
+}
+
+/* A node of an earlier release counts no pulls. */
+function amountCells({tags, bytes: size, pulls, pulled}, pushed, by) {
+    return [tags.toLocaleString(), bytes(size), pushed && [ago(pushed), ' ago', by && h('small', {}, ` by ${by}`)],
+        pulls?.toLocaleString(), pulled && [ago(pulled), ' ago']];
+}
+
+/* It leads past folders that hold nothing but one other. */
+function folderRow(folder, place) {
     return [
-        link(address('repository', name), name),
-        newest && versionLines(name, newest),
-        newest && [ago(newest.since), ' ago by ', newest.by],
-        bytes(size),
-        stageName && link(address('stage', `${pipeline}/${stageName}`), `${pipeline} / ${stageName}`)
+        [icon('folder'), link(folderAddress(folder.common, place), `${nameInFolder(folder.common, place)}/`),
+            h('small', {class: 'about'}, count(folder.repositories, 'repository', 'repositories'))],
+        null,
+        ...amountCells(folder, folder.pushed)
+    ];
+}
+
+function repositoryRow(entry, place) {
+    const {name, kind, description, newest, pipeline, stage: stageName} = entry;
+    const about = [kind === 'chart' && 'Helm chart', kind === 'artifact' && 'Artifact', description].filter(Boolean);
+
+    return [
+        [icon({chart: 'chart', artifact: 'file'}[kind] ?? 'image'),
+            link(address('repository', name), nameInFolder(name, place)),
+            about.length > 0 && h('small', {class: 'about'}, about.join(' · '))],
+        [newest && versionLines(name, newest), stageName && h('small', {}, 'in ',
+            link(address('stage', `${pipeline}/${stageName}`), `${pipeline} / ${stageName}`))],
+        ...amountCells(entry, newest?.since, newest?.by)
     ];
 }

@@ -2,7 +2,7 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {h, section, table} from './elements.js';
+import {empty, h, heading, section, table} from './elements.js';
 import {ago, code, short} from './formats.js';
 import {imageAddress, referenceLink} from './references.js';
 import {allFindings, findings} from './vulnerabilities.js';
@@ -12,19 +12,20 @@ const PACKAGE_MOST = 90; /* Bytes that reports keep of a name. */
 /** @type {import('./views.js').View} */
 export const search = {
     follows: ['tags', 'access'],
-    async load({query: {q, last}}) {
+    async load({query: {q, last, after}}) {
         const isShort = new Blob([q]).size <= PACKAGE_MOST;
-        const [found, inPackage] = await Promise.all([get('search', {q, n: 50}),
-            isShort ? allFindings({package: q, last}) : {findings: []}]);
+        const [found, inPackage, installed] = await Promise.all([get('search', {q, n: 50}),
+            isShort ? allFindings({package: q, last}) : {findings: []},
+            isShort ? get('findings', {package: q, installed: true, n: 100, last: after}) : {findings: []}]);
         /* A cut list may lack the most urgent ones. */
         const byId = found.is_cut && isShort && await allFindings({cve: q});
 
         if (byId && (byId.findings.length > 0 || found.vulnerabilities.length > 0)) {
-            return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage};
+            return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage, installed};
         }
-        return {...found, inPackage};
+        return {...found, inPackage, installed};
     },
-    draw({repositories, tags, images: found, vulnerabilities, inPackage, is_cut: isCut}, place) {
+    draw({repositories, tags, images: found, vulnerabilities, inPackage, installed, is_cut: isCut}, place) {
         const parts = [
             repositories.length > 0 && section('Repositories', h('ul', {}, repositories.map((name) =>
                 h('li', {}, link(address('repository', name), name))))),
@@ -34,18 +35,32 @@ export const search = {
             found.length > 0 && section('Images', table(['image', 'tags', 'commit'], found.map((one) =>
                 [referenceLink(one), one.tags.join(', '), one.commit && code(short(one.commit), one.commit)]))),
             vulnerabilities.length > 0 && section('Vulnerabilities', findings(vulnerabilities)),
-            inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings))
+            inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings)),
+            installed.findings.length > 0 && section('Images with this package', installedTable(installed.findings))
         ].filter(Boolean);
 
         return [
-            h('h1', {}, `Search for “${place.query.q}”`),
+            heading(`Search for “${place.query.q}”`),
             parts.length > 0 ? parts
-                : h('p', {}, 'Nothing that you may see has this name, tag, digest, commit, CVE or vulnerable package.'),
+                : empty('Nothing found', 'Try a name, tag, digest, commit, CVE or package.'),
+            installed.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
+                after: installed.last}), 'Look for this package in further images')),
             inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
-                last: inPackage.last}), 'Look for this package in further scan reports')),
+                last: inPackage.last}), 'Look for its vulnerabilities in further scan reports')),
             isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
                 ? ['There is more: ', code('caisson image list --cve'), ' lists it all.']
                 : 'There is more: type a longer part.')
         ];
     }
 };
+
+/* An image comes once for each platform and vulnerability; here it has one row for each version of the package. */
+function installedTable(list) {
+    const nameOf = ({repository: name, tags, digest}) => (tags.length > 0 ? `${name}:${tags[0]}` : `${name}@${digest}`);
+    const rows = new Map(list.map((one) => [`${nameOf(one)} ${one.version}`, one]));
+
+    return table(['image', 'version', 'stage'], [...rows.values()].map((one) => [
+        one.tags.length > 0 ? link(address('image', nameOf(one)), nameOf(one)) : referenceLink(one),
+        one.is_cut && !one.version ? 'not known: its list of packages is too long' : one.version,
+        one.stage && link(address('stage', `${one.pipeline}/${one.stage}`), one.stage)]));
+}

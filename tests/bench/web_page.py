@@ -1,0 +1,38 @@
+"""The section `page` of scripts/bench: every view of the web page in a large registry, in a real browser."""
+import contextlib
+import gzip
+
+import caisson
+import rivals
+from distribution import table
+
+REPOSITORIES, TAGS = 10_000, 50_000
+
+
+def bench_page(options, say):
+    try:
+        import pytest
+    except ImportError as why:
+        raise rivals.Missing(str(why)) from why
+    try:  # Few machines have a browser.
+        import browser
+        import test_page_large as large
+    except pytest.skip.Exception as why:
+        raise rivals.Missing(str(why)) from why
+    import releases
+    with contextlib.closing(caisson.Cluster()) as cluster:
+        shop = releases.Releases(cluster)
+        shop.waiting = shop.tell()
+        views = large.make_large(shop, REPOSITORIES, TAGS)
+        document = cluster.call(1, "/", headers={"Accept": "text/html", "Accept-Encoding": "gzip"}).body
+        with contextlib.closing(browser.Browser()) as page:
+            page.begin(cluster.url(1)).log_in(cluster.admin)
+            results = [(name, *large.measure(page, address, css)) for name, address, css in views]
+    say("## The web page of a large registry")
+    say()
+    say(f"{REPOSITORIES:,} repositories, {TAGS:,} tags in one of them, {large.PROMOTIONS} open promotions. Three nodes "
+        f"and Chromium share the machine; {options.busy()}. The time is from the new address to the first rows, the "
+        "best of three; the size is that of all answers until then. The aim is 300 ms and 200 kB. The document itself "
+        f"has {len(document) / 1000:.0f} kB, compressed; unpacked, {len(gzip.decompress(document)) / 1000:.0f} kB.")
+    say()
+    table(say, ["view", "ms", "kB"], [[name, f"{ms:.0f}", f"{size / 1000:.0f}"] for name, ms, size in results])
