@@ -132,7 +132,7 @@ function askToExpire(name, {tag, ends}) {
         return [
             h('p', {}, 'When it expires, ', code(`${name}:${tag}`),
                 ' is deleted. A promotion, a lease or a push that moves the tag cancels that.'),
-            facts(['Expires', ends ? moment(ends) : 'never'],
+            facts(['Expiry so far', ends ? moment(ends) : 'none'],
                 ['Retention', `${isKept ? 'keeps' : 'removes'} it: ${why}`])];
     };
     const action = async (values) => {

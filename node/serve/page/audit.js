@@ -94,9 +94,14 @@ function auditRow({time, actor, from, action, object, promotion: id, before, aft
             `${time.slice(0, 19).replace('T', ' ')} UTC`),
         [actor, from && h('small', {}, ` from ${from}`)],
         action,
-        [id ? link(address('promotion', id), names.get(id) ?? object) : object || checkText(details ?? {}),
+        [id ? link(address('promotion', id), names.get(id) ?? object) : objectText(object) || checkText(details ?? {}),
             words && h('div', {class: 'soft'}, String(words))],
         shown.length > 0 && folded('Show', facts(...shown.map(([name, value]) => [name, code(plain(value))])))];
+}
+
+/* With the first digits of a digest in it. */
+function objectText(object) {
+    return object && h('span', {title: object}, object.replace(/sha\d+:[0-9a-f]{64,}/, short));
 }
 
 /* A status report about an image. */

@@ -30,6 +30,11 @@ export const deleted = {
     draw: (data, place) => (place.rest ? deletedTags(data, place) : deletedRepositories(data, place))
 };
 
+/* The trail has the end of a repository's deletion. Tags that went long before it are not to return with it. */
+function anHourBefore(time) {
+    return new Date(Date.parse(time) - 3600000).toISOString();
+}
+
 function deletedRepositories({entries, last}, place) {
     const newest = entries.filter((one, i) => entries.findIndex(({object}) => object === one.object) === i);
 
@@ -38,7 +43,8 @@ function deletedRepositories({entries, last}, place) {
         heading('Deleted repositories'),
         newest.length > 0
             ? table(['repository', 'deleted'], newest.map(({object, time, actor}) =>
-                [link(address('deleted', object), object), [ago(time), ' ago by ', actor]]))
+                [link(address('deleted', object, {since: anHourBefore(time)}), object),
+                    [ago(time), ' ago by ', actor]]))
             : empty(last > 0 ? 'None lately' : 'None', 'For single tags, open a repository and choose "Deleted tags".'),
         last > 0 && h('p', {class: 'after'}, link(address('deleted', '', {...place.query, before: last}), 'Earlier'))];
 }
@@ -62,6 +68,8 @@ function deletedTags({deleted: items, last, mayRestore, isThere}, place) {
                     label))),
         items.length > 0 ? table(['tag', 'image', 'deleted', 'restore'], items.map(row))
             : empty('Nothing to restore', 'Tags and images appear here when they are deleted or expire.'),
+        items.some((one) => !one.tag) && h('p', {class: 'after soft'},
+            'Rows without a tag may be platforms or attachments of the other images.'),
         nextPage(place, last)];
 }
 

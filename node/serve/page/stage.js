@@ -7,7 +7,7 @@ import {frozen} from './board.js';
 import {get, part} from './calls.js';
 import {namesOf} from './changes.js';
 import {button, field, filterField, form} from './controls.js';
-import {empty, facts, h, heading, nextPage, path, section, table} from './elements.js';
+import {empty, facts, h, heading, mark, nextPage, path, section, table} from './elements.js';
 import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
@@ -114,7 +114,7 @@ function revisionTable(place, revisions) {
             (i > 0 || place.query.before) && wayBack(one.revision)],
         one.requester,
         peopleBehind(one),
-        [ago(one.time), ' ago']]));
+        [ago(one.time), '\u00a0ago']]));
 }
 
 /* "web 1.4.2", with the channels that moved to it. moved: {"prod/shop/web:stable": {to, version}, ...}. */
@@ -132,7 +132,7 @@ function movedImages({promotion: id, kind, moved}) {
     /** @type {any[][]} */
     const shown = images.size > 0 ? [...images].slice(0, 3) : [['attachments', []]];
 
-    return [kind === 'rollback' && 'back to ', shown.map(([name, channels], i) =>
+    return [kind === 'rollback' && [mark('wait', 'rollback'), ' back to '], shown.map(([name, channels], i) =>
         [i > 0 && ', ', link(address('promotion', id), name), channelLabels(channels)]),
     images.size > 3 && ` and ${images.size - 3} more`];
 }
