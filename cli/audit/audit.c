@@ -35,7 +35,7 @@ enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
 static const char *const filter_names[FILTERS] = {"actor", "from", "action", "object"};
 
 static struct {
-    const char *since, *filters[FILTERS];
+    const char *since, *until, *filters[FILTERS];
     bool follows;
 } given;
 
@@ -57,17 +57,17 @@ static void add_query(struct buffer *path, const char *key, const char *value)
 }
 
 /* A duration ("1h") or a time. */
-static int add_since(struct request *request)
+static int add_time(struct request *request, const char *key, const char *text)
 {
     char utc[CLOCK_TEXT_MAX];
     struct reason why;
     uint64_t ms;
 
-    if (instant_parse(bytes_of_string(given.since), clock_wall_ms(), &ms, &why) != OK) {
-        return cli_fail(CLI_USAGE, "--since: %s", why.text);
+    if (instant_parse(bytes_of_string(text), clock_wall_ms(), &ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "--%s: %s", key, why.text);
     }
     clock_format(ms, utc);
-    add_query(&request->path, "since", utc);
+    add_query(&request->path, key, utc);
     return CLI_OK;
 }
 
@@ -351,6 +351,7 @@ static int print_all(struct request *request)
 static const struct cli_option options[] = {
     CLI_OPTION("--follow", given.follows),
     CLI_OPTION("--since", given.since),
+    CLI_OPTION("--until", given.until),
     CLI_OPTION("--actor", given.filters[ACTOR]),
     CLI_OPTION("--from", given.filters[FROM]),
     CLI_OPTION("--action", given.filters[ACTION]),
@@ -380,7 +381,11 @@ static int run_list(const struct cli_args *args)
         }
     }
     if (code == CLI_OK && given.since != NULL) {
-        code = add_since(&request);
+        code = add_time(&request, "since", given.since);
+    }
+    if (code == CLI_OK && given.until != NULL) {
+        code = given.follows ? cli_fail(CLI_USAGE, "--follow has no end: leave out --until")
+                             : add_time(&request, "until", given.until);
     }
     if (code == CLI_OK && buffer_status(&request.path) != OK) {
         code = cli_fail(CLI_USAGE, "these values are too long");
@@ -460,6 +465,7 @@ const struct cli_command cli_audit_commands[] = {
      "Usage: caisson audit list [OPTIONS]\n"
      "\n"
      "  --since TIME     only the last 90s, 1h or 7d, or from 2026-11-23 on\n"
+     "  --until TIME     only entries from before that time\n"
      "  --actor NAME     only actions of this user\n"
      "  --from ADDRESS   only requests from this IP address\n"
      "  --action ACTION  such as user.changed, tag.removed or promotion.committed\n"

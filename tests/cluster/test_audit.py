@@ -75,6 +75,8 @@ def test_filters(cluster, name):
     table = run(cluster, "audit", "--actor", user[0])
     assert table.startswith("TIME") and f"{name}/web:1.0" in table
     assert "--since" in run(cluster, "audit", "--since", "yesterday", code=64)
+    assert not run(cluster, "audit", "list", "--until", "2001-01-01", "-q")
+    assert "--until" in run(cluster, "audit", "list", "--until", "1h", "--follow", code=64)
     assert cluster.call(1, "/api/v1/audit/entries?since=soon").status == 400
 
 
