@@ -3573,6 +3573,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: tag, in: query, description: 'Only this tag, even that of an attachment', schema: {type: string}}
+        - {name: history, in: query, description: 'With tag, also a deleted one: add its history, to which n and last then apply', schema: {type: boolean}}
         - {name: q, in: query, description: Only tags with this text, schema: {type: string}}
         - {name: type, in: query, description: 'Only image, or a part of an artifact''s type, such as helm. There may be fewer than n tags before the end: continue with last', schema: {type: string}}
         - {name: order, in: query, description: 'version: the highest first, then tags without a version', schema: {type: string, enum: [newest, name, version], default: newest}}
@@ -3607,6 +3608,22 @@ paths:
                         platforms: {type: array, items: {type: string}, description: 'Such as linux/arm64; empty for an image without an index'}
                         vulnerabilities: {$ref: '#/components/schemas/Vulnerabilities'}
                         also_in: {type: array, items: {type: string}, maxItems: 20, description: 'Other tags that name the same image, as REPOSITORY:TAG, in this repository and in others that the caller may pull from'}
+                  history:
+                    type: array
+                    description: The images that the tag has named, newest first
+                    items:
+                      type: object
+                      required: [digest, version, is_present, since, by, promotion, until, deleted_by]
+                      properties:
+                        digest: {type: string}
+                        version: {type: string, nullable: true}
+                        is_present: {type: boolean, description: The repository still has the image}
+                        since: {type: string, format: date-time}
+                        by: {type: string, description: Empty for a caller without a login}
+                        promotion: {type: string, nullable: true}
+                        until: {type: string, format: date-time, nullable: true}
+                        deleted_by: {type: string, nullable: true, description: 'Like by; null unless the tag was deleted then'}
+                  history_cut_until: {type: string, format: date-time, description: 'Only if what ended until then may be missing'}
                   last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
         default: {$ref: '#/components/responses/Errors'}
     put:
@@ -3656,6 +3673,23 @@ paths:
         '200':
           description: What this request has deleted
           content: {application/json: {schema: {$ref: '#/components/schemas/Deletion'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/readme:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+    get:
+      summary: Get the README of a repository
+      description: >-
+        The first layer, of at most 1 MiB, of an attachment whose artifact type is text/plain or contains "markdown" or
+        "readme", from the newest of the last 100 tags that has one. Otherwise the annotation
+        org.opencontainers.image.description of the newest image
+      operationId: getReadme
+      tags: [Images]
+      x-caisson-right: pull
+      responses:
+        '200':
+          description: The README; empty if there is none
+          content: {application/json: {schema: {$ref: '#/components/schemas/Readme'}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/content:
     parameters:
@@ -5339,6 +5373,27 @@ components:
                     since: {type: string, format: date-time}
                     waits_for_you: {type: boolean}
               may_promote: {type: boolean, description: May the caller ask for promotions of its images into the next stages}
+    Readme:
+      type: object
+      required: [source, text, tree, is_cut]
+      properties:
+        source:
+          type: object
+          nullable: true
+          required: [tag, digest, attachment]
+          properties:
+            tag: {type: string}
+            digest: {type: string}
+            attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
+        text: {type: string}
+        tree:
+          type: array
+          description: >-
+            Strings, and objects with "element" and "children", which is such a list again. Elements are heading (with
+            "level"), a (with "href": http, https or mailto), ol (with "start"), and p, blockquote, ul, li, hr, br, pre,
+            code, em, strong, s, table, thead, tbody, tr, th, td. Of HTML and pictures only the text stays
+          items: {}
+        is_cut: {type: boolean, description: 'It has more than 64 KiB or 5,000 elements, and the rest is left out'}
     Image:
       type: object
       required: [repository, digest, media_type, tags, annotations, platforms, platform, bytes, layers, config, commit]

@@ -99,6 +99,8 @@ def test_answers_fit_the_description(cluster):
             (f"{API}/board", f"{API}/board"),
             (f"{API}/repositories", f"{API}/repositories?order=newest&n=5"),
             (f"{API}/repositories/{{name}}/tags", f"{API}/repositories/dev/{name}/web/tags"),
+            (f"{API}/repositories/{{name}}/tags", f"{API}/repositories/dev/{name}/web/tags?tag=1&history=true"),
+            (f"{API}/repositories/{{name}}/readme", f"{API}/repositories/dev/{name}/web/readme"),
             (f"{API}/repositories/{{name}}/images/{{digest}}",
              f"{API}/repositories/dev/{name}/web/images/{digest}?compare={digest}"),
             (f"{API}/search", f"{API}/search?q={name}"),

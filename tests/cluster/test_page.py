@@ -112,6 +112,8 @@ def views(shop, is_admin):
     yield "#/images", "th", "dev/shop/"
     yield "#/images/dev/shop?order=size", "th", "web"
     yield "#/repository/dev/shop/web", "td", "linux/arm64"
+    yield "#/repository/dev/shop/web?tab=readme", ".empty", "No README"
+    yield "#/history/prod/shop/web:stable", "td", "current"
     yield f"#/image/dev/shop/web@{image.headers['Docker-Content-Digest']}", "th", "COPY app"
     yield "#/image/test/shop/api:2.1.0", "th", "CVE-2026-1111"
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"

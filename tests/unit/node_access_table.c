@@ -115,6 +115,7 @@ static const struct expected {
     {POST, "/api/v1/webhooks/{webhook}/test", ACCESS_ADMIN},
     {GET, "/api/v1/findings", ACCESS_LOGIN},
     {GET, "/api/v1/repositories", ACCESS_LOGIN}, /* Or none, for what is public. */
+    {GET, "/api/v1/repositories/{name}/readme", ACCESS_PULL},
     {GET, "/api/v1/repositories/{name}/tags", ACCESS_PULL},
     {PUT, "/api/v1/repositories/{name}/tags", ACCESS_PUSH},
     {DELETE, "/api/v1/repositories/{name}/tags", ACCESS_DELETE},

@@ -15,6 +15,7 @@ const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/repositories", ACCESS_LOGIN, .view = repositories_get),
     API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/tags", ACCESS_PULL, .view = tags_get),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL, image_get),
+    ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/readme", ACCESS_PULL, readme_get),
     API_ROUTE(HTTP_GET_, "/api/v1/search", ACCESS_LOGIN, .view = search_get),
     API_ROUTE(HTTP_GET_, "/api/v1/usage", ACCESS_ADMIN, .view = usage_get),
     API_ROUTE(HTTP_GET_, "/helm/index.yaml", ACCESS_LOGIN, .view = charts_get),

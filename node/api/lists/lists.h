@@ -38,6 +38,8 @@ enum error usage_get(struct api_call *call) MUST_USE;
 
 /* Changes as server-sent events. */
 void events_get(struct exchange *exchange);
+/* The text that describes a repository. It may come from another node. */
+void readme_get(struct exchange *exchange);
 /* An image for people, and its differences from another one. Configs may come from other nodes. */
 void image_get(struct exchange *exchange);
 

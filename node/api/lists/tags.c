@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/api/lists/page.h"
+#include "node/api/lists/tag_history.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/lists/versions.h"
 #include "node/api/operation.h"
@@ -216,5 +217,6 @@ enum error tags_get(struct api_call *call)
     pipeline_release(pipeline);
     call->answer = json_pack("{s:o, s:o, s:o}", "name", view_text(exchange_named(call->exchange)),
                              "tags", listing.list, "last", last);
-    return OK;
+    return query_is(call->exchange, "history", "true") ? tag_history_add(call, only, &listing.page)
+                                                       : OK;
 }

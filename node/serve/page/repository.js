@@ -1,80 +1,131 @@
 /* A repository and its tags. */
 
+import {repositoryActions, tagActions} from './actions.js';
 import {address, link} from './addresses.js';
-import {get, part} from './calls.js';
+import {get, optional, part} from './calls.js';
 import {copyable, filterField, folded} from './controls.js';
-import {h, mark, nextPage, path, section, table} from './elements.js';
-import {ago, bytes, code, short} from './formats.js';
-import {findRepository, imageAddress, splitReference} from './references.js';
+import {currentTab, empty, h, heading, mark, nextPage, path, table, tabs} from './elements.js';
+import {ago, bytes, code, moment, short} from './formats.js';
+import {readmePart} from './readme.js';
+import {findRepository, imageAddress, lastName, splitReference} from './references.js';
 import {scanSummary} from './vulnerabilities.js';
 
-/* The line to pull an image, for each client. */
-const CLIENTS = {
-    docker: (reference) => `docker pull ${reference}`,
-    podman: (reference) => `podman pull ${reference}`,
-    Kubernetes: (reference) => `image: ${reference}`,
-    Dockerfile: (reference) => `FROM ${reference}`
-};
+const CHART_TYPE = 'application/vnd.cncf.helm.config.v1+json';
+const REPOSITORY_TABS = [['tags', 'Tags'], ['readme', 'README']];
+const TAG_ORDERS = [['newest', 'Newest'], ['version', 'Version'], ['name', 'Name']];
+const ALSO_SHOWN = 4;
 
-export function pullCommands(reference) {
-    const {docker, ...others} = CLIENTS;
+/**
+ * The lines that fetch it, for the clients of its type.
+ * @param {string} reference HOST/REPOSITORY:TAG or HOST/REPOSITORY@DIGEST
+ * @param {string | null} [type] "image", or the artifact's type
+ */
+export function pullCommands(reference, type = 'image') {
+    if (type === CHART_TYPE) {
+        return helmCommands(reference);
+    }
+    if (type !== 'image') {
+        return [copyable(`oras pull ${reference}`)];
+    }
+    return [
+        copyable(`docker pull ${reference}`),
+        folded('For podman, Kubernetes, a Dockerfile',
+            [`podman pull ${reference}`, `image: ${reference}`, `FROM ${reference}`].map((line) => copyable(line)))
+    ];
+}
+
+/* Helm writes the "+" of a version as "_" in the tag. */
+function helmCommands(reference) {
+    const [name, tag] = splitReference(reference);
+    const chart = reference.includes('@') ? reference : `${name} --version ${tag.replaceAll('_', '+')}`;
+    const from = `oci://${chart}${location.protocol === 'http:' ? ' --plain-http' : ''}`;
 
     return [
-        copyable(docker(reference)),
-        folded('For podman, Kubernetes, a Dockerfile', Object.values(others).map((line) => copyable(line(reference))))
+        copyable(`helm install ${lastName(name)} ${from}`),
+        folded('To download it, or see its values', copyable(`helm pull ${from}`), copyable(`helm show values ${from}`))
     ];
 }
 
 /** @type {import('./views.js').View} */
 export const repository = {
+    menu: 'images',
     follows: ['tags', 'pipelines', 'evidence', 'scans', 'access'],
     about: ({rest}) => ({repository: rest}),
-    async load({rest, query}) {
-        const [list, about] = await Promise.all([
-            get(`repositories/${part(rest)}/tags`, {q: query.q, n: 50, last: query.last, vulnerabilities: 'counts'}),
-            findRepository(rest)]);
+    async load(place) {
+        const {rest, query: {q, order, last}} = place;
+        const isReadme = currentTab(place, REPOSITORY_TABS) === 'readme';
+        const tagsPath = `repositories/${part(rest)}/tags`;
+        const [first, list, about, readme] = await Promise.all([
+            get(tagsPath, {n: 1}),
+            !isReadme && get(tagsPath, {q, order, n: 50, last, vulnerabilities: 'counts'}),
+            findRepository(rest),
+            isReadme && optional(get(`repositories/${part(rest)}/readme`))]);
 
-        return {list, about};
+        return {name: first.name, newest: first.tags[0], list, about, readme};
     },
-    draw({list: {name, tags, last}, about}, place) {
-        const newest = about?.newest?.tag ?? tags[0]?.tag;
-        const heads = ['tag', 'also in', 'size', 'platforms', 'digest', 'updated'];
-
-        if (tags.some((one) => one.vulnerabilities)) {
-            heads.splice(1, 0, 'scan');
-        }
+    draw({name, newest, list, about, readme}, place) {
         return [
             about?.pipeline
                 ? path(link(address('board', about.pipeline), about.pipeline),
                     link(address('stage', `${about.pipeline}/${about.stage}`), about.stage))
-                : path(link('#/images', 'Images')),
-            h('h1', {}, name),
-            newest && section('Pull it', pullCommands(`${location.host}/${name}:${newest}`)),
-            section('Tags',
-                filterField(place, 'Part of a tag'),
-                tags.length > 0
-                    ? table(heads, tags.map((tag) => tagRow(name, tag)))
-                    : h('p', {}, place.query.q ? 'No tag has this in it.' : 'None.'),
-                nextPage(place, last))
+                : path(link('#/images', 'Images'), foldersAbove(name)),
+            heading(name, repositoryActions(about)),
+            about?.description && h('p', {class: 'lead'}, about.description),
+            h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
+            tabs(place, REPOSITORY_TABS),
+            h('div', {class: 'after'},
+                list ? tagsPart(name, list, about, place) : readmePart(name, readme, newest?.tag))
         ];
     }
 };
 
-const ALSO_SHOWN = 4;
+function foldersAbove(name) {
+    return name.split('/').slice(0, -1).map((folder, i, all) =>
+        link(address('images', all.slice(0, i + 1).join('/')), folder));
+}
 
-function tagRow(name, {tag, digest, since, by, bytes: size, platforms, also_in: alsoIn, vulnerabilities: scan}) {
+function tagsPart(name, {tags, last}, about, place) {
+    const {q, order = 'newest'} = place.query;
+
+    if (tags.length === 0 && !q) {
+        return empty('No tags', copyable(`docker push ${location.host}/${name}:TAG`));
+    }
     return [
-        link(imageAddress(name, digest), tag),
-        ...(scan ? [scanSummary(scan)] : []),
-        alsoIn.length > 0 && h('span', {title: alsoIn.join('\n')},
+        h('div', {class: 'tag-tools'}, filterField(place, 'Part of a tag'),
+            h('p', {class: 'choices soft'}, 'Sort by', TAG_ORDERS.map(([id, label]) => h('a', {
+                href: address(place.view, place.rest, {q, order: id}), 'aria-current': id === order && 'true'
+            }, label)))),
+        tags.length > 0 ? tagTable(name, tags, about) : h('p', {}, 'No tag has this in it.'),
+        nextPage(place, last)
+    ];
+}
+
+/* A column that is empty in every row is left out. */
+function tagTable(name, tags, about) {
+    const rows = tags.map((tag) => tagCells(name, tag, about));
+    const heads = Object.keys(rows[0]).filter((head) => rows.some((row) => row[head]));
+
+    return table(heads, rows.map((row) => heads.map((head) => row[head])), 'tags');
+}
+
+function tagCells(name, entry, about) {
+    const {tag, digest, type, since, by, ends, bytes: size, platforms, also_in: alsoIn, vulnerabilities: scan} = entry;
+
+    return {
+        tag: [link(imageAddress(name, digest), tag), ends && h('small', {}, 'expires ', moment(ends))],
+        type: type !== 'image' && (type === CHART_TYPE ? 'Helm chart' : code(type ?? 'unknown')),
+        scan: scan && type === 'image' && scanSummary(scan),
+        'also in': alsoIn.length > 0 && h('span', {title: alsoIn.join('\n')},
             alsoIn.slice(0, ALSO_SHOWN).map((other) =>
                 mark('place', link(imageAddress(splitReference(other)[0], digest), nameBeside(name, other)))),
             alsoIn.length > ALSO_SHOWN && `and ${alsoIn.length - ALSO_SHOWN} more`),
-        size !== null && bytes(size),
-        platforms.join(', '),
-        code(short(digest), digest),
-        [ago(since), ' ago by ', by]
-    ];
+        size: size !== null && bytes(size),
+        platforms: platforms.join(', '),
+        digest: code(short(digest), digest),
+        updated: [ago(since), ' ago', by && ` by ${by}`],
+        actions: h('div', {class: 'actions'}, link(address('history', `${name}:${tag}`), 'History'),
+            tagActions(name, entry, about))
+    };
 }
 
 /* "REPOSITORY:TAG" for the view of a repository, whose own tags need no name in front. */

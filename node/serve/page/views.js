@@ -16,6 +16,7 @@ import {search} from './search.js';
 import {setting} from './setting.js';
 import {settings} from './settings.js';
 import {stage} from './stage.js';
+import {tagHistory} from './tag_history.js';
 import {usage} from './usage.js';
 
 /**
@@ -39,6 +40,7 @@ export const VIEWS = {
     stage,
     images,
     repository,
+    history: tagHistory,
     image,
     deleted,
     search,

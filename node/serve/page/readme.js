@@ -1,0 +1,54 @@
+/* A repository's README. The node has parsed it (node/api/lists/markdown.h); here its tree becomes elements. */
+
+import {link} from './addresses.js';
+import {copyable, folded} from './controls.js';
+import {empty, fillElement, h} from './elements.js';
+import {imageAddress} from './references.js';
+
+const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br', 'pre', 'code', 'em', 'strong', 's',
+    'table', 'thead', 'tbody', 'tr', 'th', 'td']);
+
+/**
+ * @param {string} name the repository's
+ * @param {any} found GET /repositories/{name}/readme, or null
+ * @param {string} [newest] its newest tag
+ */
+export function readmePart(name, found, newest = 'TAG') {
+    const attach = copyable(`oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md`);
+
+    if (!found?.source) {
+        return empty('No README', h('p', {}, 'Attach one to an image of this repository:'), attach);
+    }
+    const {source: {tag, digest, attachment}, tree, is_cut: isCut} = found;
+
+    return [
+        h('article', {class: 'readme'}, readmeNodes(tree, [])),
+        h('p', {class: 'after soft'}, isCut && 'It is too long to show in full. ',
+            attachment ? 'Attached to ' : 'The description of ', link(imageAddress(name, digest), tag), '.'),
+        !attachment && folded('Attach a README', attach)
+    ];
+}
+
+/* open: the levels of the headings that this place is under. */
+function readmeNodes(nodes, open) {
+    return nodes.map((node) => (typeof node === 'string' ? node : readmeElement(node, open)));
+}
+
+function readmeElement({element, children, level, href, start}, open) {
+    const content = readmeNodes(children, open);
+    const hasText = content.flat(Infinity).some((one) => (one.textContent ?? one).trim());
+
+    if (element === 'heading' && hasText) { /* Below the view's h1, and without gaps, for screen readers. */
+        while (open.at(-1) >= level) {
+            open.pop();
+        }
+        return fillElement(document.createElement(`h${Math.min(open.push(level) + 1, 6)}`), {}, content);
+    }
+    if (element === 'a' && hasText && /^(https?|mailto):/i.test(href)) {
+        return h('a', {href, title: href, rel: 'noopener noreferrer nofollow', target: '_blank'}, content);
+    }
+    if (element === 'th' && !hasText) {
+        return h('td', {});
+    }
+    return README_ELEMENTS.has(element) ? h(element, {start}, content) : content;
+}

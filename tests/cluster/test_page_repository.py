@@ -1,0 +1,46 @@
+"""A repository in a real browser: its README, the order and history of its tags, and the commands for its type."""
+import uuid
+
+import pytest
+
+from browser import axe
+from test_readme import push_artifact
+
+pytestmark = pytest.mark.long
+
+CHART = "application/vnd.cncf.helm.config.v1+json"
+README = b"""### Use it
+
+<script>document.title = 'ran'</script>
+
+![A logo](/logo.png) [bad](javascript:alert(1)) [good](https://docs.example/)
+
+| | default |
+|---|---|
+| `replicas` | 2 |
+"""
+
+
+def test_a_chart_with_a_readme_and_a_tag_that_moved(cluster, open_browser):
+    name = f"charts/{uuid.uuid4().hex}/web"
+    push_artifact(cluster, name, b"first", CHART, "1.10.0")
+    push_artifact(cluster, name, b"second", CHART, "1.10.0")
+    chart = push_artifact(cluster, name, b"third", CHART, "1.9.0_b7")
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/repository/{name}", ".copy code", f"/{name} --version 1.9.0+b7")
+    assert page.texts("tbody th") == ["1.9.0_b7", "1.10.0"]
+    page.press(".choices a", "Version")
+    page.until("tbody tr:first-child th", "1.10.0")
+    page.press("tbody tr:first-child a", "History")
+    page.until("tbody tr:first-child", "current")
+    assert len(page.texts("tbody tr")) == 2
+
+    page.go(f"#/repository/{name}?tab=readme", ".empty", "oras attach")
+    push_artifact(cluster, name, README, artifactType="text/markdown", subject=chart)
+    page.press(".tabs a", "Tags")
+    page.until("tbody th", "1.10.0")
+    page.press(".tabs a", "README")
+    page.until(".readme h2", "Use it")
+    page.until(".readme p", "A logo bad good")
+    assert page.texts(".readme a") == ["good"] and not page.texts(".readme :is(img, script)")
+    assert not page.problems(axe())

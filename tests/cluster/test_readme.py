@@ -1,0 +1,56 @@
+"""A repository's README and the history of a tag, in the API."""
+import json
+import uuid
+
+import caisson
+
+API = "/api/v1/repositories"
+DESCRIPTION = "org.opencontainers.image.description"
+
+
+def push_artifact(cluster, repository, content, config_type="application/vnd.oci.empty.v1+json", tag=None, **more):
+    """Pushes a manifest with one file, as `oras` does; returns its descriptor."""
+    def blob(media_type, data):
+        return {"mediaType": media_type, "size": len(data), "digest": cluster.push_blob(1, repository, data)}
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": blob(config_type, b"{}"),
+                           "layers": [blob("application/vnd.oci.image.layer.v1.tar", content)], **more}).encode()
+    digest = caisson.digest_of(manifest)
+    caisson.expect(cluster.put_manifest(1, repository, tag or digest, manifest), 201)
+    return {"mediaType": caisson.MANIFEST, "size": len(manifest), "digest": digest}
+
+
+def get(cluster, path):
+    answer = cluster.call(2, f"{API}/{path}")
+    caisson.expect(answer, 200)
+    return answer.json()
+
+
+def test_an_attached_readme_comes_before_the_description_and_outlasts_pushes(cluster):
+    name = f"readme/{uuid.uuid4().hex}"
+    assert cluster.call(1, f"{API}/{name}/readme").status == 404
+    cluster.push_image(1, name, "0", name)
+    assert get(cluster, f"{name}/readme") == {"source": None, "text": "", "tree": [], "is_cut": False}
+    image = push_artifact(cluster, name, b"1", caisson.CONFIG, "1", annotations={DESCRIPTION: "The shop"})
+    assert get(cluster, f"{name}/readme")["text"] == "The shop"
+    push_artifact(cluster, name, b"# plain", artifactType="text/plain", subject=image)
+    assert get(cluster, f"{name}/readme")["tree"] == [{"element": "pre", "children": ["# plain"]}]
+    push_artifact(cluster, name, b"old", artifactType="text/markdown", subject=image)
+    attached = push_artifact(cluster, name, "# Café".encode("utf-16"), artifactType="text/markdown", subject=image)
+    push_artifact(cluster, name, b"a log", artifactType="text/plain", subject=image)
+    push_artifact(cluster, name, b"2", caisson.CONFIG, "2", annotations={DESCRIPTION: "The new shop"})
+    assert get(cluster, f"{name}/readme") == {
+        "source": {"tag": "1", "digest": image["digest"], "attachment": attached["digest"]}, "text": "# Café",
+        "tree": [{"element": "heading", "level": 1, "children": ["Café"]}], "is_cut": False}
+    assert cluster.call(1, f"{API}/{name}/readme", auth=None).status == 401
+
+
+def test_the_history_of_a_deleted_tag_comes_in_pages(cluster):
+    name = f"history/{uuid.uuid4().hex}"
+    digests = [cluster.push_image(1, name, "latest", f"{name}{number}") for number in range(3)]
+    caisson.expect(cluster.call(1, f"{API}/{name}/tags?tag=latest", "DELETE"), 204)
+    first = get(cluster, f"{name}/tags?tag=latest&history=true&n=2")
+    rest = get(cluster, f"{name}/tags?tag=latest&history=true&n=2&last={first['last']}")
+    history = first["history"] + rest["history"]
+    assert rest["last"] is None and [one["digest"] for one in history] == digests[::-1]
+    assert [one["deleted_by"] for one in history] == [cluster.admin[0], None, None]
+    assert cluster.call(1, f"{API}/{name}/tags?history=true").status == 400
