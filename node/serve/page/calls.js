@@ -28,7 +28,12 @@ const NO_SUCH_PATH = 'there is nothing at this path';
 /* No response: the node or the network is down. The request may have been carried out. */
 export class Silence extends Error {}
 
-/* Returns the response's document; null if it has none. Throws a Refusal or a Silence. */
+/**
+ * Returns the response's document; null if it has none. Throws a Refusal or a Silence.
+ * @param {string} method
+ * @param {string} path
+ * @param {any} [body]
+ */
 export async function call(method, path, body) {
     const {status, text} = await exchange(method, path, body);
 
@@ -67,7 +72,11 @@ function errorOf(text) {
     }
 }
 
-/* get('board', {pipeline: 'shop', q: undefined}): undefined, null and empty values are left out. */
+/**
+ * get('board', {pipeline: 'shop', q: undefined}): undefined, null and empty values are left out.
+ * @param {string} path
+ * @param {Object<string, any>} [query]
+ */
 export function get(path, query = {}) {
     const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== '');
 
@@ -90,15 +99,23 @@ export async function optional(promise) {
     }
 }
 
-/* Encodes a name for a path. Names of repositories keep their slashes. */
+/**
+ * Encodes a name for a path. Names of repositories keep their slashes.
+ * @param {string} name
+ */
 export function part(name) {
     return encodeURIComponent(name).replaceAll('%2F', '/');
 }
 
 /* --- changes --------------------------------------------------------------------------------------------------- */
 
-/* Calls changed() after every change of these kinds (docs/openapi.yaml, /events), once at the start, and after each
- * break in the connection, since something may have changed meanwhile. Returns a function that ends it. */
+/**
+ * Calls changed() after every change of these kinds (docs/openapi.yaml, /events), once at the start, and after each
+ * break in the connection, since something may have changed meanwhile. Returns a function that ends it.
+ * @param {string[]} kinds
+ * @param {Object<string, any>} query
+ * @param {() => void} changed
+ */
 export function follow(kinds, query, changed) {
     let stream, timer;
 

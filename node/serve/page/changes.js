@@ -147,11 +147,17 @@ export function firstReason(gates) {
     return first ? first.short ?? first.detail : '';
 }
 
+function resultMark(result) {
+    const [kind, text] = RESULTS[result] ?? ['wait', result];
+
+    return mark(kind, text);
+}
+
 export function gateList(gates, approvals = []) {
     const sorted = [...gates].sort((a, b) => RESULT_ORDER.indexOf(a.result) - RESULT_ORDER.indexOf(b.result));
 
     return sorted.length > 0 && h('ul', {class: 'list'}, sorted.map((gate) => h('li', {},
-        mark(...(RESULTS[gate.result] ?? ['wait', gate.result])),
+        resultMark(gate.result),
         h('div', {},
             h('b', {}, gate.id), ' ', (gate.type === 'approvals' && gate.short) || withLinks(gate.detail),
             gate.type === 'approvals' && approvals.map(decision),

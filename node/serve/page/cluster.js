@@ -2,7 +2,7 @@
 
 import {get} from './calls.js';
 import {sentence} from './decisions.js';
-import {bar, facts, h, mark, section, table} from './elements.js';
+import {bar, facts, h, heading, mark, section, table} from './elements.js';
 import {ago, bytes, code, count, day, duration} from './formats.js';
 import {readOnlyNote} from './repositories.js';
 
@@ -23,16 +23,16 @@ export const cluster = {
         const {yes, why} = state.can_lose_a_node;
 
         return [
-            h('h1', {}, yes ? 'You can take any one node down' : 'Do not take a node down now'),
+            heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
             h('p', {class: 'lead'}, mark(yes ? 'good' : 'bad', sentence(why))),
             state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
             readOnly.map(readOnlyNote),
-            section('Nodes', table(['node', 'role', 'behind', 'disk', 'clock', 'certificates', 'version'],
+            section('Nodes', table(['node', 'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
                 state.members.map(memberRow))),
             h('div', {class: 'columns'},
-                section('Content', contentFacts(state)),
-                section('Last failover drill', drill ? drillFacts(drill)
-                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.')))
+                section('Content', h('div', {class: 'card'}, contentFacts(state))),
+                section('Last failover drill', h('div', {class: 'card'}, drill ? drillFacts(drill)
+                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.'))))
         ];
     }
 };
@@ -68,9 +68,9 @@ function memberRow({name, role, reachable, version, behind, free, used, skew, en
     return [
         name,
         role,
-        behind > 0 ? mark('wait', count(behind, 'entry', 'entries')) : 'nothing',
-        free && [bar(0, used, used > 0.9 ? 'full' : ''), ` ${free} free`],
-        skew !== 0 ? mark('bad', `${skew} s off`) : 'agrees',
+        behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date',
+        free && [bar(0, used, used > 0.9 ? 'full' : ''), h('div', {}, `${free} free`)],
+        skew !== 0 ? mark('bad', `${skew} s off`) : 'in sync',
         ends && certificateEnd(ends),
         version];
 }
@@ -82,7 +82,7 @@ function contentFacts({tooFew, repair, collection}) {
         ['Being repaired', repair.missing_blobs > 0
             ? [`${count(repair.missing_blobs, 'blob')}, ${bytes(repair.missing_bytes)}`,
                 repair.seconds_left !== null && `, ${duration(repair.seconds_left)} left`] : 'nothing'],
-        ['Damaged copies found',
+        ['Damaged copies',
             repair.quarantined_blobs > 0 ? mark('wait', String(repair.quarantined_blobs)) : 'none'],
         collection.state && ['Clean-up', `${collection.state}: ${collection.why}`]);
 }

@@ -5,33 +5,30 @@ import {address, placeOf} from './addresses.js';
 import {endForm, say} from './decisions.js';
 import {h} from './elements.js';
 import {code} from './formats.js';
+import {icon} from './icons.js';
 
+/**
+ * kind: main, danger or quiet.
+ * @param {any} text
+ * @param {(event: any) => any} onclick
+ * @param {string} [kind]
+ */
 export function button(text, onclick, kind) {
     return h('button', {type: 'button', class: kind, onclick}, text);
 }
 
-/* For actions that cannot be undone: the first press asks, the second one acts. */
-export function buttonTwice(text, question, action) {
-    const element = button(text, () => {
-        if (element.textContent === question) {
-            action();
-            return;
-        }
-        element.textContent = question;
-        setTimeout(() => { element.textContent = text; }, 5000);
-    });
-
-    return element;
-}
-
-/* A line to copy. Over plain HTTP, browsers give pages no clipboard, so the line is selected instead. */
+/**
+ * A line to copy. Over plain HTTP, browsers give pages no clipboard, so the line is selected instead.
+ * @param {string} text
+ */
 export function copyable(text) {
     const line = code(text);
-    const copy = button('Copy', async () => {
+    const label = h('span', {}, 'Copy');
+    const copy = button([icon('copy'), label], async () => {
         if (navigator.clipboard) {
             await navigator.clipboard.writeText(text);
-            copy.textContent = 'Copied';
-            setTimeout(() => { copy.textContent = 'Copy'; }, 1500);
+            label.textContent = 'Copied';
+            setTimeout(() => { label.textContent = 'Copy'; }, 1500);
         } else {
             getSelection()?.selectAllChildren(line);
         }
@@ -40,11 +37,22 @@ export function copyable(text) {
     return h('div', {class: 'copy'}, line, copy);
 }
 
-/* attributes: those of the input. name is required, so that typed text survives a redraw. */
+/**
+ * attributes: those of the input. name is required, so that typed text survives a redraw.
+ * @param {any} label
+ * @param {Object<string, any>} attributes
+ */
 export function field(label, attributes) {
     return h('label', {}, label, h('input', attributes));
 }
 
+/**
+ * A list to choose from. An option is a text, or a value and its text.
+ * @param {any} label
+ * @param {string} name
+ * @param {(string | string[])[]} options
+ * @param {string} [chosen]
+ */
 export function choice(label, name, options, chosen) {
     return h('label', {}, label, h('select', {name}, options.map((option) => {
         const [value, text] = Array.isArray(option) ? option : [option, option];
@@ -53,9 +61,15 @@ export function choice(label, name, options, chosen) {
     })));
 }
 
-/* A form with its submit button: action gets the fields' values by their names. If it returns a value, the request has
+/**
+ * A form with its submit button: action gets the fields' values by their names. If it returns a value, the request has
  * succeeded and the form is emptied. Otherwise it keeps the input and shows the refusal. name must be unique in the
- * view. */
+ * view.
+ * @param {string} name
+ * @param {any} text
+ * @param {(values: any) => any} action
+ * @param {...any} content
+ */
 export function form(name, text, action, ...content) {
     const onsubmit = async (event) => {
         event.preventDefault();
@@ -77,17 +91,25 @@ export function formNamed(name) {
     return document.forms.namedItem(name);
 }
 
-/* The line in which a form shows why a request was refused. */
+/** The line in which a form shows why a request was refused. */
 export function refusalLine() {
     return h('p', {class: 'refusal bad', role: 'alert'});
 }
 
-/* Rarely needed content, behind a line that opens. */
+/**
+ * Rarely needed content, behind a line that opens.
+ * @param {any} title
+ * @param {...any} content
+ */
 export function folded(title, ...content) {
     return h('details', {}, h('summary', {}, title), ...content);
 }
 
-/* Filters the list of a view: its text becomes ?q= in the address, a moment after the last key. */
+/**
+ * Filters the list of a view: its text becomes ?q= in the address, a moment after the last key.
+ * @param {import('./addresses.js').Place} place
+ * @param {string} label
+ */
 export function filterField(place, label) {
     let timer;
     const oninput = (event) => {

@@ -8,6 +8,11 @@ import {look, main, me, visit} from './visit.js';
 export const notice = the('#notice');
 let isActing = false;
 
+/**
+ * Puts a text into the line above the view; an empty one hides it. kind: good, bad, or gone while no node answers.
+ * @param {string} text
+ * @param {string} [kind]
+ */
 export function say(text, kind = '') {
     notice.textContent = showControls(text);
     notice.className = kind;
@@ -20,7 +25,10 @@ const SPELLINGS = {
     'pipeline apply': 'apply', env: 'stage history'
 };
 
-/* Capitalises a sentence of the server, unless it starts with the reader's name. */
+/**
+ * Capitalises a sentence of the server, unless it starts with the reader's name.
+ * @param {string} said
+ */
 export function sentence(said) {
     const text = Object.entries(SPELLINGS).reduce(
         (rest, [released, today]) => rest.replaceAll(`caisson ${released}`, `caisson ${today}`), said);
@@ -28,8 +36,13 @@ export function sentence(said) {
     return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/* Carries out a reader's decision: sends one request, never repeats it automatically, and shows the result. Returns the
- * response's document; undefined if nothing was done. */
+/**
+ * Carries out a reader's decision: sends one request, never repeats it automatically, and shows the result. Returns the
+ * response's document; undefined if nothing was done.
+ * @param {string} method
+ * @param {string} path
+ * @param {any} [body]
+ */
 export async function act(method, path, body) {
     let answer;
 
@@ -53,16 +66,28 @@ export async function act(method, path, body) {
     return answer;
 }
 
+/**
+ * The sentences for a failed request.
+ * @param {any} error
+ */
 export function whyNot(error) {
     return error instanceof Refusal ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
         : 'No answer. Check whether it was done before you try again.';
 }
 
+/**
+ * Says why a request failed.
+ * @param {any} error
+ */
 export function sayWhyNot(error) {
     say(whyNot(error), 'bad');
 }
 
-/* After the request of a form: empties it, or shows why the request was refused. */
+/**
+ * After the request of a form: empties it, or shows why the request was refused.
+ * @param {string} name
+ * @param {any} isDone
+ */
 export function endForm(name, isDone) {
     const sent = formNamed(name); /* The view may have been redrawn or left meanwhile. */
 
@@ -78,7 +103,11 @@ export function endForm(name, isDone) {
     }
 }
 
-/* Keys are shown only once, since the registry keeps just their hashes. The box stays until the reader closes it. */
+/**
+ * Keys are shown only once, since the registry keeps just their hashes. The box stays until the reader closes it.
+ * @param {string} name
+ * @param {string} secret
+ */
 export function showSecret(name, secret) {
     const box = h('div', {class: 'secret', role: 'status'},
         `The key of ${name}. Save it now, it cannot be shown again:`,

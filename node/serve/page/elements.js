@@ -54,6 +54,10 @@ export function the(css, within = document) {
     return found;
 }
 
+/**
+ * A flat list without null, undefined and false.
+ * @param {any[]} children
+ */
 export function onlyThere(children) {
     return children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false)
         .map(showControls);
@@ -62,7 +66,10 @@ export function onlyThere(children) {
 /* The control characters of base/controls.h, without newline, return and tab. */
 const CONTROLS = /[\0-\b\v\f\x0e-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u206f\ufeff\ufffe\uffff]/g;
 
-/* Shows them as \u202e: in a reason or a label, that one would reverse the text after it. Leaves all but text alone. */
+/**
+ * Shows them as \u202e: in a reason or a label, that one would reverse the text after it. Leaves all but text alone.
+ * @param {any} text
+ */
 export function showControls(text) {
     return typeof text === 'string'
         ? text.replace(CONTROLS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`) : text;
@@ -70,7 +77,11 @@ export function showControls(text) {
 
 /* --- parts of a view ---------------------------------------------------------------------------------------------- */
 
-/* A state in a word, with a sign that needs no colour: good is a disc, wait a ring, bad a square. */
+/**
+ * A state in a word, with a sign that needs no colour: good is a disc, wait a ring, bad a square.
+ * @param {string} kind
+ * @param {...any} text
+ */
 export function mark(kind, ...text) {
     return h('span', {class: 'mark ' + kind}, ...text);
 }
@@ -152,12 +163,18 @@ export function sectionWithActions(title, actions, ...content) {
         h('div', {class: 'heading'}, h('h2', {}, title), h('div', {class: 'actions'}, actions)), ...content);
 }
 
-/* The path to this view: names and links; the last one is the current place. */
+/**
+ * The path to this view: names and links; the last one is the current place.
+ * @param {...any} steps
+ */
 export function path(...steps) {
     return h('p', {class: 'path'}, onlyThere(steps).flatMap((step, i) => (i > 0 ? [' / ', step] : [step])));
 }
 
-/* Names with their values: facts(['Size', '3 MB'], ['Commit', ...]). Rows that are false are left out. */
+/**
+ * Names with their values: facts(['Size', '3 MB'], ['Commit', ...]). Rows that are false are left out.
+ * @param {...any} rows
+ */
 export function facts(...rows) {
     return h('dl', {}, onlyThere([rows.map((row) => row && fact(...row))]));
 }
@@ -166,8 +183,13 @@ function fact(name, ...value) {
     return h('div', {}, h('dt', {}, name), h('dd', {}, ...value));
 }
 
-/* heads: texts or links. rows: lists of cells, the first of which names the row. On a phone, each row is a block with
- * the heads beside the cells. */
+/**
+ * heads: texts or links. rows: lists of cells, the first of which names the row. On a phone, each row is a block with
+ * the heads beside the cells.
+ * @param {any[]} heads
+ * @param {any[][]} rows
+ * @param {string} [kind]
+ */
 export function table(heads, rows, kind) {
     const names = heads.map((head) => head.textContent ?? head);
     const cell = (content, i) => (i === 0
@@ -180,13 +202,22 @@ export function table(heads, rows, kind) {
         h('tbody', {}, rows.map((cells) => h('tr', {}, cells.map(cell)))));
 }
 
-/* A link to the rest of a list. last: the API's mark for continuing; null at the end. */
+/**
+ * A link to the rest of a list. last: the API's mark for continuing; null at the end.
+ * @param {import('./addresses.js').Place} place
+ * @param {?string} [last]
+ */
 export function nextPage(place, last) {
     return last !== null && last !== undefined &&
         h('p', {class: 'after'}, link(address(place.view, place.rest, {...place.query, last}), 'More'));
 }
 
-/* A bar for a part of a whole, from and to between 0 and 1. */
+/**
+ * A bar for a part of a whole, from and to between 0 and 1.
+ * @param {number} from
+ * @param {number} to
+ * @param {string} [kind]
+ */
 export function bar(from, to, kind = '') {
     const inner = h('i', {class: kind});
 

@@ -5,7 +5,11 @@ import {h} from './elements.js';
 /** @type {[number, string][]} */
 const UNITS = [[86400, 'd'], [3600, 'h'], [60, 'm'], [1, 's']];
 
-/* "1h30m": the largest unit, and the next one unless that is zero. */
+/**
+ * "1h30m": the largest unit, and the next one unless that is zero.
+ * @param {number} seconds
+ * @param {number} [most]
+ */
 export function duration(seconds, most = 2) {
     const first = UNITS.findIndex(([size]) => seconds >= size);
     const parts = (first < 0 ? [] : UNITS.slice(first, first + most)).map(([size, unit]) => {
@@ -18,11 +22,18 @@ export function duration(seconds, most = 2) {
     return parts.join('') || '0s';
 }
 
+/**
+ * "3h".
+ * @param {string} time
+ */
 export function timeSince(time) {
     return duration((Date.now() - Date.parse(time)) / 1000, 1);
 }
 
-/* "2026-12-26 05:11 UTC". */
+/**
+ * "2026-12-26 05:11 UTC".
+ * @param {string} time
+ */
 export function minute(time) {
     const date = new Date(time);
 
@@ -34,15 +45,26 @@ function timeAs(text, time, more) {
     return h('time', {...more, datetime: time, title: new Date(time).toLocaleString()}, text);
 }
 
-/* "3h". main.js keeps it up to date. */
+/**
+ * "3h". main.js keeps it up to date.
+ * @param {string} time
+ */
 export function ago(time) {
     return timeAs(timeSince(time), time, {class: 'ago'});
 }
 
+/**
+ * A time, to the minute.
+ * @param {string} time
+ */
 export function moment(time) {
     return timeAs(minute(time), time);
 }
 
+/**
+ * The date of a time.
+ * @param {string} time
+ */
 export function day(time) {
     return timeAs(minute(time).slice(0, 10), time);
 }
@@ -66,7 +88,10 @@ export function fromLocalTime(text) {
     return text && new Date(text).toISOString();
 }
 
-/* "9.6 GiB", rounded down. */
+/**
+ * "9.6 GiB", rounded down.
+ * @param {number} n
+ */
 export function bytes(n) {
     const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
     let step = 0;
@@ -79,15 +104,29 @@ export function bytes(n) {
     return step === 0 ? `${n} B` : `${n}.${Math.floor(rest * 10 / 1024)} ${names[step]}`;
 }
 
+/**
+ * "2 tags".
+ * @param {number} n
+ * @param {string} one
+ * @param {string} [many]
+ */
 export function count(n, one, many = one + 's') {
     return `${n.toLocaleString()} ${n === 1 ? one : many}`;
 }
 
-/* The first digits of a digest or a commit. */
+/**
+ * The first digits of a digest or a commit.
+ * @param {string} digest
+ */
 export function short(digest) {
     return digest.replace(/^sha\d+:/, '').slice(0, 12);
 }
 
+/**
+ * Text in the font of commands.
+ * @param {string} text
+ * @param {string} [title]
+ */
 export function code(text, title) {
     return h('code', {title}, text);
 }

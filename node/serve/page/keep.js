@@ -61,7 +61,10 @@ function refusalsIn(element) {
         .map((one) => [one.closest('form').getAttribute('name'), one.textContent]);
 }
 
-/* Remembers the state of the contents of element. Returns a function that restores it in the new contents. */
+/**
+ * Remembers the state of the contents of element. Returns a function that restores it in the new contents.
+ * @param {HTMLElement} element
+ */
 export function keep(element) {
     const touched = fieldsOf(element).filter((field) => !isUntouched(field));
     const refusals = refusalsIn(element);
@@ -80,8 +83,8 @@ export function keep(element) {
         for (const [name, text] of refusals) {
             element.querySelector(`form[name="${name}"] .refusal`)?.append(text);
         }
-        for (const summary of element.querySelectorAll('details > summary')) {
-            summary.parentNode.open ||= opened.includes(textAround(summary));
+        for (const details of element.querySelectorAll('details')) {
+            details.open ||= opened.includes(textAround(details.firstElementChild));
         }
         if (focused) {
             focusAgain(element, focused);

@@ -10,7 +10,7 @@ import {brandMark, icon} from './icons.js';
 import {drawTop} from './menu.js';
 import {forgetReader, main, openView, setViewAside, visit} from './visit.js';
 
-/* The login form replaces the view, which comes back after it. */
+/** The login form replaces the view, which comes back after it. */
 export async function logIn() {
     const before = visit;
 
@@ -68,8 +68,10 @@ function browseInstead() {
     }
 }
 
-/* For readers without a session: they see public images, the registry needs no login, or
- * the browser sends a stored password. */
+/**
+ * For readers without a session: they see public images, the registry needs no login, or the browser sends a stored
+ * password.
+ */
 export function logInInstead() {
     visit.stop();
     logIn();
@@ -92,6 +94,7 @@ function rememberPlace() {
     sessionStorage.setItem('place', location.hash);
 }
 
+/** Opens the view that the reader left for single sign-on. */
 export function returnToPlace() {
     const hash = sessionStorage.getItem('place');
 
@@ -111,6 +114,7 @@ async function sayRefusal() {
     say(refused ? sentence(refused) : 'The login did not work. Try again.', 'bad');
 }
 
+/** Ends the session, and clears the page. */
 export async function logOut() {
     try {
         await call('DELETE', 'session');

@@ -29,7 +29,7 @@ addEventListener('hashchange', (event) => {
 });
 setInterval(() => {
     for (const time of document.hidden ? [] : document.querySelectorAll('time.ago')) {
-        time.textContent = timeSince(time.getAttribute('datetime'));
+        time.textContent = timeSince(time.getAttribute('datetime') ?? '');
     }
 }, 10000);
 returnToPlace();

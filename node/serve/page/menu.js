@@ -46,7 +46,7 @@ function searchForm() {
 
     return h('form', {role: 'search', onsubmit}, icon('search'), h('input', {
         type: 'search', name: 'q', required: true, minlength: 2, 'aria-label': 'Find an image',
-        placeholder: 'Name, tag, digest, commit, CVE, package',
+        placeholder: 'Name, digest, CVE…', title: 'Name, tag, digest, commit, CVE or package',
         value: visit.place.view === 'search' && visit.place.query.q
     }));
 }

@@ -41,8 +41,7 @@ export const people = {
         const persons = users.users.filter((user) => !robots.some((robot) => robot.name === user.name));
 
         return [
-            heading('People'),
-            h('p', {}, link('#/account', 'Why is somebody refused?')),
+            heading('People', link('#/account', 'Why is somebody refused?')),
             sectionWithActions('Users', newUserButton(),
                 table(['name', 'allowed', 'denied'],
                     persons.map((user) => [subjectLink(user.name), ...rightCells(user)])),
@@ -201,7 +200,7 @@ export const person = {
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
         const change = (kind, grant) => act('POST', `access/subjects/${part(subject)}`, {[kind]: [grant]});
-        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb, `${verb}?`,
+        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb, `Change the rights of ${name}?`,
             `${name} ${effect}: ${grantText({actions, repositories})}.`,
             () => change('revoke', {actions, repositories}));
         const rights = (list, verb, effect) => table(['actions', 'repositories', 'source', 'change'],

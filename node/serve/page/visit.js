@@ -35,12 +35,12 @@ export function openView() {
     attend(visit);
 }
 
-/* Until the next login, the page knows no reader. */
+/** Until the next login, the page knows no reader. */
 export function forgetReader() {
     me = null;
 }
 
-/* Keeps what was typed in the view, which the login form is about to replace. */
+/** Keeps what was typed in the view, which the login form is about to replace. */
 export function setViewAside() {
     main.querySelectorAll('.refusal').forEach((line) => line.replaceChildren()); /* They were about the login. */
     putBackAfterLogin ??= keep(main);
@@ -126,7 +126,10 @@ async function checkReader(place) {
     return true;
 }
 
-/* Loads the view, and redraws it if anything differs. One load at a time; changes meanwhile cause another one. */
+/**
+ * Loads the view, and redraws it if anything differs. One load at a time; changes meanwhile cause another one.
+ * @param {any} visiting
+ */
 export async function look(visiting) {
     const began = performance.now();
     let rest = 0;
