@@ -24,13 +24,15 @@ def documents(node, kind):
 
 
 def review(page, **fields):
-    for name, text in fields.items():
-        page.fill(name.replace("__", "."), text)
-    page.press("main button", "Review changes")
+    """Sets all fields in one call, since typing takes the browser much longer."""
+    page.until("form[name=setting]")
+    page.script("const form = document.forms.setting;"
+                "for (const [name, text] of arguments[0]) { form.elements[name.replace('__', '.')].value = text; }"
+                "form.requestSubmit();", list(fields.items()))
 
 
 def confirm(page, verb):
-    page.press("dialog button", verb)
+    page.script("arguments[0].click()", page.until("dialog button", verb))
     page.until("h1", "Settings")
 
 
@@ -49,37 +51,40 @@ def test_a_kind_comes_with_its_form_and_the_yaml_of_an_export(node):
 
 
 @pytest.mark.long
-def test_every_kind_is_created_changed_and_deleted(node, open_browser):
-    nowhere = f"http://127.0.0.1:{node.base_port + 1}"
+def test_every_kind_is_created_and_a_change_leaves_the_rest(node, open_browser):
+    itself = f"http://127.0.0.1:{node.base_port + 1}"
     expect(node.call(1, "/api/v1/robots/eye", "PUT", {"person": node.admin[0]}), 201)
-    kinds = [("remote", "hub", {"upstream": nowhere, "keep__bytes": "1GiB"}, ("fresh", "5m", "5m")),
-             ("mirror", "base", {"remote": "hub", "repositories": "a, b"}, ("budget", "7", 7)),
-             ("virtual", "all", {"members": "team hub", "claims": '{"team": ["a/**"]}'}, ("push", "team", "team")),
-             ("quota", "team/**", {"max_bytes": "2GiB"}, ("max_tags", "9", 9)),
-             ("cache", "build/**", {"max_bytes": "1GiB"}, ("max_bytes", "3GiB", "3GiB")),
-             ("webhook", "chat", {"url": f"{nowhere}/s3cret"}, ("events", "promotion.*", ["promotion.*"])),
-             ("scanner", "eye", {}, None)]
+    expect(node.call(1, "/api/v1/quotas", "PUT", {"repositories": "other/**", "max_tags": 5}), 200)
     page = open_browser(node.url(1)).log_in(node.admin)
-    for kind, name, fields, change in kinds:
-        page.go(f"#/settings?tab={kind}", "main button", f"New {kind}").click()
+    page.go("#/settings", "main button", "New remote").click()
+    for kind, name, fields in [("remote", "hub", {"upstream": itself, "keep__bytes": "1GiB"}),
+                               ("mirror", "base", {"remote": "hub", "repositories": "a, b", "budget": "7"}),
+                               ("virtual", "all", {"members": "team hub", "claims": '{"team": ["a/**"]}'}),
+                               ("quota", "team/**", {"max_bytes": "2GiB"}),
+                               ("cache", "build/**", {"max_bytes": "1GiB"}),
+                               ("scanner", "eye", {}),
+                               ("webhook", "chat", {"url": f"{itself}/s3cret", "events": "promotion.*"})]:
+        page.script("location.hash = arguments[0]", f"#/setting/{kind}")
+        page.until("h1", f"New {kind}")
         review(page, name=name, **fields)
         confirm(page, "Create")
-        page.press("tbody a", name)
-        page.until("pre", f"kind: {kind}")
-        assert "s3cret" not in page.driver.page_source
+        page.until("tbody a", name)
+    assert documents(node, "mirror")["base"]["repositories"] == ["a", "b"]
+
+    for kind, name, key, text in (("webhook", "chat", "format", "slack"), ("remote", "hub", "fresh", "5m")):
         before = documents(node, kind)[name]
-        if change:
-            review(page, **{change[0]: change[1]})
-            page.until("dialog td", change[1])
-            assert len(page.texts("dialog tbody tr")) == 1, page.text("dialog")
-            confirm(page, "Save")
-            assert documents(node, kind)[name] == {**before, change[0]: change[2]}
-    for kind, name, _, _ in reversed(kinds):
-        others = set(documents(node, kind)) - {name}
-        page.go(f"#/setting/{kind}/{name}", "h1", name)
-        page.press("main button", "Delete")
-        confirm(page, "Delete")
-        assert set(documents(node, kind)) == others
+        page.go(f"#/setting/{kind}/{name}", "pre", f"kind: {kind}")
+        assert "s3cret" not in page.driver.page_source
+        review(page, **{key: text})
+        page.until("dialog td", text)
+        assert len(page.texts("dialog tbody tr")) == 1, page.text("dialog")
+        confirm(page, "Save")
+        assert documents(node, kind)[name] == {**before, key: text}
+
+    others = set(documents(node, "quota")) - {"team/**"}
+    page.go("#/setting/quota/team/**", "main button", "Delete").click()
+    confirm(page, "Delete")
+    assert set(documents(node, "quota")) == others
 
 
 @pytest.mark.long

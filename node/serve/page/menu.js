@@ -15,7 +15,7 @@ const MENU = [
     ['images', 'Images', 'image'],
     ['usage', 'Usage', 'usage'],
     ['cluster', 'Cluster', 'cluster'],
-    ['settings', 'Settings', 'settings', true],
+    ['settings', 'Settings', 'settings'],
     ['people', 'People', 'person', true],
     ['audit', 'Audit trail', 'history']
 ];

@@ -10,7 +10,7 @@ import {bytes, code, count} from './formats.js';
 import {settingFields, settingLabel, settingOf, settingText} from './setting_form.js';
 import {SETTING_KINDS} from './settings.js';
 
-const PREVIEW_TAGS = 10;
+const PREVIEW_TAGS = 20;
 
 /* By place: a form keeps the state that it was opened with, so that the changes of others are noticed. */
 const openedSettings = new WeakMap();
@@ -36,7 +36,7 @@ export const setting = {
         return [
             path(link('#/settings', 'Settings'), link(address('settings', '', {tab: noun}), title)),
             heading(name || `New ${one}`, name !== '' && button('Delete', () => reviewSetting(opened, name), 'danger')),
-            h('p', {class: 'soft'}, purpose),
+            h('p', {class: 'soft'}, purpose, ' Write lists with commas, times like 12h or 30d, and sizes like 20GiB.'),
             h('div', {class: 'setting'},
                 form('setting', 'Review changes', review, settingFields(fields, given)),
                 yaml && h('div', {}, h('h2', {}, 'As YAML'), settingYaml(yaml, 'caisson apply -f FILE'),
@@ -145,14 +145,16 @@ function settingDifference({kind, name, before, after}, isOneOfSeveral) {
 export async function retentionPreview(query, rule) {
     const {remove, tags, removes, bytes: freed, is_complete: isComplete} = await call(rule ? 'POST' : 'GET',
         `retention-preview?${new URLSearchParams({...query, n: String(PREVIEW_TAGS)})}`, rule);
+    const repositories = [...new Set(remove.map((one) => one.repository))];
+    const tagsOf = (name) => remove.filter((one) => one.repository === name).map((one) => one.tag).join(', ');
 
     return [
         h('p', {class: tags > 0 && 'wait'}, rule || query.without ? 'Retention then removes ' : 'This removes ',
             !isComplete && 'at least ', count(tags, 'tag'),
             rule && removes < tags && ` (${removes.toLocaleString()} by this rule)`,
             tags > 0 && `, and frees ${bytes(freed)}`, '.'),
-        remove.length > 0 && table(['repository', 'tag', 'rule'],
-            remove.map((one) => [one.repository, one.tag, one.retention]), 'difference'),
+        remove.length > 0 &&
+            table(['repository', 'tags'], repositories.map((name) => [name, tagsOf(name)]), 'difference'),
         tags > remove.length && h('p', {class: 'soft'}, `These are the first ${remove.length}.`)
     ];
 }

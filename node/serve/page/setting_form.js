@@ -8,7 +8,13 @@ const SETTING_LABELS = {
     auth_hosts: 'Login hosts', database_max_age: 'Oldest database', push: 'Pushes go to', fresh: 'Fresh for',
     fixed: 'Fixed tags', direct: 'Direct pulls', undo: 'Undo for', pulled: 'Pulled within', within: 'Pushed within'
 };
-const SETTING_HINTS = {texts: 'With commas between.', duration: 'Such as 12h or 30d.'};
+/* Where the description speaks of files, or says nothing. */
+const SETTING_HINTS = {
+    'Its name': 'It cannot be changed later',
+    'False: only promotions take its images': 'If not, only promotions take its images',
+    'Events wait; if omitted, it stays as it is': 'Events wait',
+    'The receiver; an export has only its host': 'The receiver. Once it is saved, only its host is shown'
+};
 
 /**
  * The label of a field.
@@ -45,13 +51,12 @@ export function settingFields(fields, given, prefix = '') {
 }
 
 function settingField(described, value, name) {
-    const about = [`${described.about}.`, SETTING_HINTS[described.type]].filter(Boolean).join(' ');
     const label = name === 'name' && described.api === 'repositories' ? 'Repositories' : settingLabel(described.name);
     const input = settingInput(described, value, {name, 'aria-describedby': `about-${name}`});
 
     return h('div', {},
         described.type === 'bool' ? h('label', {class: 'tick'}, input, label) : h('label', {}, label, input),
-        h('small', {id: `about-${name}`}, about.replace(/^False:/, 'If not:')));
+        h('small', {id: `about-${name}`}, SETTING_HINTS[described.about] ?? described.about));
 }
 
 function settingInput({type, about, words, default: usual}, value, attributes) {
@@ -68,7 +73,7 @@ function settingInput({type, about, words, default: usual}, value, attributes) {
         return h('textarea', {...attributes, rows: 4, spellcheck: 'false'}, text);
     }
     return h('input', {...attributes, value: text, autocomplete: 'off', spellcheck: 'false',
-        placeholder: attributes.name === 'claims' ? '{"team": ["shop/**"]}' : settingText(usual),
+        placeholder: attributes.name === 'claims' ? '{"team": ["shop/**"]}' : settingText(usual || ''),
         required: attributes.name === 'name', readonly: attributes.name === 'name' && value !== undefined});
 }
 
