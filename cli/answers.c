@@ -158,6 +158,7 @@ static const struct answer_form forms[] = {
     ONE("settings", "copies"),
     ONE("signing-key", "key"),
     LIST("signing-keys", "keys"),
+    ONE("statistics", "series"),
     LIST("statuses", "statuses"),
     PAGES("tag-ends", "ends", by_last),
     LIST("trust", "rules"),

@@ -1290,6 +1290,42 @@ paths:
       responses:
         '204': {description: It is no scanner any more}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/statistics:
+    get:
+      summary: Show figures of the cluster, a remote or a pipeline over time
+      description: >-
+        Those of remotes are for administrators. Nodes report their counts once a minute, and the node that is asked
+        within a second; what a node has not reported when it stops is lost.
+      operationId: getStatistics
+      tags: [Records]
+      x-caisson-right: login
+      parameters:
+        - {name: of, in: query, description: Whose figures, schema: {type: string, enum: [cluster, remote, pipeline], default: cluster}}
+        - {name: name, in: query, description: Of the remote or the pipeline, schema: {type: string}}
+        - {name: step, in: query, description: 'Hours are kept for 8 days, days (in UTC) for 400', schema: {type: string, enum: [hour, day], default: day}}
+        - {name: since, in: query, description: 'A time, or a duration before now; no further back than is kept. Default: 30 days, or 48 hours', schema: {type: string}}
+      responses:
+        '200':
+          description: The figures
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [step, times, series]
+                properties:
+                  step: {type: string, enum: [hour, day]}
+                  times: {type: array, description: 'The start of each period, up to the present one', items: {type: string}}
+                  series:
+                    type: object
+                    description: >-
+                      Lists with a number for each period. The cluster has stored_bytes (one copy, at the period's end;
+                      null if unknown), pushes and pulls; a remote, hits and misses; a pipeline, releases, rollbacks and
+                      lead_seconds (the mean; null without a release)
+                  waits:
+                    type: array
+                    description: For a pipeline, how long all its promotions together waited at each gate in these periods
+                    items: {type: object, required: [stage, gate, seconds]}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/scans:
     get:
       summary: Show the workers, the images that wait for a scan, and the failures

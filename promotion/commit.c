@@ -15,6 +15,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases.h"
 #include "promotion/stage_receipts.h"
 #include "promotion/supersede.h"
 #include "promotion/view.h"
@@ -88,6 +89,9 @@ static enum error enter(const struct command_context *context, const struct prom
 
     if (error == OK) {
         error = stage_enter(context, pipeline_stage(pipeline, promotion->to), promotion, why);
+    }
+    if (error == OK) {
+        release_count(context, pipeline, promotion);
     }
     pipeline_release(pipeline);
     return error;

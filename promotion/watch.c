@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text/name.h"
 #include "promotion/awaited.h"
 #include "promotion/evaluate.h"
 #include "promotion/evidence_wanted.h"
@@ -53,6 +54,10 @@ struct watched {
     size_t n_topics;
     bool waits_for_copies;
     uint64_t due_ms; /* The next evaluation; 0: now. */
+    /* The gates that did not pass at the last evaluation, as waited() gets them. */
+    char (*gates)[3 * (PIPELINE_NAME_MAX + 1)];
+    size_t n_gates;
+    uint64_t evaluated_ms;
 };
 
 struct promotion_watch {
@@ -107,6 +112,7 @@ void promotion_watch_close(struct promotion_watch *watch)
 
     for (i = 0; i < watch->n; i++) {
         free(watch->list[i].topics);
+        free(watch->list[i].gates);
     }
     free(watch->list);
     free(watch->slots);
@@ -189,8 +195,29 @@ static void watched_init(struct watched *watched, struct bytes id, uint64_t due_
     watched->own = topic_of(TABLE_PROMOTIONS, change_key(table_key_view(&key)));
 }
 
+/* Report the time since the last evaluation. A longer pause than usual was another leader's. */
+static void report_waits(const struct watched *watched, const struct watch_turn *turn)
+{
+    uint64_t ms = turn->now_ms - watched->evaluated_ms;
+
+    if (turn->waited != NULL && turn->now_ms > watched->evaluated_ms &&
+        ms <= (uint64_t)2 * WATCH_PERIOD_MS) {
+        for (size_t i = 0; i < watched->n_gates; i++) {
+            turn->waited(turn->data, watched->gates[i], ms);
+        }
+    }
+}
+
+static void watched_end(struct watched *watched, const struct watch_turn *turn)
+{
+    report_waits(watched, turn);
+    free(watched->topics);
+    free(watched->gates);
+}
+
 /* Both lists are sorted: keep the promotions that are still open, drop the rest, add new ones. */
-static void relist(struct promotion_watch *watch, struct catalog_txn *txn, uint64_t now_ms)
+static void relist(struct promotion_watch *watch, struct catalog_txn *txn,
+                   const struct watch_turn *turn)
 {
     size_t n = 0, capacity = 0, old = 0;
     struct watched *list = NULL;
@@ -202,16 +229,16 @@ static void relist(struct promotion_watch *watch, struct catalog_txn *txn, uint6
             list = memory_resize(list, capacity * sizeof *list);
         }
         while (old < watch->n && compare_ids(&watch->list[old], id) < 0) {
-            free(watch->list[old++].topics);
+            watched_end(&watch->list[old++], turn);
         }
         if (old < watch->n && compare_ids(&watch->list[old], id) == 0) {
             list[n++] = watch->list[old++];
         } else {
-            watched_init(&list[n++], id, now_ms + WATCH_HEAD_START_MS);
+            watched_init(&list[n++], id, turn->now_ms + WATCH_HEAD_START_MS);
         }
     }
     while (old < watch->n) {
-        free(watch->list[old++].topics);
+        watched_end(&watch->list[old++], turn);
     }
     free(watch->list);
     watch->list = list;
@@ -280,6 +307,23 @@ static void note_evaluation(struct watched *watched, const struct evaluation *ev
     }
 }
 
+static void note_waits(struct watched *watched, const struct promotion *promotion,
+                       const struct evaluation *evaluation, const struct watch_turn *turn)
+{
+    report_waits(watched, turn);
+    watched->evaluated_ms = turn->now_ms;
+    watched->n_gates = 0;
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        if (!gate_result_passes(evaluation->gates[i].result)) {
+            watched->gates =
+                memory_resize(watched->gates, (watched->n_gates + 1) * sizeof *watched->gates);
+            snprintf(watched->gates[watched->n_gates++], sizeof *watched->gates,
+                     BYTES_FMT "/" BYTES_FMT "/%s", BYTES_ARG(promotion->pipeline),
+                     BYTES_ARG(promotion->to), evaluation->gates[i].id);
+        }
+    }
+}
+
 static void note_work(struct watched *watched, const struct evaluation *evaluation,
                       struct watch_turn *turn)
 {
@@ -319,6 +363,7 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     evaluate_stored(txn, &promotion, turn->now_ms, &evaluation);
     note_topics(watched, &promotion);
     note_evaluation(watched, &evaluation, turn->now_ms);
+    note_waits(watched, &promotion, &evaluation, turn);
     evidence_wanted_find(txn, &promotion, &evaluation, turn->now_ms, &wanted);
     if (wanted.n > 0) {
         snprintf(turn->unverified[turn->n_unverified++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
@@ -371,7 +416,7 @@ void promotion_watch_turn(struct promotion_watch *watch, struct watch_turn *turn
     /* After the changes were read: the view has all of them. */
     catalog_read(watch->catalog, &txn);
     if (!watch->is_listed) {
-        relist(watch, &txn, turn->now_ms);
+        relist(watch, &txn, turn);
     }
     wake(watch, turn->now_ms);
     turn->n_due = turn->n_unverified = turn->n_work = turn->n_awaited = 0;

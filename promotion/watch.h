@@ -44,6 +44,9 @@ struct watch_turn {
     /* Ids of promotions whose approvers have to be told (promotion/awaited.h). */
     char (*awaited)[PROMOTION_ID_SIZE + 1];
     size_t n_awaited, awaited_max;
+    /* Told that a promotion has waited ms more at a gate, "pipeline/stage/gate"; may be NULL. */
+    void (*waited)(void *data, const char *gate, uint64_t ms);
+    void *data;
     uint64_t next_ms; /* Time of the next turn unless something changes first; now_ms: at once. */
 };
 

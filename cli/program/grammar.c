@@ -69,6 +69,7 @@ const struct cli_word cli_nouns[] = {
     {"Records", "audit", "who changed what, and what it was before"},
     {"Records", "event", "what happened, in order, for programs that react to it"},
     {"Records", "webhook", "a receiver that is told of events"},
+    {"Records", "statistics", "storage, pushes, pulls and releases over time"},
     {"Records", "request", "a request that a node has answered"},
     {0},
 };

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
+#include "node/content/upkeep/reporter.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
@@ -28,6 +29,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
 #include <stdatomic.h>
@@ -310,6 +312,11 @@ static void enqueue(struct promoter *promoter, const char id[PROMOTION_ID_SIZE +
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
+static void count_wait(void *worker, const char *gate, uint64_t ms)
+{
+    reporter_count(worker, STATISTIC_WAIT, bytes_of_string(gate), ms);
+}
+
 /* One turn of the watch. */
 static void turn(struct promoter *promoter)
 {
@@ -322,7 +329,9 @@ static void turn(struct promoter *promoter)
                               .work = work,
                               .work_max = TURN_MAX,
                               .awaited = promoter->awaited,
-                              .awaited_max = TURN_MAX};
+                              .awaited_max = TURN_MAX,
+                              .waited = count_wait,
+                              .data = promoter->worker};
     size_t i;
 
     PRE(!promoter->is_busy);

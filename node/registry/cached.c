@@ -8,6 +8,7 @@
 #include "node/access/next_stage.h"
 #include "node/access/wanted.h"
 #include "node/content/blob_range.h"
+#include "node/content/upkeep/reporter.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
@@ -26,7 +27,10 @@
 #include "node/remotes/tags.h"
 #include "node/remotes/uses.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/holders.h"
 #include "store/catalog/name.h"
+#include "store/catalog/remotes/remotes.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -136,7 +140,8 @@ static void ask_tag(struct cached_pull *pull, struct bytes tag)
     remote_tag(exchange_worker(pull->exchange), &pull->tag, name_of(pull->exchange), tag, tag_cb);
 }
 
-static void note_use(const struct cached_pull *pull)
+/* False: it is no use. */
+static bool note_use(const struct cached_pull *pull)
 {
     struct worker *worker = exchange_worker(pull->exchange);
     struct catalog_txn txn;
@@ -148,6 +153,7 @@ static void note_use(const struct cached_pull *pull)
     if (is_use) {
         remote_used(worker, name_of(pull->exchange), &pull->digest);
     }
+    return is_use;
 }
 
 static void manifest_cb(struct remote_manifest *load, struct bytes content)
@@ -163,7 +169,9 @@ static void manifest_cb(struct remote_manifest *load, struct bytes content)
     if (load->error != OK) {
         fail_remote(exchange, load->error, &load->why, load->retry_s);
     } else {
-        note_use(pull);
+        if (note_use(pull) && exchange_method(exchange) == HTTP_GET_) {
+            pull_count(exchange, load->media_type);
+        }
         warn(exchange, pull->is_tag ? pull->tag.warning : "");
         if (manifest_answer_open(exchange, &pull->digest, !pull->is_tag)) {
             if (!pull->is_tag) {
@@ -208,7 +216,7 @@ static void tag_cb(struct remote_tag_request *request)
             load_manifest(pull);
             return;
         }
-        note_use(pull); /* A restarted pod sends no other request. */
+        (void)note_use(pull); /* A restarted pod sends no other request. */
         warn(exchange, request->warning);
         if (manifest_answer_open(exchange, &pull->digest, false)) {
             exchange_start(exchange, 200, request->media_type, (int64_t)request->size);
@@ -245,12 +253,32 @@ bool cached_manifest_get(struct exchange *exchange, const struct reference_name 
 
 /* --- blobs ------------------------------------------------------------------------------------ */
 
+/* A hit is a blob that the repository has already. */
+static void count_blob(struct exchange *exchange, const struct digest *digest)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct remote_record remote;
+    struct blob_record blob;
+    struct catalog_txn txn;
+
+    catalog_read(worker->catalog, &txn);
+    if (remote_of_repository(&txn, name_of(exchange), &remote)) {
+        bool is_hit = catalog_linked_blob(&txn, name_of(exchange), digest, &blob) == OK;
+
+        reporter_count(worker, is_hit ? STATISTIC_HITS : STATISTIC_MISSES, remote.name, 1);
+    }
+    catalog_read_end(&txn);
+}
+
 bool cached_blob_get(struct exchange *exchange, const struct digest *digest)
 {
     if (exchange_remote(exchange) == REMOTE_NONE) {
         return false;
     }
     if (!stored_refuses_remote(exchange) && is_open(exchange, BYTES_NONE)) {
+        if (exchange_method(exchange) == HTTP_GET_) {
+            count_blob(exchange, digest);
+        }
         remote_blob_serve(exchange, name_of(exchange), digest);
     }
     return true;

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "node/content/manifest_parse.h"
 #include "node/content/replicate.h"
+#include "node/content/upkeep/reporter.h"
 #include "node/core/config.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
@@ -31,11 +32,13 @@
 #include "store/catalog/cached/quota_room.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/attachment_tag.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/manifest_commands.h"
+#include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -113,6 +116,10 @@ static void answer_created(struct push *push)
         }
         exchange_set_header(exchange, "OCI-Tag", "%s", buffer_string(&tags));
         buffer_release(&tags);
+    }
+    /* The platforms of an image come without tags, so the whole counts once. */
+    if (push->n_tags > 0 && !attachment_tag_is(push->tags[0])) {
+        reporter_count(exchange_worker(exchange), STATISTIC_PUSHES, BYTES_NONE, 1);
     }
     exchange_answer(exchange, 201, NULL, BYTES_NONE);
 }

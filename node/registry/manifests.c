@@ -41,7 +41,7 @@ struct pull {
     char media_type[256];
     uint64_t size;
     bool is_use; /* Of the image, as retention sees it. */
-    bool looked_again, lease_is_short;
+    bool is_attachment, looked_again, lease_is_short;
     bool wants_stored, lacks_parts; /* node/registry/stored.h */
     struct reason why;              /* Of pullable_find(). */
     struct pullable found;
@@ -73,6 +73,9 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
     if (error == OK) {
         set_lifetime(pull);
         note_use(pull);
+        if (pull->is_use && !pull->is_attachment) {
+            pull_count(exchange, pull->media_type);
+        }
         exchange_answer(exchange, 200, pull->media_type, content);
     } else {
         exchange_fail(exchange, error,
@@ -150,6 +153,7 @@ static enum error find(struct pull *pull, struct catalog_txn *txn)
     }
     if (error == OK) {
         pull->is_use = !pull->wants_stored && pull_is_use(pull->exchange, txn);
+        pull->is_attachment = pull->found.manifest.subject.algorithm != 0;
         pull->size = pull->found.manifest.size;
         snprintf(pull->media_type, sizeof pull->media_type, BYTES_FMT,
                  BYTES_ARG(pull->found.manifest.media_type));

@@ -2,13 +2,18 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/content/upkeep/reporter.h"
 #include "node/core/peers/blocking.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
+#include "store/catalog/content/attachment_tag.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/scans/scanners.h"
+#include "store/catalog/statistics/statistics.h"
+
+#include <string.h>
 
 /* Where rules wait for a vote, one administrator must not sharpen them by calling the account that
  * runs the images a scanner. */
@@ -34,4 +39,14 @@ bool pull_is_use(const struct exchange *exchange, struct catalog_txn *txn)
     }
     return !catalog_is_scanner(txn, exchange_actor(exchange)) ||
            needs_votes(txn, exchange_parameter(exchange, "name"));
+}
+
+void pull_count(struct exchange *exchange, const char *media_type)
+{
+    if (strcmp(media_type, "application/vnd.oci.image.index.v1+json") != 0 &&
+        strcmp(media_type, "application/vnd.docker.distribution.manifest.list.v2+json") != 0 &&
+        !attachment_tag_is(exchange_parameter(exchange, "reference"))) {
+        reporter_count(exchange_worker(exchange), STATISTIC_PULLS,
+                       exchange_parameter(exchange, "name"), 1);
+    }
 }

@@ -12,5 +12,8 @@ struct exchange;
 /* False for this program's commands, such as export and import, and for scanners
  * (store/catalog/scans/scanners.h). */
 bool pull_is_use(const struct exchange *exchange, struct catalog_txn *txn);
+/* A use gets the content of a manifest: count it for the statistics, if it is the one request of a
+ * pull that fetches the image itself, rather than its index or a tag of attachments. */
+void pull_count(struct exchange *exchange, const char *media_type);
 
 #endif

@@ -35,6 +35,7 @@
 #include "node/api/scans/queue.h"
 #include "node/api/scans/scanners.h"
 #include "node/api/service/service.h"
+#include "node/api/statistics/statistics.h"
 #include "node/api/virtuals/virtuals.h"
 #include "node/core/control/command_tables.h"
 #include "node/registry/registry.h"
@@ -106,6 +107,7 @@
     routes_scan_intake, \
     routes_tag_expiries, \
     routes_undelete, \
+    routes_statistics, \
     routes_uploads, \
     routes_version, \
     routes_openapi

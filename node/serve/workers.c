@@ -20,6 +20,7 @@
 #include "node/content/upkeep/prover.h"
 #include "node/content/upkeep/recheck.h"
 #include "node/content/upkeep/releaser.h"
+#include "node/content/upkeep/reporter.h"
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/scrub.h"
 #include "node/content/upkeep/sweep.h"
@@ -132,6 +133,7 @@ static void open_tasks(struct node *node)
     node->promoter = promoter_start(&node->workers[0]);
     node->upkeep.sender = event_sender_open(&node->workers[0]);
     node->upkeep.scans = scan_queue_open(&node->workers[0]);
+    node->upkeep.reporter = reporter_open(&node->workers[0], node->n_workers);
     node->mirrors = mirrors_open(&node->workers[0]);
     node->acme = acme_open(&node->workers[0]);
     issuers_watch_start(node->issuers, &node->workers[0]);
@@ -359,11 +361,18 @@ static void recheck_closed_cb(void *data)
     releaser_close(worker->node->upkeep.releaser, releaser_closed_cb, worker);
 }
 
-static void scans_closed_cb(void *data)
+static void reporter_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     recheck_close(worker->node->upkeep.recheck, recheck_closed_cb, worker);
+}
+
+static void scans_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    reporter_close(worker->node->upkeep.reporter, reporter_closed_cb, worker);
 }
 
 static void sender_closed_cb(void *data)
@@ -410,6 +419,9 @@ void node_workers_close(struct node *node)
     }
     if (node->upkeep.scans != NULL) {
         scan_queue_release(node->upkeep.scans);
+    }
+    if (node->upkeep.reporter != NULL) {
+        reporter_release(node->upkeep.reporter);
     }
     access_cache_close(node->access);
     issuers_close(node->issuers);

@@ -10,6 +10,7 @@ struct event_sender;
 struct prover;
 struct recheck;
 struct releaser;
+struct reporter;
 struct retainer;
 struct scan_queue;
 struct scrub;
@@ -24,6 +25,7 @@ struct upkeep {
     struct releaser *releaser;   /* Gives up surplus copies: node/content/upkeep/releaser.h. */
     struct recheck *recheck;     /* People of directories: node/content/upkeep/recheck.h. */
     struct prover *prover;       /* Signs proofs of copies: node/content/upkeep/prover.h. */
+    struct reporter *reporter;   /* Statistics: node/content/upkeep/reporter.h. */
     struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
     struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
 };

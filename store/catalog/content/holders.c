@@ -545,3 +545,14 @@ bool blob_next(struct table_cursor *cursor, struct digest *digest, struct blob_r
     blob_record_unpack(cursor->value, out);
     return true;
 }
+
+uint64_t catalog_stored_bytes(struct catalog_txn *txn)
+{
+    struct holder_group group;
+    uint64_t bytes = 0;
+
+    HOLDER_GROUP_FOR_EACH (group, txn) {
+        bytes += group.bytes;
+    }
+    return bytes;
+}

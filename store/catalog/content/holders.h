@@ -56,6 +56,9 @@ struct holder_group {
                      holder_group_next)
 bool holder_group_next(struct table_cursor *cursor, struct holder_group *out);
 
+/* The size of all blobs and manifests now, one copy of each. */
+uint64_t catalog_stored_bytes(struct catalog_txn *txn);
+
 /* The record of a blob of the repository. ERROR_REPOSITORY_UNKNOWN, ERROR_BLOB_UNKNOWN. */
 enum error catalog_linked_blob(struct catalog_txn *txn, struct bytes repository,
                                const struct digest *digest, struct blob_record *out) MUST_USE;

@@ -10,7 +10,7 @@
 
 /* Figures for plots, by hour and by day of the log's time, and the pulls of each repository. Old
  * periods are dropped. Nothing is decided by them: they may lack what a node had not yet reported
- * (node/core/traffic/tally.h). Needs LEVEL_GUARANTEES. */
+ * (node/content/upkeep/reporter.h). Needs LEVEL_GUARANTEES. */
 
 struct command_context;
 struct command_id;
