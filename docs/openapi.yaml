@@ -5437,6 +5437,7 @@ components:
         repository: {type: string}
         digest: {type: string}
         media_type: {type: string}
+        type: {type: string, description: 'image, or the artifact''s type'}
         tags: {type: array, items: {type: string}, description: The tags that name it in this repository}
         version: {$ref: '#/components/schemas/Version'}
         vulnerabilities: {$ref: '#/components/schemas/Vulnerabilities'}

@@ -8,6 +8,7 @@
 #include "node/api/lists/tagged.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/view.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/origins.h"
@@ -142,6 +143,7 @@ static void describe(struct catalog_txn *txn, struct bytes repository, const str
                   annotations, "platforms", choosing->platforms, "platform",
                   choosing->platform[0] != '\0' ? json_string(choosing->platform) : json_null(),
                   "bytes", (json_int_t)bytes, "layers", layers, "config", "commit", commit);
+    json_object_set_new(out->document, "type", view_text(artifact_kind(txn, repository, digest)));
 }
 
 enum error image_view_make(struct catalog_txn *txn, struct bytes repository,

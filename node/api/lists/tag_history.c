@@ -6,6 +6,7 @@
 #include "node/api/lists/page.h"
 #include "node/api/operation.h"
 #include "node/api/version_tags.h"
+#include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "promotion/view.h"
 #include "store/catalog/content/manifests.h"
@@ -19,8 +20,7 @@
 
 static json_t *actor_json(const struct api_call *call, struct bytes actor)
 {
-    return view_text(bytes_equal_string(exchange_actor(call->exchange), "anonymous") ? BYTES_NONE
-                                                                                     : actor);
+    return view_text(anonymous_is_visitor(call->exchange) ? BYTES_NONE : actor);
 }
 
 static json_t *interval_json(const struct api_call *call, const struct tags_view *in,

@@ -5,6 +5,8 @@ import {copyable, folded} from './controls.js';
 import {empty, fillElement, h} from './elements.js';
 import {imageAddress} from './references.js';
 
+/* For the end of a command of helm or oras, which would try HTTPS only. */
+export const PLAIN_HTTP = location.protocol === 'http:' ? ' --plain-http' : '';
 const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br', 'pre', 'code', 'em', 'strong', 's',
     'table', 'thead', 'tbody', 'tr', 'th', 'td']);
 
@@ -14,7 +16,8 @@ const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br'
  * @param {string} [newest] its newest tag
  */
 export function readmePart(name, found, newest = 'TAG') {
-    const attach = copyable(`oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md`);
+    const attach = copyable(
+        `oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md${PLAIN_HTTP}`);
 
     if (!found?.source) {
         return empty('No README', h('p', {}, 'Attach one to an image of this repository:'), attach);

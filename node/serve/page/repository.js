@@ -6,7 +6,7 @@ import {get, optional, part} from './calls.js';
 import {copyable, filterField, folded} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, path, table, tabs} from './elements.js';
 import {ago, bytes, code, moment, short} from './formats.js';
-import {readmePart} from './readme.js';
+import {PLAIN_HTTP, readmePart} from './readme.js';
 import {findRepository, imageAddress, lastName, splitReference} from './references.js';
 import {scanSummary} from './vulnerabilities.js';
 
@@ -25,7 +25,7 @@ export function pullCommands(reference, type = 'image') {
         return helmCommands(reference);
     }
     if (type !== 'image') {
-        return [copyable(`oras pull ${reference}`)];
+        return [copyable(`oras pull ${reference}${PLAIN_HTTP}`)];
     }
     return [
         copyable(`docker pull ${reference}`),
@@ -38,7 +38,7 @@ export function pullCommands(reference, type = 'image') {
 function helmCommands(reference) {
     const [name, tag] = splitReference(reference);
     const chart = reference.includes('@') ? reference : `${name} --version ${tag.replaceAll('_', '+')}`;
-    const from = `oci://${chart}${location.protocol === 'http:' ? ' --plain-http' : ''}`;
+    const from = `oci://${chart}${PLAIN_HTTP}`;
 
     return [
         copyable(`helm install ${lastName(name)} ${from}`),
@@ -122,7 +122,7 @@ function tagCells(name, entry, about) {
         size: size !== null && bytes(size),
         platforms: platforms.join(', '),
         digest: code(short(digest), digest),
-        updated: [ago(since), ' ago', by && ` by ${by}`],
+        updated: [ago(since), '\u00a0ago', by && h('small', {}, `by ${by}`)],
         actions: h('div', {class: 'actions'}, link(address('history', `${name}:${tag}`), 'History'),
             tagActions(name, entry, about))
     };
