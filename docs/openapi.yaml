@@ -3718,7 +3718,8 @@ paths:
       description: >-
         The first layer, of at most 1 MiB, of an attachment whose artifact type is text/plain or contains "markdown" or
         "readme", from the newest of the last 100 tags that has one. Otherwise the annotation
-        org.opencontainers.image.description of the newest image
+        org.opencontainers.image.description of the newest image. For a name that ends in /images, this path is
+        that of an image with the tag readme
       operationId: getReadme
       tags: [Images]
       x-caisson-right: pull

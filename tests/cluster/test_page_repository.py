@@ -34,6 +34,7 @@ def test_a_chart_with_a_readme_and_a_tag_that_moved(cluster, open_browser):
     page.press("tbody tr:first-child a", "History")
     page.until("tbody tr:first-child", "current")
     assert len(page.texts("tbody tr")) == 2
+    page.go(f"#/image/{name}@{chart['digest']}", ".copy code", "helm install web oci://")
 
     page.go(f"#/repository/{name}?tab=readme", ".empty", "oras attach")
     push_artifact(cluster, name, README, artifactType="text/markdown", subject=chart)

@@ -50,7 +50,7 @@ export const image = {
             h('h1', {}, lastName(name), ' ', found.version ?? tag ?? short(found.digest)),
             known.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
-            pullCommands(`${location.host}/${name}@${found.digest}`),
+            pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
             tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to}) =>
                 link(address('ask', `${pipeline}/${to}/${name}:${tag}`), `Promote to ${to}`))),
             scanSection(found.vulnerabilities),
