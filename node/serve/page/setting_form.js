@@ -6,7 +6,8 @@ import {h} from './elements.js';
 const SETTING_LABELS = {
     url: 'URL', url_secret: 'File with the URL', max_bytes: 'Size limit', max_tags: 'Tag limit', bytes: 'Size limit',
     auth_hosts: 'Login hosts', database_max_age: 'Oldest database', push: 'Pushes go to', fresh: 'Fresh for',
-    fixed: 'Fixed tags', direct: 'Direct pulls', undo: 'Undo for', pulled: 'Pulled within', within: 'Pushed within'
+    fixed: 'Fixed tags', direct: 'Direct pulls', undo: 'Undo for', pulled: 'Pulled within', within: 'Pushed within',
+    secret: 'File with the secret', credentials: 'File with the credentials'
 };
 /* Where the description speaks of files, or says nothing. */
 const SETTING_HINTS = {
