@@ -183,6 +183,9 @@ function fact(name, ...value) {
     return h('div', {}, h('dt', {}, name), h('dd', {}, ...value));
 }
 
+/* Long names break anywhere. A cell this short, such as a version or a size, stays on one line. */
+const UNBROKEN_MOST = 14;
+
 /**
  * heads: texts or links. rows: lists of cells, the first of which names the row. On a phone, each row is a block with
  * the heads beside the cells.
@@ -192,9 +195,12 @@ function fact(name, ...value) {
  */
 export function table(heads, rows, kind) {
     const names = heads.map((head) => head.textContent ?? head);
-    const cell = (content, i) => (i === 0
-        ? h('th', {scope: 'row', 'data-head': names[i]}, content)
-        : h('td', {'data-head': names[i]}, content));
+    const cell = (content, i) => {
+        const element = h(i === 0 ? 'th' : 'td', {scope: i === 0 && 'row', 'data-head': names[i]}, content);
+
+        element.classList.toggle('unbroken', (element.textContent ?? '').length <= UNBROKEN_MOST);
+        return element;
+    };
 
     return h('table', {class: kind},
         h('thead', {}, h('tr', {}, heads.map((head) =>

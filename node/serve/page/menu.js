@@ -8,8 +8,7 @@ import {logInInstead, logOut} from './login.js';
 import {VIEWS} from './views.js';
 import {me, visit} from './visit.js';
 
-/* View, name, icon, and whether only administrators see it. */
-/** @type {[string, string, string, boolean?][]} */
+/** @type {[string, string, string, boolean?][]} view, name, icon, and whether only administrators see it */
 const MENU = [
     ['board', 'Releases', 'releases'],
     ['images', 'Images', 'image'],
@@ -24,7 +23,7 @@ const MENU = [
 export function drawTop() {
     const current = VIEWS[visit.place.view].menu ?? visit.place.view;
     const items = MENU.filter(([view, , , isForAdministrators]) =>
-        (me?.isVisitor ? view === 'images' : view in VIEWS && (me?.administrator || !isForAdministrators)));
+        (me?.isVisitor ? view === 'images' : me?.administrator || !isForAdministrators));
 
     the('#top').replaceChildren(...onlyThere([
         h('a', {class: 'brand', href: me?.isVisitor ? '#/images' : '#/board'}, brandMark(28), 'Caisson'),

@@ -41,7 +41,7 @@ export const promotion = {
             path(link(address('board', found.pipeline), found.pipeline),
                 link(address('stage', `${found.pipeline}/${found.to}`), found.to)),
             heading(found.kind === 'rollback' ? `Rollback of ${found.to}: ${namesOf(found.items)}`
-                : `${namesOf(found.items)} to ${found.to}`, isOpen && promotionActions(found)),
+                : `${namesOf(found.items)} to ${found.to}`),
             h('p', {class: 'lead'}, mark(kind, h('b', {}, headline)), why && `: ${why}`),
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester, ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
@@ -51,7 +51,7 @@ export const promotion = {
                 h('div', {},
                     section('Gates', gateList(found.gates, found.approvals),
                         found.gates.length === 0 && found.approvals.map(decision), found.overrides.map(bypass)),
-                    isOpen && decide(found)))
+                    isOpen && [decide(found), h('p', {class: 'actions'}, promotionActions(found))]))
         ];
     }
 };
@@ -121,7 +121,7 @@ function overrideButton(id, plan, gates) {
             {gates: fields.getAll('gate'), reason: fields.get('reason'), plan_hash: plan});
     };
 
-    return buttonWithDialog('Bypass gates', {
+    return buttonWithDialog('Bypass gates in an emergency', {
         title: 'Bypass gates in an emergency',
         preview: () => h('p', {}, 'This counts as soon as enough people have bypassed the same gates.'),
         fields: [

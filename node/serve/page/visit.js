@@ -9,7 +9,7 @@ import {h, heading, onlyThere, the} from './elements.js';
 import {keep} from './keep.js';
 import {hasPublicImages, logIn} from './login.js';
 import {drawTop} from './menu.js';
-import {findRepository} from './references.js';
+import {findRepository, splitReference} from './references.js';
 import {VIEWS} from './views.js';
 
 export const main = the('#main');
@@ -115,7 +115,7 @@ async function asVisitor(error) {
 async function checkReader(place) {
     const view = VIEWS[place.view];
     const isOfImages = (view.menu ?? place.view) === 'images';
-    const name = view.about?.(place).repository;
+    const name = place.view !== 'images' && splitReference(place.rest)[0];
 
     if (!me?.isVisitor) {
         return isOfImages && get('session');
