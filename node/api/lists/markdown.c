@@ -136,8 +136,8 @@ static json_t *address_json(struct builder *builder, const MD_ATTRIBUTE *address
     builder->addresses_size += whole.size;
     buffer_init(&decoded, GROWN_MAX);
     for (size_t i = 0; address->substr_offsets[i] < address->size; i++) {
-        struct bytes piece =
-            bytes_slice(whole, address->substr_offsets[i], address->substr_offsets[i + 1]);
+        MD_OFFSET at = address->substr_offsets[i];
+        struct bytes piece = bytes_slice(whole, at, address->substr_offsets[i + 1] - at);
 
         if (address->substr_types[i] == MD_TEXT_ENTITY) {
             append_entity(&decoded, piece);
