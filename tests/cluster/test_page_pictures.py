@@ -1,6 +1,7 @@
 """The web page's pictures in a real browser: a pipeline's graph, and the plots."""
 import pytest
 
+import caisson
 from browser import axe
 from releases import login
 
@@ -57,3 +58,16 @@ def test_a_plot_tells_its_numbers(shop, open_browser):
     page.press("summary", "The numbers")
     page.until("tbody tr", "2026-03-03 1 0 5h")
     assert not page.problems(axe())
+
+
+def test_pulls_and_releases_reach_the_plots(shop, open_browser):
+    for _ in range(40):
+        assert shop.cluster.call(1, "/v2/prod/shop/api/manifests/stable", headers={"Accept": caisson.INDEX}).status == 200
+    caisson.wait_until(lambda: sum(shop.do("GET", "/statistics")["series"]["pulls"]) >= 40, 30, "the pulls are counted")
+    page = open_browser(shop.cluster.url(1)).log_in(login("erin"))
+    page.press("#top a", "Usage")
+    page.until(".plot [aria-label^='Pulls by day']")
+    page.until(".plot", "Most pulls of all time prod/shop/api")
+    page.press("main a", "24 hours")
+    page.until(".plot [aria-label^='Storage by hour']")
+    page.go("#/board/shop?tab=statistics", "figcaption", "2 0 rollbacks")

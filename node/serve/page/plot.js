@@ -2,9 +2,9 @@
  * their size. */
 
 import {address} from './addresses.js';
-import {get, optional} from './calls.js';
+import {get} from './calls.js';
 import {folded} from './controls.js';
-import {fillElement, h, table} from './elements.js';
+import {bar, fillElement, h, table} from './elements.js';
 import {exportButton} from './export.js';
 import {bytes, duration, minute} from './formats.js';
 import {svg} from './icons.js';
@@ -20,13 +20,13 @@ import {svg} from './icons.js';
  * @property {boolean} [isLevel] an area instead of columns
  */
 
-/* By ?period=. The first is the default. */
-const PERIODS = [
-    {id: 'month', label: '30 days', step: 'day', steps: 30},
-    {id: 'day', label: '24 hours', step: 'hour', steps: 24},
-    {id: 'week', label: '7 days', step: 'hour', steps: 168},
-    {id: 'year', label: '1 year', step: 'day', steps: 365}
-];
+/* By ?period=. The present hour or day counts, too. */
+const PERIODS = {
+    day: {label: '24 hours', step: 'hour', since: '23h'},
+    week: {label: '7 days', step: 'hour', since: '167h'},
+    month: {label: '30 days', step: 'day', since: '29d'},
+    year: {label: '1 year', step: 'day', since: '364d'}
+};
 
 /* How a value is written, and the sizes in which an axis can be round. */
 const PLOT_UNITS = {
@@ -36,21 +36,20 @@ const PLOT_UNITS = {
 };
 
 function periodOf({query}) {
-    return PERIODS.find(({id}) => id === query.period) ?? PERIODS[0];
+    return Object.hasOwn(PERIODS, query.period) ? PERIODS[query.period] : PERIODS.month;
 }
 
 /**
- * The statistics of the period in the address; null if the reader may not see them.
+ * The statistics of the period in the address.
  * @param {import('./addresses.js').Place} place
  * @param {string} of cluster, remote or pipeline
  * @param {string} [name]
- * @returns {Promise<Statistics|null>}
+ * @returns {Promise<Statistics>}
  */
 export function loadStatistics(place, of, name) {
-    const {step, steps} = periodOf(place), ms = step === 'day' ? 86400000 : 3600000;
-    const since = new Date((Math.floor(Date.now() / ms) - steps + 1) * ms).toISOString().replace('.000', '');
+    const {step, since} = periodOf(place);
 
-    return optional(get('statistics', {of, name, step, since}));
+    return get('statistics', {of, name, step, since});
 }
 
 /**
@@ -58,10 +57,8 @@ export function loadStatistics(place, of, name) {
  * @param {import('./addresses.js').Place} place
  */
 export function periodChoice(place) {
-    const byLength = [PERIODS[1], PERIODS[2], PERIODS[0], PERIODS[3]];
-
-    return h('nav', {class: 'choices', 'aria-label': 'Period'}, byLength.map((one) => h('a', {
-        href: address(place.view, place.rest, {...place.query, period: one.id}),
+    return h('nav', {class: 'choices', 'aria-label': 'Period'}, Object.entries(PERIODS).map(([period, one]) => h('a', {
+        href: address(place.view, place.rest, {...place.query, period}),
         'aria-current': one === periodOf(place) && 'true'}, one.label)));
 }
 
@@ -93,13 +90,22 @@ export function drawPlots(name, statistics, plots, ...others) {
 }
 
 /**
- * The frame of a plot.
+ * A card with bars that compare a few things.
  * @param {string} title
  * @param {any} figure
- * @param {...any} content
+ * @param {[any, number][]} rows the name and the value of each, the largest first
+ * @param {keyof PLOT_UNITS} unit
  */
-export function plotCard(title, figure, ...content) {
-    return h('figure', {class: 'plot'}, h('figcaption', {}, title, h('b', {}, figure)), content);
+export function rankingCard(title, figure, rows, unit) {
+    const shown = rows.filter(([, value]) => value > 0);
+
+    return plotCard(title, figure, shown.length === 0 ? h('p', {class: 'plot-none soft'}, 'Nothing yet')
+        : h('dl', {}, shown.map(([name, value]) => h('div', {}, h('dt', {}, name),
+            h('dd', {}, bar(0, value / shown[0][1])), h('dd', {}, plotValue(value, unit))))));
+}
+
+function plotCard(title, figure, ...content) {
+    return h('figure', {class: 'plot'}, h('figcaption', {}, title, figure && h('b', {}, figure)), content);
 }
 
 function plotValue(value, unit = 'number') {

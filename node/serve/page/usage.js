@@ -1,39 +1,51 @@
 /* What the registry stores and serves, over time: #/usage */
 
-import {address} from './addresses.js';
+import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {empty, h, heading, section} from './elements.js';
+import {h, heading, section} from './elements.js';
 import {bytes, count} from './formats.js';
-import {drawPlots, loadStatistics, periodChoice, sumOf} from './plot.js';
+import {drawPlots, loadStatistics, periodChoice, rankingCard, sumOf} from './plot.js';
 import {me} from './visit.js';
+
+const TOP_REPOSITORIES = 5;
 
 /** @type {import('./views.js').View} */
 export const usage = {
     follows: ['access'],
     async load(place) {
-        const [total, {remotes}] = await Promise.all([loadStatistics(place, 'cluster'),
+        const [total, pulled, largest, {remotes}] = await Promise.all([loadStatistics(place, 'cluster'),
+            topRepositories('pulls', 'pulls'), topRepositories('size', 'bytes'),
             me.administrator ? get('remotes') : {remotes: []}]);
         const names = remotes.map((one) => one.name);
         const remote = names.includes(place.query.remote) ? place.query.remote : names[0];
 
-        return {total, names, remote, cached: remote && await loadStatistics(place, 'remote', remote)};
+        return {total, pulled, largest, names, remote,
+            cached: remote && await loadStatistics(place, 'remote', remote)};
     },
-    draw({total, names, remote, cached}, place) {
-        if (!total) {
-            return [heading('Usage'), empty('You may not see the usage of this registry', 'Ask an administrator.')];
-        }
+    draw({total, pulled, largest, names, remote, cached}, place) {
+        const linked = (rows) => rows.map(([name, value]) => [link(address('repository', name), name), value]);
+
         return [
             heading('Usage', periodChoice(place)),
             drawPlots('the registry', total, trafficPlots(total.series)),
+            section('Repositories that you may pull from', h('div', {class: 'plots'},
+                rankingCard('Most pulls of all time', null, linked(pulled), 'number'),
+                rankingCard('Largest', null, linked(largest), 'bytes'))),
             cached && section(`Cache of ${remote}`,
                 names.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Remotes'}, names.map((one) => h('a', {
                     href: address('usage', '', {...place.query, remote: one}),
                     'aria-current': one === remote && 'true'}, one))),
                 drawPlots(remote, cached, [cachePlot(cached.series)])),
-            h('p', {class: 'after soft'}, 'Days are in UTC. The latest minutes may not be counted yet.')
+            h('p', {class: 'after soft'}, 'Days are in UTC. Nodes report their counts once a minute.')
         ];
     }
 };
+
+async function topRepositories(order, figure) {
+    const {repositories} = await get('repositories', {order, n: TOP_REPOSITORIES});
+
+    return repositories.map((one) => [one.name, one[figure]]);
+}
 
 /** @returns {import('./plot.js').Plot[]} */
 function trafficPlots({stored_bytes: stored, pulls, pushes}) {
