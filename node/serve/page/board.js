@@ -61,12 +61,12 @@ stages:
   write: promotion-only
   from: dev
   gates:
-  - {id: soak, type: soak, min: 1h}`;
+  - {id: review, type: approvals, rules: [{users: [alice, bob], min: 1}]}`;
 
 function noPipeline() {
     return empty('There is no pipeline yet',
         h('p', {}, 'A pipeline moves images from stage to stage, through gates. To begin, save this as ',
-            code('shop.yaml'), ', and apply it as an administrator:'),
+            code('shop.yaml'), ', with your own names, and apply it as an administrator:'),
         h('pre', {}, FIRST_PIPELINE), copyable('caisson apply -f shop.yaml'),
         h('p', {class: 'after'}, 'Pushes and pulls need no pipeline: see ', link('#/images', 'Images'), '.'));
 }
