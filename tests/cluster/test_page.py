@@ -104,6 +104,9 @@ def views(shop, is_admin):
     """(address, CSS selector and text that show that the view is complete)"""
     image = shop.cluster.call(1, "/v2/dev/shop/web/manifests/1.4.2", headers={"Accept": caisson.INDEX})
     yield "#/board/shop", ".board td", "1.4.1"
+    yield "#/board/shop?tab=graph", ".graph-stage", "1.4.1"
+    yield "#/board/shop?tab=statistics", "figcaption", "rollback"
+    yield "#/usage", "figcaption", "Storage"
     yield "#/pipeline/shop", "pre", "write: promotion-only"
     yield f"#/promotion/{shop.waiting}", "h1", "web 1.4.2 to prod"
     yield "#/stage/shop/prod", "td", "1.4.1"
