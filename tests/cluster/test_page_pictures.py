@@ -50,7 +50,7 @@ def test_stages_branch_and_a_change_is_rejected(shop, open_browser):
 def test_a_plot_tells_its_numbers(shop, open_browser):
     page = open_browser(shop.cluster.url(1)).log_in(login("erin"))
     page.script(THREE_DAYS)
-    page.go("#/board/shop?tab=statistics", "figcaption", "4 1 rollback")
+    page.go("#/board/shop?tab=statistics", "figcaption", "4 and 1 rollback")
     page.until("figcaption", "2h on average")  # Of the four releases, not of the two days.
     page.until("figcaption", "4eyes before prod")
     page.press(".plot svg")  # In its middle.
@@ -61,13 +61,14 @@ def test_a_plot_tells_its_numbers(shop, open_browser):
 
 
 def test_pulls_and_releases_reach_the_plots(shop, open_browser):
+    (image, _) = shop.do("GET", "/repositories/prod/shop/api/images/stable")["platforms"]
     for _ in range(40):
-        assert shop.cluster.call(1, "/v2/prod/shop/api/manifests/stable", headers={"Accept": caisson.INDEX}).status == 200
-    caisson.wait_until(lambda: sum(shop.do("GET", "/statistics")["series"]["pulls"]) >= 40, 30, "the pulls are counted")
+        caisson.expect(shop.cluster.call(1, f"/v2/prod/shop/api/manifests/{image['digest']}"), 200)
+    caisson.wait_until(lambda: sum(shop.do("GET", "/statistics")["series"]["pulls"]) >= 40, 10, "the pulls are counted")
     page = open_browser(shop.cluster.url(1)).log_in(login("erin"))
     page.press("#top a", "Usage")
     page.until(".plot [aria-label^='Pulls by day']")
     page.until(".plot", "Most pulls of all time prod/shop/api")
     page.press("main a", "24 hours")
     page.until(".plot [aria-label^='Storage by hour']")
-    page.go("#/board/shop?tab=statistics", "figcaption", "2 0 rollbacks")
+    page.go("#/board/shop?tab=statistics", "figcaption", "2 and 0 rollbacks")

@@ -18,7 +18,7 @@ export function drawPace(name, statistics, place) {
 
     return section('Releases over time', periodChoice(place), drawPlots(name, statistics, [
         {title: 'Releases into a last stage', series: [['releases', 'Releases'], ['rollbacks', 'Rollbacks']],
-            figure: [released.toLocaleString(), ' ', h('small', {}, count(sumOf(rollbacks), 'rollback'))]},
+            figure: [released.toLocaleString(), ' ', h('small', {}, `and ${count(sumOf(rollbacks), 'rollback')}`)]},
         {title: 'From the first stage to the last', series: [['lead_seconds', 'Time to release']], unit: 'seconds',
             figure: released === 0 ? '–' : [duration(seconds / released), ' ', h('small', {}, 'on average')]}
     ], waitsCard(statistics.waits ?? [])));
