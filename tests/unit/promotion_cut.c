@@ -181,7 +181,7 @@ struct size {
     size_t records, bytes; /* Of keys and values. */
 };
 
-/* All tables but those that keep a fixed number of the latest records. */
+/* All tables but those that keep a fixed number of the latest records, or of days. */
 static struct size catalog_size(struct catalog_fixture *fixture)
 {
     struct size size = {0};
@@ -190,7 +190,7 @@ static struct size catalog_size(struct catalog_fixture *fixture)
     catalog_read(fixture->catalog, &txn);
     for (unsigned table = 0; table < TABLE_N; table++) {
         if (table == TABLE_COMMANDS || table == TABLE_COMMAND_ORDER ||
-            table == TABLE_PROMOTION_KEYS || table == TABLE_EVENTS) {
+            table == TABLE_PROMOTION_KEYS || table == TABLE_EVENTS || table == TABLE_STATISTICS) {
             continue;
         }
         TABLE_FOR_EACH (row, &txn, (enum table)table) {
