@@ -11,10 +11,12 @@ import {ago, bytes, code, minute, moment, short} from './formats.js';
 import {HEADLINES} from './promotion.js';
 import {findRepository, isOfEvidence, lastName, referenceLink, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
+import {me} from './visit.js';
 import {scanSection, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 
 /** @type {import('./views.js').View} */
 export const image = {
+    menu: 'images',
     follows: ['tags', 'promotions', 'holds', 'statuses', 'evidence', 'scans', 'leases', 'access'],
     async load({rest, query}) {
         const [name, reference] = splitReference(rest);
@@ -25,6 +27,9 @@ export const image = {
 
         if (found === null) {
             return {missing: name};
+        }
+        if (me.isVisitor) { /* Stages, promotions and holds need a login. */
+            return {found, known: null, holders: [], waiting: [], next: []};
         }
         const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
             get('pipelines')]);
@@ -48,7 +53,7 @@ export const image = {
         return [
             path(link(address('repository', name), name)),
             h('h1', {}, lastName(name), ' ', found.version ?? tag ?? short(found.digest)),
-            known.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
+            known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
             pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
             tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to}) =>
@@ -56,11 +61,11 @@ export const image = {
             scanSection(found.vulnerabilities),
             found.differences && section('What is different', h('p', {}, 'From ', referenceLink(found.differences)),
                 differences(found.differences)),
-            section('Where it is, and was', stays(known.residence), tag && stayButton(name, tag),
+            known && section('Where it is, and was', stays(known.residence), tag && stayButton(name, tag),
                 holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
             h('div', {class: 'columns'},
                 section('What is in it', contents(found, place)),
-                section('What is known about it', knowledge(known)))
+                known && section('What is known about it', knowledge(known)))
         ];
     }
 };
