@@ -112,6 +112,14 @@ static json_t *description_of(struct catalog_txn *txn, struct bytes name,
     return description;
 }
 
+/* By the caller's rights, the stage's rule, and the read-only mode. */
+static bool may_write(const struct listing *listing, unsigned action, struct bytes name)
+{
+    struct decision decision = {.view = &listing->access, .action = action, .repository = name};
+
+    return decision_take(&decision, STEP_CALLER, STEP_READ_ONLY) == DECISION_STEPS;
+}
+
 static json_t *repository_json(struct listing *listing, const struct repository_row *row)
 {
     struct catalog_txn *txn = listing->txn;
@@ -131,11 +139,13 @@ static json_t *repository_json(struct listing *listing, const struct repository_
         rule.pipeline = rule.stage = BYTES_NONE;
         json_object_set_new(newest, "by", json_string(""));
     }
-    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:o, s:o?, s:I, s:o}", "name",
+    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
                      view_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
                      (json_int_t)row->values[COLUMN_BYTES], "newest", newest, "pipeline",
                      text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "may_promote",
-                     access_view_may(&listing->access, ACTION_PROMOTE, name), "kind",
+                     access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
+                     may_write(listing, ACTION_PUSH, name), "may_delete",
+                     may_write(listing, ACTION_DELETE, name), "kind",
                      has_tag ? view_text(kind_of(txn, name, &digest)) : json_null(), "description",
                      has_tag ? description_of(txn, name, &digest) : NULL, "pulls",
                      (json_int_t)row->values[COLUMN_PULLS], "pulled",
