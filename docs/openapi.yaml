@@ -3790,6 +3790,54 @@ paths:
           description: The image
           content: {application/json: {schema: {$ref: '#/components/schemas/Image'}}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/images/{digest}/attachments:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+      - {name: digest, in: path, required: true, schema: {type: string}, description: A digest or a tag}
+    get:
+      summary: List the SBOMs, provenance, signatures and other attachments of an image
+      description: >-
+        Each layer of its referrers, of cosign's tags and of BuildKit's attestations, and the packages that each scanner found.
+        This call verifies nothing: a promotion does, when a gate needs it
+      operationId: listAttachments
+      tags: [Images]
+      x-caisson-right: pull
+      parameters:
+        - {name: platform, in: query, description: 'As the image names it; leaves out the attachments of its other platforms', schema: {type: string}}
+      responses:
+        '200':
+          description: At most 200
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [attachments, is_cut]
+                properties:
+                  attachments: {type: array, items: {$ref: '#/components/schemas/Attachment'}}
+                  is_cut: {type: boolean, description: 'There are more, or some cannot be loaded now'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/images/{digest}/attachments/{attachment}:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+      - {name: digest, in: path, required: true, schema: {type: string}, description: A digest or a tag}
+      - {name: attachment, in: path, required: true, schema: {type: string}, description: Its id in the list}
+    get:
+      summary: Get the packages of an SBOM, or the build and inputs of a provenance
+      description: >-
+        Reads SPDX 2 and CycloneDX in JSON, and SLSA provenance 0.2 and 1, up to 60 MiB. 503 while the node reads too many others
+      operationId: getAttachment
+      tags: [Images]
+      x-caisson-right: pull
+      parameters:
+        - {name: platform, in: query, description: 'As the image names it; leaves out the attachments of its other platforms', schema: {type: string}}
+        - {name: q, in: query, description: 'Only items with this text in a member, ignoring case', schema: {type: string}}
+        - {name: n, in: query, schema: {type: integer, default: 100, maximum: 10000}}
+        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+      responses:
+        '200':
+          description: The attachment, with its content or a problem
+          content: {application/json: {schema: {$ref: '#/components/schemas/Attachment'}}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/usage:
     get:
       summary: Get the space that repositories use, alone and together
@@ -5431,6 +5479,50 @@ components:
             code, em, strong, s, table, thead, tbody, tr, th, td. Of HTML and pictures only the text stays
           items: {}
         is_cut: {type: boolean, description: 'It has more than 64 KiB or 5,000 elements, and the rest is left out'}
+    Attachment:
+      type: object
+      description: The members from facts on are its content, which the list leaves out. Texts are cut after 500 bytes
+      required: [id, kind, subject, platform, state, signers]
+      properties:
+        id: {type: string, description: 'The digest of the layer, or SCANNER@DIGEST'}
+        kind: {type: string, enum: [sbom, provenance, signature, scan, other]}
+        media_type: {type: string}
+        type: {type: string, description: The predicate type of a statement}
+        bytes: {type: integer}
+        manifest: {type: string, description: The manifest that has the layer}
+        scanner: {type: string, description: The scanner of the registry that found these packages}
+        subject: {type: string, description: 'The image that it is attached to, or one of its platforms'}
+        platform: {type: string, nullable: true}
+        state: {type: string, enum: [verified, not verified, refused, unsigned, scanned], description: By the keys of the repository's pipeline}
+        signers:
+          type: array
+          description: Only verified ones
+          items:
+            type: object
+            required: [name, identity]
+            properties:
+              name: {type: string}
+              identity: {type: string, nullable: true}
+        refusal: {type: string, description: Why a layer of its manifest was refused}
+        problem: {type: string, description: Why the content cannot be read}
+        facts: {type: object, additionalProperties: {type: string}, description: 'Those that it names of format, tool, created; or of source, ref, builder, build_type, run, started, finished'}
+        items:
+          type: array
+          description: Packages, or the inputs of the build, in the document's order
+          items:
+            type: object
+            required: [name]
+            properties:
+              name: {type: string}
+              version: {type: string}
+              type: {type: string, description: 'Such as deb or npm'}
+              license: {type: string}
+              purl: {type: string}
+              digest: {type: string}
+        total: {type: integer}
+        found: {type: integer, description: The items that match q}
+        is_cut: {type: boolean, description: It has more items than total}
+        last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
     Image:
       type: object
       required: [repository, digest, media_type, tags, annotations, platforms, platform, bytes, layers, config, commit]

@@ -8,6 +8,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 
 #define NAMING_MAX 500000u /* Manifests and references that each of the two searches may read. */
@@ -106,4 +107,20 @@ enum error image_digest_check(const struct exchange *exchange, struct catalog_tx
         }
     }
     return search.is_blob && !search.is_manifest ? refuse(&search, why) : OK;
+}
+
+enum error image_digest_find(struct catalog_txn *txn, struct bytes repository, struct bytes name,
+                             struct digest *out)
+{
+    struct tag_record tag;
+    enum error error;
+
+    if (digest_parse(name, out) == OK) {
+        return OK;
+    }
+    error = catalog_tag(txn, repository, name, &tag);
+    if (error == OK) {
+        *out = tag.digest;
+    }
+    return error;
 }

@@ -17,5 +17,8 @@ struct exchange;
 enum error image_digest_check(const struct exchange *exchange, struct catalog_txn *txn,
                               struct bytes repository, const struct digest *digest,
                               struct reason *why) MUST_USE;
+/* The digest that a name stands for: itself, or that of the repository's tag. */
+enum error image_digest_find(struct catalog_txn *txn, struct bytes repository, struct bytes name,
+                             struct digest *out) MUST_USE;
 
 #endif

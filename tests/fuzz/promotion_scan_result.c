@@ -1,12 +1,28 @@
-/* Fuzz target: what a scan worker hands in. Input: JSON, read as an envelope and as a statement. */
+/* Fuzz target: what a scan worker hands in. Input: JSON, read as an envelope, as a statement, and
+ * as an attachment for people. */
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "promotion/evidence/reading.h"
 #include "promotion/evidence/scan_result.h"
 
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_as_attachment(struct bytes input, const struct digest *image)
+{
+    struct buffer content;
+    struct reason why;
+    json_t *reading;
+
+    buffer_init(&content, input.size + 1);
+    buffer_append(&content, input);
+    CHECK((reading_make(buffer_view(&content), image, &reading, &why) == OK) == (reading != NULL));
+    json_decref(reading);
+    buffer_release(&content);
+    json_decref(reading_of_installed(input));
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -17,6 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_t *statement = NULL;
     struct reason why;
 
+    read_as_attachment(bytes_of(data, size), &image);
     signature_make_key(private_key, key);
     CHECK(scan_envelope_open(bytes_of(data, size), bytes_of(key, sizeof key), &statement, &why) !=
           OK);

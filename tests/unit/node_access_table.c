@@ -124,6 +124,8 @@ static const struct expected {
     {GET, "/api/v1/images", ACCESS_LOGIN},
     {GET, "/api/v1/digests", ACCESS_LOGIN},
     {GET, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL},
+    {GET, "/api/v1/repositories/{name}/images/{digest}/attachments", ACCESS_PULL},
+    {GET, "/api/v1/repositories/{name}/images/{digest}/attachments/{attachment}", ACCESS_PULL},
     {GET, "/api/v1/search", ACCESS_LOGIN},
     {GET, "/helm/index.yaml", ACCESS_LOGIN},
     {GET, "/helm/{name}/index.yaml", ACCESS_LOGIN},

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
+#include "node/api/image_digest.h"
 #include "node/api/lists/image_differences.h"
 #include "node/api/lists/image_view.h"
 #include "node/api/read.h"
@@ -22,7 +23,6 @@
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/content/tags.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -49,23 +49,6 @@ static void request_free(void *data)
 }
 
 /* --- finding the image ------------------------------------------------------------------------ */
-
-/* A digest or a tag. */
-static enum error find_digest(struct catalog_txn *txn, struct bytes repository, struct bytes name,
-                              struct digest *out)
-{
-    struct tag_record tag;
-    enum error error;
-
-    if (digest_parse(name, out) == OK) {
-        return OK;
-    }
-    error = catalog_tag(txn, repository, name, &tag);
-    if (error == OK) {
-        *out = tag.digest;
-    }
-    return error;
-}
 
 /* The config is shown only if the image and the config could be pulled. */
 static void find_config(struct request *request, struct catalog_txn *txn, struct bytes repository,
@@ -120,7 +103,7 @@ static enum error add_image(struct request *request, struct catalog_txn *txn,
     struct bytes platform = wanted_platform(request);
     struct access_view access;
     struct digest digest;
-    enum error error = find_digest(txn, repository, name, &digest);
+    enum error error = image_digest_find(txn, repository, name, &digest);
 
     if (error == OK) {
         error = image_view_make(txn, repository, &digest, platform, view, why);

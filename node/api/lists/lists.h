@@ -36,6 +36,8 @@ enum error usage_get(struct api_call *call) MUST_USE;
 
 /* --- handlers --------------------------------------------------------------------------------- */
 
+/* The attachments of an image, or a page of the content of one. */
+void attachments_get(struct exchange *exchange);
 /* Changes as server-sent events. */
 void events_get(struct exchange *exchange);
 /* The text that describes a repository. It may come from another node. */

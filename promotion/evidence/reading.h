@@ -1,0 +1,28 @@
+#ifndef PROMOTION_EVIDENCE_READING_H
+#define PROMOTION_EVIDENCE_READING_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* Attachments as people read them. Nothing is verified here, and no gate uses it. Any thread. */
+
+struct digest;
+
+#define READING_TEXT_MAX 500 /* Bytes; longer texts end in an ellipsis. */
+
+/* The kind of attachment that a media type or predicate type announces: "sbom", "provenance",
+ * "signature", "scan" or "other". NULL for envelopes, of which only the content tells. */
+const char *reading_kind(const char *type);
+
+/* Read an SPDX 2 or CycloneDX document, or an in-toto statement about the subject: bare, in a DSSE
+ * envelope or in a Sigstore bundle. The content is overwritten. *out is the caller's, and has the
+ * members "kind", "type" (of statements), "facts", "items" and "is_cut" of Attachment in
+ * docs/openapi.yaml. ERROR_INVALID with a sentence, and *out is NULL. */
+enum error reading_make(struct bytes content, const struct digest *subject, json_t **out,
+                        struct reason *why) MUST_USE;
+/* The same for the packages that a scanner found (SCAN_INSTALLED_MAX in scan_result.h). */
+json_t *reading_of_installed(struct bytes installed);
+
+#endif
