@@ -21,7 +21,7 @@ def views(waiting):
     """(name of the file, address, CSS selector and text that show that the view is complete, is it dark mode?)"""
     yield "board", "#/board/shop", ".todo li", "web 1.4.2", False
     yield "promotion", f"#/promotion/{waiting}", "button", "Approve for prod", False
-    yield "image", "#/image/test/shop/api:2.1.0", "section", "What is known about it", False
+    yield "image", "#/image/test/shop/api:2.1.0", "section", "Checks and evidence", False
     yield "cluster", "#/cluster", "h1", "node", True
 
 

@@ -10,6 +10,17 @@ SIMPLE_SIGNING = "application/vnd.dev.cosign.simplesigning.v1+json"
 DSSE = "application/vnd.dsse.envelope.v1+json"
 IN_TOTO = "application/vnd.in-toto+json"
 EMPTY = b"{}"
+SPDX = "application/spdx+json"
+
+
+def spdx(n, *more):
+    """An SBOM with n packages, and with more of these names."""
+    names = [f"package-{i}" for i in range(n)] + list(more)
+    return json.dumps({
+        "spdxVersion": "SPDX-2.3", "creationInfo": {"created": "2026-01-02T03:04:05Z", "creators": ["Tool: syft-1.20"]},
+        "packages": [{"name": name, "versionInfo": "1.0", "licenseConcluded": "NOASSERTION", "licenseDeclared": "MIT",
+                      "externalRefs": [{"referenceType": "purl", "referenceLocator": f"pkg:npm/p{i}@1.0"}]}
+                     for i, name in enumerate(names)]}).encode()
 
 
 class Signer:

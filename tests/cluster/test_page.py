@@ -10,6 +10,7 @@ import pytest
 import caisson
 from browser import DESK, PHONE, axe
 from releases import HOSTILE, commit_of, login
+from signer import SPDX, Attacher, spdx
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from scan_worker import ScanWorker  # noqa: E402
@@ -51,8 +52,14 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     page.until("td", "no verified report")  # 2.0.0
     page.press("th a", "2.1.0")
     page.until(".lead", "Blocked promotion to prod: 1 critical")
+    page.until(".lead .count", "1 critical")
+    page.press(".lead a", "Vulnerabilities")
     page.until("tbody tr", "CVE-2026-1111 critical libssl3 3.0.11 3.0.12")
     assert page.texts(".lead .count") == ["1 critical", "1 medium", "1 low"]  # Once for both platforms.
+    page.fill("q", "libssl")
+    page.until(".table-tools", "1 of 3 vulnerabilities")
+    page.press(".tabs a", "Signatures")
+    page.until("tbody tr", "Scan report linux/amd64 verified ci")
     page.go("#/search?q=libssl3", "tbody tr", "test/shop/api:2.1.0")
     assert page.texts("tbody th") == ["test/shop/api:2.1.0", "dev/shop/api:2.1.0"]  # The later stage first.
     (scanned, _) = shop.do("GET", "/repositories/test/shop/api/images/2.1.0")["platforms"]
@@ -118,7 +125,10 @@ def views(shop, is_admin):
     yield "#/repository/dev/shop/web?tab=readme", ".empty", "No README"
     yield "#/history/prod/shop/web:stable", "td", "current"
     yield f"#/image/dev/shop/web@{image.headers['Docker-Content-Digest']}", "th", "COPY app"
-    yield "#/image/test/shop/api:2.1.0", "th", "CVE-2026-1111"
+    yield "#/image/test/shop/api:2.1.0?tab=vulnerabilities", "th", "CVE-2026-1111"
+    yield "#/image/test/shop/api:2.1.0?tab=signatures", "th", "Scan report"
+    Attacher(shop.cluster).attach(1, "dev/shop/web", image.headers["Docker-Content-Digest"], SPDX, spdx(3))
+    yield "#/image/dev/shop/web:1.4.2?tab=packages", "th", "package-2"
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"
     yield "#/cluster", "h1", "node"
     yield "#/settings", "h1", "Settings"

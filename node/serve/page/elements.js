@@ -118,10 +118,11 @@ export function currentTab(place, all) {
  * Links to the parts of a view.
  * @param {import('./addresses.js').Place} place
  * @param {any[][]} all each tab's id and label
+ * @param {Object<string, string>} [kept] the part of the query that all tabs share
  */
-export function tabs(place, all) {
+export function tabs(place, all, kept) {
     return h('nav', {class: 'tabs', 'aria-label': 'Parts'}, all.map(([id, label], i) => h('a', {
-        href: address(place.view, place.rest, {tab: i > 0 ? id : null}),
+        href: address(place.view, place.rest, {...kept, tab: i > 0 ? id : null}),
         'aria-current': id === currentTab(place, all) && 'true'}, label)));
 }
 

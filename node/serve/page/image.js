@@ -1,18 +1,20 @@
 /* An image: where it is, what is in it, and what is known about it. */
 
+import {imageActions} from './actions.js';
 import {address, link, outside} from './addresses.js';
+import {attachmentTab, isAttachmentTab, loadAttachments} from './attachments.js';
 import {briefly} from './board.js';
 import {get, optional, part} from './calls.js';
 import {differences} from './changes.js';
 import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
-import {bar, facts, h, mark, path, section, table} from './elements.js';
+import {bar, currentTab, facts, h, heading, mark, path, section, table, tabs} from './elements.js';
 import {ago, bytes, code, minute, moment, short} from './formats.js';
 import {HEADLINES} from './promotion.js';
 import {findRepository, isOfEvidence, lastName, referenceLink, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
 import {me} from './visit.js';
-import {scanSection, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
+import {scanSummary, SEVERITIES, severitiesIn, severityMarks, vulnerabilitiesTab} from './vulnerabilities.js';
 
 /** @type {import('./views.js').View} */
 export const image = {
@@ -22,14 +24,16 @@ export const image = {
         const [name, reference] = splitReference(rest);
         const {platform, compare} = query;
         const asked = get(`repositories/${part(name)}/images/${part(reference || 'latest')}`,
-            {platform, compare, vulnerabilities: 'list'});
+            {platform, compare, vulnerabilities: query.tab === 'vulnerabilities' ? 'list' : 'counts'});
         const found = await (platform || compare ? asked : optional(asked)); /* Perhaps only these are not there. */
 
         if (found === null) {
             return {missing: name};
         }
+        const attached = isAttachmentTab(query.tab) && await loadAttachments(found, query);
+
         if (me.isVisitor) { /* Stages, promotions and holds need a login. */
-            return {found, known: null, holders: [], waiting: [], next: []};
+            return {found, known: null, holders: [], waiting: [], next: [], attached};
         }
         const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
             get('pipelines')]);
@@ -38,37 +42,63 @@ export const image = {
         const next = stagesAfter(pipelines, about).filter(({pipeline, stage: to}) =>
             !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'));
 
-        return {found, known, holders, waiting, next};
+        return {found, known, holders, waiting, next, attached};
     },
-    draw({missing, found, known, holders, waiting, next}, place) {
+    draw({missing, found, known, holders, waiting, next, attached}, place) {
         if (missing) {
             return [
                 path(link(address('repository', missing), missing)),
-                h('h1', {}, 'There is no such image'),
+                heading('There is no such image'),
                 h('p', {}, 'It was never pushed, was removed, or you may not see it.')];
         }
-        const name = found.repository;
+        const name = found.repository, tab = currentTab(place, IMAGE_TABS);
         const tag = found.tags.includes(found.version) ? found.version : found.tags.find((one) => !isOfEvidence(one));
+        const title = `${lastName(name)} ${found.version ?? tag ?? short(found.digest)}`;
+        const fileName = `${title.replace(' ', '-')}-${tab}.csv`;
 
         return [
             path(link(address('repository', name), name)),
-            h('h1', {}, lastName(name), ' ', found.version ?? tag ?? short(found.digest)),
+            heading(title, known && imageActions(name, found.digest, known)),
             known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
-            pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
             tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to}) =>
                 link(address('ask', `${pipeline}/${to}/${name}:${tag}`), `Promote to ${to}`))),
-            scanSection(found.vulnerabilities),
-            found.differences && section('What is different', h('p', {}, 'From ', referenceLink(found.differences)),
-                differences(found.differences)),
-            known && section('Where it is, and was', stays(known.residence), tag && stayButton(name, tag),
-                holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
-            h('div', {class: 'columns'},
-                section('What is in it', contents(found, place)),
-                known && section('What is known about it', knowledge(known)))
+            tabs(place, IMAGE_TABS, {platform: place.query.platform}),
+            tab === 'overview' && imageOverview({found, known, holders, tag}, place),
+            tab === 'vulnerabilities' && vulnerabilitiesTab(found.vulnerabilities, place, fileName),
+            attached && [platformChoices(found, place), attachmentTab(attached, place, fileName)]
         ];
     }
 };
+
+const IMAGE_TABS = [['overview', 'Overview'], ['vulnerabilities', 'Vulnerabilities'], ['packages', 'Packages'],
+    ['provenance', 'Provenance'], ['signatures', 'Signatures']];
+
+function imageOverview({found, known, holders, tag}, place) {
+    const name = found.repository, scan = found.vulnerabilities;
+
+    return [
+        scan && h('p', {class: 'lead'},
+            link(address(place.view, place.rest, {tab: 'vulnerabilities'}), 'Vulnerabilities'),
+            ': ', scanSummary(scan)),
+        pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
+        found.differences && section('Differences', h('p', {}, 'From ', referenceLink(found.differences)),
+            differences(found.differences)),
+        known && section('Where it is, and was', stays(known.residence), tag && stayButton(name, tag),
+            holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
+        h('div', {class: known && 'columns'},
+            section('Contents', contents(found, place)),
+            known && section('Checks and evidence', knowledge(known)))];
+}
+
+function platformChoices(found, place) {
+    const names = found.platforms.filter((one) => one.platform !== null);
+
+    return names.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Platforms'}, names.map((one) =>
+        h('a', {'aria-current': one.platform === found.platform && 'true',
+            href: address('image', place.rest, {...place.query, platform: one.platform, attachment: null, last: null})},
+        one.platform, ' ', h('small', {}, bytes(one.bytes)))));
+}
 
 const PROMOTIONS_SHOWN = 10;
 
@@ -137,13 +167,9 @@ const OCI = 'org.opencontainers.image.';
 function contents(found, place) {
     const {[`${OCI}revision`]: revision, ...labels} = {...found.config?.labels, ...found.annotations};
     const source = labels[`${OCI}source`];
-    const names = found.platforms.filter((one) => one.platform !== null);
 
     return [
-        names.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Platforms'}, names.map((one) =>
-            h('a', {'aria-current': one.platform === found.platform && 'true',
-                href: address('image', place.rest, {...place.query, platform: one.platform})},
-            one.platform, ' ', h('small', {}, bytes(one.bytes))))),
+        platformChoices(found, place),
         found.layers.length > 0 && table(['made by', 'size', 'layer'], found.layers.map((layer) =>
             [code(layer.command ?? 'unknown'), bytes(layer.bytes), code(short(layer.digest), layer.digest)])),
         facts(
@@ -202,5 +228,5 @@ function knowledge({evidence, statuses, origins}) {
                 one.ref && ` at ${one.ref}`, one.person && `, started by ${one.person}`)))];
 
     return known.length > 0 ? h('ul', {class: 'list'}, known)
-        : h('p', {class: 'soft'}, 'Nobody signed, scanned or checked it.');
+        : h('p', {class: 'soft'}, 'No pipeline has verified or checked it.');
 }

@@ -2,9 +2,10 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {folded} from './controls.js';
-import {h, mark, section, table} from './elements.js';
-import {ago, count, day} from './formats.js';
+import {filterField} from './controls.js';
+import {empty, h, mark, nextPage, table} from './elements.js';
+import {exportButton} from './export.js';
+import {ago, code, count, day} from './formats.js';
 import {imageAddress, lastName, referenceLink} from './references.js';
 
 /* The worst first, with the mark of each. Green is only for a scan that found nothing. */
@@ -57,21 +58,61 @@ function findingCells({vulnerability, severity, package: name, version, is_fixab
 }
 
 const FINDING_HEADS = ['found', 'severity', 'package', 'fixed in'];
-const FINDINGS_OPEN = 10;  /* A longer table is folded. */
 const FINDINGS_MOST = 2000;
+const FINDINGS_SHOWN = 100; /* On one page. */
 
-/* scan: null where no scanner looks and no report can be verified. */
-export function scanSection(scan) {
-    const list = scan?.list.slice(0, FINDINGS_MOST) ?? [];
-    const unnamed = Object.values(scan?.counts ?? {}).reduce((sum, n) => sum + n, 0) - list.length;
-    const rows = list.length > 0 && table(FINDING_HEADS, list.map(findingCells));
+/**
+ * The line above a table of an image: its search, how many rows match, and its export.
+ * @param {import('./addresses.js').Place} place
+ * @param {string} noun
+ * @param {number} found
+ * @param {number} total
+ * @param {HTMLElement} exporter
+ */
+export function tableTools(place, noun, found, total, exporter) {
+    const plural = `${noun.replace(/y$/, 'ie')}s`;
 
-    return scan && section('Vulnerabilities',
+    return h('div', {class: 'table-tools'}, filterField(place, `Search ${plural}`),
+        h('span', {class: 'soft'}, found < total && `${found.toLocaleString()} of `, count(total, noun, plural)),
+        found > 0 && exporter);
+}
+
+/**
+ * Does one of the texts contain q, ignoring case?
+ * @param {any[]} texts
+ * @param {string} [q]
+ */
+export function hasText(texts, q = '') {
+    return texts.some((text) => text?.toLowerCase().includes(q.toLowerCase()));
+}
+
+/**
+ * The tab of an image.
+ * @param {any} scan null where no scanner looks and no report can be verified
+ * @param {import('./addresses.js').Place} place
+ * @param {string} fileName for an export
+ */
+export function vulnerabilitiesTab(scan, place, fileName) {
+    if (!scan) {
+        return empty('No scanner looks at this repository', 'An administrator can add one with ',
+            code('caisson scanner create'), '.');
+    }
+    const heads = ['vulnerability', 'severity', 'package', 'version', 'fixed in', 'platforms'];
+    const texts = (one) => [one.vulnerability, one.severity, one.package, one.version,
+        one.fixed_in ?? (one.is_fixable ? 'a later version' : ''), one.platforms.join(' ')];
+    const found = scan.list.filter((one) => hasText(texts(one), place.query.q));
+    const first = Math.max(0, Number(place.query.last) || 0), end = first + FINDINGS_SHOWN;
+    const unnamed = Object.values(scan.counts).reduce((sum, n) => sum + n, 0) - scan.list.length;
+
+    return [
         h('p', {class: 'lead'}, scanSummary(scan)),
         gapsOf(scan).map((text) => h('p', {class: 'wait'}, text)),
-        list.length > FINDINGS_OPEN ? folded(`Show ${list.length.toLocaleString()} vulnerabilities`, rows) : rows,
+        scan.list.length > 0 && tableTools(place, 'vulnerability', found.length, scan.list.length,
+            exportButton(fileName, heads, async () => found.map(texts))),
+        found.length > first && table(FINDING_HEADS, found.slice(first, end).map(findingCells)),
+        nextPage(place, end < found.length ? String(end) : null),
         unnamed > 0 && h('p', {class: 'after soft'}, `${unnamed.toLocaleString()} more are only counted.`),
-        h('ul', {class: 'after soft'}, scan.reports.map(reportLine)));
+        h('ul', {class: 'after soft'}, scan.reports.map(reportLine))];
 }
 
 /* "trivy@0.50 about linux/arm64, signed by ci, 3h ago: 1 high" */

@@ -1,0 +1,35 @@
+"""The tabs of an image in a real browser."""
+import pytest
+
+from signer import SPDX, Attacher, Signer, spdx
+
+pytestmark = pytest.mark.long
+
+CATCH_EXPORT = """
+URL.createObjectURL = (blob) => { blob.text().then((text) => { document.body.dataset.csv = text; }); return '#'; };
+HTMLAnchorElement.prototype.click = () => {};"""
+
+
+def test_attachments_are_searched_and_exported(cluster, open_browser, tmp_path):
+    repository, attacher, signer = "attached/page", Attacher(cluster), Signer(tmp_path)
+    digest = cluster.push_image(1, repository, "1", repository)
+    attacher.attach(1, repository, digest, SPDX, spdx(150, "=1+1"))
+    attacher.sign(1, repository, digest, [signer])
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/image/{repository}:1?tab=packages", ".table-tools", "151 packages")
+    page.until(".mark", "unsigned")
+    assert len(page.texts("tbody tr")) == 100
+    page.script(CATCH_EXPORT)
+    page.press("button", "Export CSV")
+    page.until("body[data-csv]")
+    lines = page.script("return document.body.dataset.csv").splitlines()
+    assert len(lines) == 152 and lines[-1].startswith('"\'=1+1","1.0","npm","MIT"')
+    page.fill("q", "package-149")
+    page.until(".table-tools", "1 of 151 packages")
+    assert page.texts("tbody th") == ["package-149"]
+    page.press(".tabs a", "Provenance")
+    page.until(".empty", "No provenance")
+    page.press(".tabs a", "Signatures")
+    page.until("tbody tr", "Signature the image not verified")
+    page.press("th a", "SBOM (SPDX)")
+    page.until("dd", "syft-1.20")
