@@ -42,9 +42,9 @@ export const image = {
         const next = stagesAfter(pipelines, about).filter(({pipeline, stage: to}) =>
             !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'));
 
-        return {found, known, holders, waiting, next, attached};
+        return {found, known, about, holders, waiting, next, attached};
     },
-    draw({missing, found, known, holders, waiting, next, attached}, place) {
+    draw({missing, found, known, about, holders, waiting, next, attached}, place) {
         if (missing) {
             return [
                 path(link(address('repository', missing), missing)),
@@ -58,7 +58,7 @@ export const image = {
 
         return [
             path(link(address('repository', name), name)),
-            heading(title, known && imageActions(name, found.digest, known)),
+            heading(title, known && imageActions(name, found.digest, known, about)),
             known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
             tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to}) =>
