@@ -1,6 +1,7 @@
 """The section `page` of scripts/bench: every view of the web page in a large registry, in a real browser."""
 import contextlib
 import gzip
+import importlib.util
 
 import caisson
 import rivals
@@ -10,16 +11,12 @@ REPOSITORIES, TAGS = 10_000, 50_000
 
 
 def bench_page(options, say):
-    try:
-        import pytest
-    except ImportError as why:
-        raise rivals.Missing(str(why)) from why
-    try:  # Few machines have a browser.
-        import browser
-        import test_page_large as large
-    except pytest.skip.Exception as why:
-        raise rivals.Missing(str(why)) from why
+    if importlib.util.find_spec("selenium") is None:
+        raise rivals.Missing("this Python has no selenium; Debian's has: /usr/bin/python3 scripts/bench page")
+    rivals.need("chromedriver", "chromium-driver")
+    import browser  # These three need what few machines have.
     import releases
+    import test_page_large as large
     with contextlib.closing(caisson.Cluster()) as cluster:
         shop = releases.Releases(cluster)
         shop.waiting = shop.tell()

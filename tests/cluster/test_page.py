@@ -91,10 +91,10 @@ def test_an_open_registry_asks_nobody_who_they_are(fresh_cluster, open_browser):
     page = open_browser(cluster.url(1))
     page.until("h1", "Releases")
     page.press("main a", "Images")
-    page.until("th", "dev/first")
+    page.until("th", "dev/")
     page.press("#top button", "Log in")
     page.log_in(cluster.admin)
-    page.until("th", "dev/first")
+    page.until("th", "dev/")
 
 
 def test_who_cannot_sign_on_comes_back_and_reads_why(shop, open_browser):

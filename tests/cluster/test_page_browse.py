@@ -1,8 +1,14 @@
-"""Browsing repositories in a real browser: folders, sorting and filters."""
+"""Browsing repositories in a real browser: folders, sorting, filters, and the search for a package."""
+import sys
+import uuid
+
 import pytest
 
 import caisson
 from test_lists_folders import fill_folder
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+from scan_worker import ScanWorker  # noqa: E402
 
 pytestmark = pytest.mark.long
 
@@ -32,3 +38,11 @@ def test_folders_open_and_keep_the_order_and_the_filters(cluster, open_browser):
     page.press(".empty a", "Clear the filters")
     until_names("team/x/", "web/", "api", "web")
     assert page.script("return [...document.querySelectorAll('main input, main select')].every((one) => !one.value)")
+
+
+def test_a_package_is_found_without_a_vulnerability(cluster, open_browser):
+    name = "p" + uuid.uuid4().hex[:8]
+    with ScanWorker(cluster, f"{name}/*") as worker:
+        worker.scan(cluster.push_image(1, f"{name}/web", "1.0", name), installed=f"lib{name}\t3.1\n")
+        page = open_browser(cluster.url(1)).log_in(cluster.admin)
+        page.go(f"#/search?q=lib{name}", "tbody tr", f"{name}/web:1.0 3.1")

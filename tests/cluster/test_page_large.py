@@ -97,7 +97,8 @@ def make_large(shop, repositories, tags):
         ("the history of a tag", f"#/history/{big}:own", row),
         ("what was deleted from it", f"#/deleted/{big}", title),
         ("an image in it", f"#/image/{big}@{digest}", title),
-        ("an image with vulnerabilities", "#/image/test/shop/api:2.1.0", title),
+        *((f"an image's {tab}", f"#/image/test/shop/api:2.1.0?tab={tab}", title)
+          for tab in ("vulnerabilities", "packages", "provenance", "signatures")),
         ("a search that finds most repositories", "#/search?q=many-0", "section li"),
         ("deleted repositories", "#/deleted", title),
         ("scans", "#/scans", title),

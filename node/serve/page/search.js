@@ -26,6 +26,7 @@ export const search = {
         return {...found, inPackage, installed};
     },
     draw({repositories, tags, images: found, vulnerabilities, inPackage, installed, is_cut: isCut}, place) {
+        const sound = installed.findings.filter((one) => one.vulnerability === null);
         const parts = [
             repositories.length > 0 && section('Repositories', h('ul', {}, repositories.map((name) =>
                 h('li', {}, link(address('repository', name), name))))),
@@ -36,7 +37,8 @@ export const search = {
                 [referenceLink(one), one.tags.join(', '), one.commit && code(short(one.commit), one.commit)]))),
             vulnerabilities.length > 0 && section('Vulnerabilities', findings(vulnerabilities)),
             inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings)),
-            installed.findings.length > 0 && section('Images with this package', installedTable(installed.findings))
+            sound.length > 0 && section('Images with this package, without a known vulnerability in it',
+                installedTable(sound))
         ].filter(Boolean);
 
         return [
@@ -54,7 +56,7 @@ export const search = {
     }
 };
 
-/* An image comes once for each platform and vulnerability; here it has one row for each version of the package. */
+/* An image comes once for each platform; here it has one row for each version of the package. */
 function installedTable(list) {
     const nameOf = ({repository: name, tags, digest}) => (tags.length > 0 ? `${name}:${tags[0]}` : `${name}@${digest}`);
     const rows = new Map(list.map((one) => [`${nameOf(one)} ${one.version}`, one]));
