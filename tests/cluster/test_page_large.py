@@ -4,7 +4,6 @@ import base64
 import concurrent.futures
 import http.client
 import json
-import time
 
 import pytest
 
@@ -76,6 +75,7 @@ def make_large(shop, repositories, tags):
         shop.ask(name.removeprefix("dev/shop/"), "1.0", "test")
     big, row, title = names[0], "main tbody th", "main h1"
     digest = shop.push(big, "own")
+    pushed = shop.do("GET", f"/repositories/{big}/tags?tag=own")["tags"][0]["since"]
     return [
         ("releases", "#/board/shop", ".board td"),
         ("their graph", "#/board/shop?tab=graph", title),
@@ -85,8 +85,7 @@ def make_large(shop, repositories, tags):
         ("a request for one", f"#/ask/shop/test/{big}:own", "main form"),
         ("a rollback", "#/rollback/shop/prod/1", title),
         ("a stage with all repositories", "#/stage/shop/dev", row),
-        ("the same stage at an earlier time",
-         time.strftime("#/stage/shop/dev?at=%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()), row),
+        ("the same stage at an earlier time", f"#/stage/shop/dev?at={pushed}", row),
         ("the top folders", "#/images", row),
         ("the folder with all repositories", "#/images/dev/shop", row),
         ("its images, by size", "#/images/dev/shop?kind=image&order=size", row),

@@ -21,6 +21,9 @@ def test_pushes_pulls_and_the_hits_of_a_remote(fresh_cluster, hub):
     for method, tag in (("GET", "1.0"), ("GET", "1.0"), ("HEAD", "1.0"), ("GET", "none")):
         cluster.call(1, f"/v2/dev/web/manifests/{tag}", method)
     caisson.wait_until(lambda: totals(cluster)["pulls"] == 2, 30, "the report")
+    (folder,) = cluster.call(1, "/api/v1/repositories?folder=/&order=pulled").json()["folders"]
+    (listed,) = cluster.call(1, "/api/v1/repositories").json()["repositories"]
+    assert folder["pulls"] == listed["pulls"] == 2 and folder["pulled"] == listed["pulled"] is not None
     assert totals(cluster, "step=hour")["pushes"] == 1 and totals(cluster)["stored_bytes"] > 2000
     assert len(command.run(cluster, "statistics", "show", "--since", "9999d", node=1).splitlines()) == 1 + 400
 
