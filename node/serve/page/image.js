@@ -32,7 +32,7 @@ export const image = {
         }
         const attached = isAttachmentTab(query.tab) && await loadAttachments(found, query);
 
-        if (me.isVisitor) { /* Stages, promotions and holds need a login. */
+        if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
             return {found, known: null, holders: [], waiting: [], next: [], attached};
         }
         const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
