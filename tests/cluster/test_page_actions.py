@@ -129,6 +129,7 @@ def test_the_trail_is_filtered_and_exported(shop, open_browser, tmp_path):
     users = shop.do("GET", "/activity?action=user.added")["entries"]
     page = at(shop, open_browser, "admin")
     page.debug("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
+    page.go(f"#/audit?object={shop.waiting}", "td a", "web 1.4.2 stable to prod")
     page.go("#/audit", "td", "promotion.")
     page.press("option", "user.added")
     page.press("main button", "Filter")

@@ -76,9 +76,10 @@ async function auditExport(filters) {
     return rows;
 }
 
-/* "web 1.4.2 to prod" */
+/* "web 1.4.2 stable to prod". The trail knows no versions, so all tags stand for one. */
 function promotedText({items, stage: to}) {
-    const names = items.map(({from, digest, tags}) => ({repo: from, digest, tags: Object.keys(tags ?? {})}));
+    const names = items.map(({from, digest, tags}) =>
+        ({repo: from, digest, version: Object.keys(tags ?? {}).join(' ') || null, tags: []}));
 
     return `${namesOf(names)} to ${to}`;
 }
