@@ -9,7 +9,7 @@ import {differences} from './changes.js';
 import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
 import {bar, currentTab, facts, h, heading, mark, path, section, table, tabs} from './elements.js';
-import {ago, bytes, code, minute, moment, short} from './formats.js';
+import {ago, bytes, code, count, minute, moment, short} from './formats.js';
 import {HEADLINES} from './promotion.js';
 import {findRepository, isOfEvidence, lastName, referenceLink, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
@@ -88,7 +88,7 @@ function imageOverview({found, known, holders, tag}, place) {
             holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
         h('div', {class: known && 'columns'},
             section('Contents', contents(found, place)),
-            known && section('Checks and evidence', knowledge(known)))];
+            known && section('Checks and evidence', knowledge(known, place)))];
 }
 
 function platformChoices(found, place) {
@@ -215,12 +215,16 @@ function markOfEvidence({state, type, result, vulnerabilities: counts}) {
     return result ? mark(VERDICTS[result] ?? 'bad', result.toLowerCase()) : mark('good', state);
 }
 
-function knowledge({evidence, statuses, origins}) {
+function knowledge({evidence, statuses, origins}, place) {
+    const examined = evidence.filter((one) => one.state !== 'not looked at');
+    const others = evidence.length - examined.length;
     const known = [
-        ...evidence.map((one) => h('li', {}, markOfEvidence(one),
+        ...examined.map((one) => h('li', {}, markOfEvidence(one),
             h('div', {}, h('b', {}, kindOfEvidence(one.type ?? 'attachment')), one.signer && ` by ${one.signer}`,
                 one.vulnerabilities && h('p', {}, severityMarks(one.vulnerabilities)),
                 one.detail && h('p', {class: 'soft'}, one.detail)))),
+        ...(others > 0 ? [h('li', {}, mark('wait', 'unverified'), h('div', {},
+            link(address(place.view, place.rest, {tab: 'signatures'}), count(others, 'attachment'))))] : []),
         ...statuses.map((one) => h('li', {}, mark(CHECKS[one.state], one.state),
             h('div', {}, h('b', {}, outside(one.url, one.context)), ` by ${one.reporter} `, ago(one.time), ' ago'))),
         ...origins.map((one) => h('li', {}, mark('good', 'pushed'),
