@@ -121,7 +121,8 @@ static bool is_opened_by_key(const struct exchange *exchange, const struct ident
     return is_open;
 }
 
-/* Where something is public, the list of repositories needs no login. It shows only that. */
+/* The one exception to ACCESS_LOGIN: where something is public, the list of repositories needs no
+ * login. Its handler shows a visitor only what "anonymous" may pull. */
 static bool is_browsing(const struct exchange *exchange, const struct identity *identity)
 {
     return identity->kind == IDENTITY_ANONYMOUS && exchange->match.route->access == ACCESS_LOGIN &&

@@ -87,6 +87,15 @@ def test_what_cannot_be_read_says_why(image):
     assert len(image.get()["attachments"]) == 6
 
 
+def test_only_so_many_layers_are_examined(image):
+    blob = {"mediaType": SPDX, "size": 2, "digest": image.cluster.push_blob(1, image.repository, b"{}")}
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": blob, "layers": [blob] * 1001,
+                           "subject": Attacher(image.cluster).describe(1, image.repository, image.digest)}).encode()
+    caisson.expect(image.cluster.put_manifest(1, image.repository, caisson.digest_of(manifest), manifest), 201)
+    listed = image.get()
+    assert (len(listed["attachments"]), listed["is_cut"]) == (1, True)
+
+
 def test_buildkit_attests_each_platform(image):
     attacher, manifests = Attacher(image.cluster), []
     for architecture in ("amd64", "arm64"):

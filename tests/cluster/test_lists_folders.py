@@ -99,6 +99,14 @@ def test_a_description_comes_from_the_newest_image_and_is_cut(cluster, top):
     assert described() == ("image", "a" + "\u00e4" * 99 + "...")
 
 
+def test_a_page_reads_only_so_many_annotations(cluster, top):
+    for i in range(18):
+        push_described(cluster, f"{top}/long{i}", "1", caisson.CONFIG, "x" * 120_000)
+    found = get(cluster, 1, f"repositories?q={top}")["repositories"]
+    assert [one["description"] for one in found[:19]] == ["All about api"] + [None] * 18
+    assert get(cluster, 1, f"repositories?q={top}/long0")["repositories"][0]["description"] == "x" * 200 + "..."
+
+
 def test_without_a_login_there_is_what_is_public_and_no_name(cluster, top):
     with public(cluster, f"{top}/team/**"):
         assert rows(cluster, top, f"folder={top}", None) == "team/"

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define SUBJECTS_MAX 64
+#define LAYERS_MAX   1000 /* Of one manifest: each is compared with all that are listed. */
 
 /* --- from the catalog ------------------------------------------------------------------------- */
 
@@ -242,7 +243,8 @@ void attached_add_layers(struct attached *attached, const json_t *manifest, stru
     }
     json_array_foreach(json_object_get(document, "layers"), i, layer)
     {
-        if (!has_room(attached, attached->list)) {
+        if (i == LAYERS_MAX || !has_room(attached, attached->list)) {
+            attached->is_cut = true;
             break;
         }
         if (digest_parse(json_member_bytes(layer, "digest"), &digest) == OK &&

@@ -18,6 +18,7 @@
 #include "node/http/response.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/reading.h"
+#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
@@ -169,7 +170,7 @@ static void end_layer(struct request *request)
     request->reserved = 0;
     request->reading = NULL;
     if (reading == NULL) {
-        json_object_set_new(entry, "problem", json_string(request->problem.text));
+        json_object_set_new(entry, "problem", view_text(bytes_of_string(request->problem.text)));
         if (json_member_string(entry, "kind") == NULL) {
             json_object_set_new(entry, "kind", json_string("other"));
         }
@@ -276,6 +277,9 @@ static void manifest_cb(struct manifest_load *load, enum error error, struct byt
         attached_add_layers(attached, manifest, content);
     } else {
         attached->is_cut = true;
+        if (error == OK) { /* Loading the others could take hundreds of megabytes, for nothing. */
+            request->next_manifest = json_array_size(attached->manifests);
+        }
     }
     load_next(request);
 }

@@ -12,6 +12,7 @@ const struct route routes_lists[] = {
     ROUTE(HTTP_GET_, "/api/v1/events", ACCESS_LOGIN, events_get),
     API_ROUTE(HTTP_GET_, "/api/v1/findings", ACCESS_LOGIN, .view = findings_get),
     API_ROUTE(HTTP_GET_, "/api/v1/images", ACCESS_LOGIN, .view = images_get),
+    /* Also without a login, where something is public: is_browsing() in node/http/caller.c. */
     API_ROUTE(HTTP_GET_, "/api/v1/repositories", ACCESS_LOGIN, .view = repositories_get),
     API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/tags", ACCESS_PULL, .view = tags_get),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL, image_get),

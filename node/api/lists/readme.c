@@ -10,6 +10,7 @@
 #include "base/pool.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/page.h"
+#include "node/api/lists/tagged.h"
 #include "node/content/manifest_load.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -32,7 +33,6 @@
 #define FILE_MAX     ((size_t)1024 * 1024)
 #define IMAGES_MAX   100u  /* The newest tags, whose images are asked. */
 #define EXAMINED_MAX 5000u /* Tags and referrers. */
-#define DESCRIPTION  "org.opencontainers.image.description"
 
 /* From worst to best. */
 enum format { FORMAT_NONE, FORMAT_PLAIN, FORMAT_MARKDOWN };
@@ -136,33 +136,15 @@ static void find_attached(struct search *search, struct bytes tag, const struct 
     }
 }
 
-/* False: the manifest has none. */
-static bool take_description(const struct manifest_record *manifest, struct buffer *out)
+static void find_description(struct search *search, struct bytes tag, const struct digest *image)
 {
-    json_t *notes =
-        json_loadb((const char *)manifest->annotations.data, manifest->annotations.size, 0, NULL);
+    json_t *description = image_description(search->txn, search->repository, image, SIZE_MAX);
 
-    buffer_append(out, json_member_bytes(notes, DESCRIPTION));
-    json_decref(notes);
-    return out->size > 0;
-}
-
-/* BuildKit puts annotations on the platforms, unless it is told otherwise. */
-static bool find_description(const struct search *search, const struct manifest_record *manifest)
-{
-    struct buffer *text = &search->request->text;
-    struct reference reference;
-    struct pullable first;
-
-    if (take_description(manifest, text)) {
-        return true;
+    if (description != NULL) {
+        buffer_append(&search->request->text, json_bytes(description));
+        set_source(search->request, tag, image, NULL);
+        json_decref(description);
     }
-    REFERENCE_FOR_EACH (reference, manifest) {
-        return reference.kind == REFERENCE_MANIFEST &&
-               may_pull(search, PULLABLE_MANIFEST, &reference.digest, &first) &&
-               take_description(&first.manifest, text);
-    }
-    return false;
 }
 
 static void find(struct search *search)
@@ -184,8 +166,8 @@ static void find(struct search *search)
             !may_pull(search, PULLABLE_MANIFEST, &tag.digest, &image)) {
             continue;
         }
-        if (n_images++ == 0 && find_description(search, &image.manifest)) {
-            set_source(search->request, place.name, &tag.digest, NULL);
+        if (n_images++ == 0) {
+            find_description(search, place.name, &tag.digest);
         }
         find_attached(search, place.name, &tag.digest);
     }

@@ -21,7 +21,6 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
-#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
@@ -33,8 +32,9 @@
  * catalog has them by name and by their newest tag. Folders and other orders take a few numbers of
  * every repository; the details are read only for one page. */
 
-#define DESCRIPTION     "org.opencontainers.image.description"
 #define DESCRIPTION_MAX 200u /* Bytes. */
+/* Annotations are parsed on the loop, so the entries of a page share this many bytes evenly. */
+#define ANNOTATIONS_READ_MAX ((size_t)2 * 1024 * 1024)
 
 /* By enum repository_column. */
 static const char *const orders[] = {"name", "newest", "size", "tags", "pulls", "pulled", NULL};
@@ -72,11 +72,12 @@ static struct bytes kind_of(struct catalog_txn *txn, struct bytes name, const st
 }
 
 /* NULL: it has none. */
-static json_t *own_description(const struct manifest_record *manifest)
+static json_t *description_of(const struct listing *listing, struct bytes name,
+                              const struct digest *digest)
 {
-    json_t *notes =
-        json_loadb((const char *)manifest->annotations.data, manifest->annotations.size, 0, NULL);
-    struct bytes text = json_member_bytes(notes, DESCRIPTION);
+    size_t n_entries = listing->rows.n < listing->page.n ? listing->rows.n : listing->page.n;
+    json_t *whole = image_description(listing->txn, name, digest, ANNOTATIONS_READ_MAX / n_entries);
+    struct bytes text = json_bytes(whole);
     size_t size = text.size < DESCRIPTION_MAX ? text.size : DESCRIPTION_MAX;
     json_t *description;
 
@@ -86,29 +87,7 @@ static json_t *own_description(const struct manifest_record *manifest)
     description = size == 0 ? NULL
                             : json_sprintf(BYTES_FMT "%s", BYTES_ARG(bytes_slice(text, 0, size)),
                                            size < text.size ? "..." : "");
-    json_decref(notes);
-    return description;
-}
-
-/* By default, BuildKit annotates the platforms' images and not their index. NULL: none. */
-static json_t *description_of(struct catalog_txn *txn, struct bytes name,
-                              const struct digest *digest)
-{
-    struct manifest_record manifest, part;
-    struct reference first;
-    json_t *description;
-
-    if (catalog_manifest(txn, name, digest, &manifest) != OK) {
-        return NULL;
-    }
-    description = own_description(&manifest);
-    REFERENCE_FOR_EACH (first, &manifest) {
-        if (description == NULL && first.kind == REFERENCE_MANIFEST &&
-            catalog_manifest(txn, name, &first.digest, &part) == OK) {
-            description = own_description(&part);
-        }
-        break;
-    }
+    json_decref(whole);
     return description;
 }
 
@@ -147,7 +126,7 @@ static json_t *repository_json(struct listing *listing, const struct repository_
                      may_write(listing, ACTION_PUSH, name), "may_delete",
                      may_write(listing, ACTION_DELETE, name), "kind",
                      has_tag ? view_text(kind_of(txn, name, &digest)) : json_null(), "description",
-                     has_tag ? description_of(txn, name, &digest) : NULL, "pulls",
+                     has_tag ? description_of(listing, name, &digest) : NULL, "pulls",
                      (json_int_t)row->values[COLUMN_PULLS], "pulled",
                      view_time(row->values[COLUMN_PULLED]));
 }

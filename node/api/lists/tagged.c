@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/naming.h"
@@ -145,6 +146,40 @@ void image_measures_add(struct catalog_txn *txn, struct bytes repository,
     json_object_set_new(object, "bytes",
                         is_whole ? json_integer((json_int_t)measured.bytes) : json_null());
     json_object_set_new(object, "platforms", measured.platforms);
+}
+
+static json_t *own_description(const struct manifest_record *manifest, size_t read_max)
+{
+    struct bytes text = manifest->annotations;
+    json_t *notes = text.size <= read_max ? json_loadb((const char *)text.data, text.size, 0, NULL)
+                                          : NULL;
+    json_t *description = json_object_get(notes, "org.opencontainers.image.description");
+
+    description = json_bytes(description).size > 0 ? json_incref(description) : NULL;
+    json_decref(notes);
+    return description;
+}
+
+json_t *image_description(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest, size_t read_max)
+{
+    struct manifest_record manifest, part;
+    struct reference first;
+    json_t *description;
+
+    if (catalog_manifest(txn, repository, digest, &manifest) != OK) {
+        return NULL;
+    }
+    description = own_description(&manifest, read_max);
+    /* By default, BuildKit annotates the platforms' images and not their index. */
+    REFERENCE_FOR_EACH (first, &manifest) {
+        if (description == NULL && first.kind == REFERENCE_MANIFEST &&
+            catalog_manifest(txn, repository, &first.digest, &part) == OK) {
+            description = own_description(&part, read_max);
+        }
+        break;
+    }
+    return description;
 }
 
 /* --- the same image elsewhere ----------------------------------------------------------------- */

@@ -22,6 +22,10 @@ json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage);
 /* Set "type", "bytes" and "platforms" of the image in an object. */
 void image_measures_add(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, json_t *object);
+/* The description in the image's annotations, as a string; NULL: none. Annotations of more than
+ * read_max bytes are not read. */
+json_t *image_description(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest, size_t read_max);
 /* Append the first 50 tags of exactly this manifest to an empty list. False: it has none. */
 bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                   json_t *list);
