@@ -20,8 +20,11 @@ BELOW = 28   # px under the last line.
 def views(waiting):
     """(name of the file, address, CSS selector and text that show that the view is complete, is it dark mode?)"""
     yield "board", "#/board/shop", ".todo li", "web 1.4.2", False
+    yield "graph", "#/board/shop?tab=graph", ".graph-stage", "1.4.1", False
     yield "promotion", f"#/promotion/{waiting}", "button", "Approve for prod", False
-    yield "image", "#/image/test/shop/api:2.1.0", "section", "Checks and evidence", False
+    yield "images", "#/images/prod/shop", "tbody th", "web", False
+    yield "image", "#/image/test/shop/api:2.1.0?tab=vulnerabilities", "tbody th", "CVE-2026-1111", False
+    yield "usage", "#/usage?period=day", ".plot", "prod/shop/web", False
     yield "cluster", "#/cluster", "h1", "node", True
 
 
@@ -30,7 +33,20 @@ def fill(story):
     for name, tag, to in (("mail", "1.1.0", "prod"), ("search", "3.2.1", "prod"), ("search", "3.3.0", "test")):
         story.bring(name, tag, to, [tag, "stable"])
     story.push("dev/shop/worker", "0.9.4")
-    return story.tell()
+    waiting = story.tell()
+    pull(story.cluster, {"web": 140, "api": 85, "search": 32, "mail": 12})
+    return waiting
+
+
+def pull(cluster, times):
+    """Pulls each image of prod so many times, and waits until the statistics have it."""
+    for name, count in times.items():
+        repository = f"prod/shop/{name}"
+        image = cluster.call(1, f"/api/v1/repositories/{repository}/images/stable").json()["platforms"][0]
+        for _ in range(count):
+            caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/{image['digest']}"), 200)
+    caisson.wait_until(lambda: sum(cluster.call(1, "/api/v1/statistics").json()["series"]["pulls"])
+                       >= sum(times.values()), 90, "the pulls are counted")
 
 
 def take(page, file):

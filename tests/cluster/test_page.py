@@ -1,6 +1,5 @@
 """The web page in a real browser: every view on a desktop and on a phone, in light and dark mode, with malicious
 content, and with hidden content."""
-import itertools
 import sys
 import time
 import urllib.parse
@@ -121,17 +120,19 @@ def views(shop, is_admin):
     yield "#/rollback/shop/prod/1", "h1", "Roll back prod to revision 1"
     yield "#/images", "th", "dev/shop/"
     yield "#/images/dev/shop?order=size", "th", "web"
+    yield "#/images?tab=all", "th", "dev/shop/web"
     yield "#/repository/dev/shop/web", "td", "linux/arm64"
     yield "#/repository/dev/shop/web?tab=readme", ".empty", "No README"
     yield "#/history/prod/shop/web:stable", "td", "current"
     yield f"#/image/dev/shop/web@{image.headers['Docker-Content-Digest']}", "th", "COPY app"
     yield "#/image/test/shop/api:2.1.0?tab=vulnerabilities", "th", "CVE-2026-1111"
     yield "#/image/test/shop/api:2.1.0?tab=signatures", "th", "Scan report"
+    yield "#/image/test/shop/api:2.1.0?tab=provenance", ".empty", "No provenance"
     Attacher(shop.cluster).attach(1, "dev/shop/web", image.headers["Docker-Content-Digest"], SPDX, spdx(3))
     yield "#/image/dev/shop/web:1.4.2?tab=packages", "th", "package-2"
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"
     yield "#/cluster", "h1", "node"
-    yield "#/settings", "h1", "Settings"
+    yield "#/settings?tab=backup", ".settings", "backup"
     yield "#/audit", "td", "promotion."
     yield "#/deleted", "h1", "Deleted repositories"
     yield "#/deleted/dev/shop/web", "h1", "Deleted from"
@@ -140,6 +141,10 @@ def views(shop, is_admin):
         yield "#/ask/shop/prod/test/shop/web:1.4.2", "h1", "Promote web 1.4.2 to prod"
         shop.do("PUT", "/retention/walk", {"repositories": ["walk/**"], "keep": {"newest": 9}})
         yield "#/setting/retention/walk", "pre", "newest: 9"
+        for noun in ("remote", "mirror", "virtual", "retention", "quota", "cache", "webhook", "scanner"):
+            yield f"#/settings?tab={noun}", ".settings", noun
+        yield "#/setting/webhook", "h1", "webhook"
+        yield "#/scans", "h1", "Scans"
         yield "#/people", "th", "alice"
         yield "#/person/alice", "td", "prod/**"
         shop.do("PUT", "/groups/testers", {"members": ["dave"]})
@@ -148,12 +153,12 @@ def views(shop, is_admin):
         yield "#/person/builder", "h2", "Keys"
 
 
-LOOKS = list(itertools.product((DESK, PHONE), (False, True)))  # (size, is it dark mode?)
-
-
 def looks_at(address, is_admin):
-    """bob sees no more than admin in most views, so one size is enough there."""
-    return LOOKS if is_admin or address.startswith(("#/board", "#/promotion")) else LOOKS[-1:]
+    """[(size, is it dark mode?)]. The size decides the layout and the mode the colours, so two looks show both of
+    each. bob sees no more than admin in most views; where he does, he takes the other two."""
+    if is_admin:
+        return [(DESK, False), (PHONE, True)]
+    return [(DESK, True), (PHONE, False)] if address.startswith(("#/board", "#/promotion")) else [(PHONE, False)]
 
 
 @pytest.mark.parametrize("user", ["admin", "bob"])
