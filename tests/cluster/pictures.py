@@ -12,7 +12,7 @@ import caisson
 from browser import Browser
 from releases import Releases, login
 
-SIZE = (1100, 1200)
+SIZE = (1240, 1200)  # Wide enough for the menu on one line.
 SCALE = 1.5  # Sharp on high-resolution screens, and still small files.
 BELOW = 28   # px under the last line.
 

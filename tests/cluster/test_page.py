@@ -196,7 +196,7 @@ def test_what_is_read_only_and_what_is_removed(shop, open_browser):
     page.press("button", "How long does 1.4.2 stay?")
     page.until("#notice", "1.4.2 stays: ")
     page.go("#/image/dev/shop/web:gone", "h1", "no such image")
-    page.until(".path a", "dev/shop/web")
+    page.until(".path", "Images / dev / shop / web")
     page.go("#/image/dev/shop/web:1.4.2?platform=linux/mips", "h1", "not for linux/mips")
 
 

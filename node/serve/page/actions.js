@@ -111,7 +111,7 @@ function askToDeleteTag(name, {tag, digest}) {
             h('p', {}, 'Pulls of ', code(`${name}:${tag}`), ' will fail. Its image stays',
                 others.length > 0 || gap ? '.' : ', without a tag.'),
             facts(['Image', code(short(digest), digest)], tagsFact('Its other tags', others), runsIn), gap,
-            h('p', {class: 'soft'}, 'You can restore the tag under "Deleted tags" while its image is kept.')];
+            h('p', {class: 'soft'}, 'You can restore the tag under “Deleted tags” while its image is kept.')];
     };
 
     /* With the digest, the API refuses if the tag has moved since it was shown. */

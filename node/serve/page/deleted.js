@@ -9,7 +9,7 @@ import {act, notice, say} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {empty, facts, h, heading, mark, nextPage, path, table} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
-import {findRepository} from './references.js';
+import {findRepository, repositoryPath} from './references.js';
 
 const RESTORE_BATCH = 100; /* The most that POST /undelete/batch takes. */
 const DELETED_PERIODS = [['1h', 'Last hour'], ['24h', 'Last day'], ['7d', 'Last week'], ['', 'All']];
@@ -45,7 +45,8 @@ function deletedRepositories({entries, last}, place) {
             ? table(['repository', 'deleted'], newest.map(({object, time, actor}) =>
                 [link(address('deleted', object, {since: anHourBefore(time)}), object),
                     [ago(time), ' ago by ', actor]]))
-            : empty(last > 0 ? 'None lately' : 'None', 'For single tags, open a repository and choose "Deleted tags".'),
+            : empty(last > 0 ? 'No repository was deleted lately' : 'No repository was deleted',
+                'For single tags, open a repository and choose “Deleted tags”.'),
         last > 0 && h('p', {class: 'after'}, link(address('deleted', '', {...place.query, before: last}), 'Earlier'))];
 }
 
@@ -58,7 +59,7 @@ function deletedTags({deleted: items, last, mayRestore, isThere}, place) {
                 onclick: () => askToRestore(name, async () => [item])}, 'Restore')];
 
     return [
-        path(link('#/images', 'Images'), isThere ? link(address('repository', name), name) : name),
+        repositoryPath(name, isThere),
         heading(`Deleted from ${name}`, mayRestore && (last || items.some((one) => one.can_return)) &&
             button('Restore all', () => askToRestore(name, () => allDeleted(name, since)), 'main')),
         h('nav', {class: 'choices', 'aria-label': 'Period'},

@@ -8,10 +8,10 @@ import {get, optional, part} from './calls.js';
 import {differences} from './changes.js';
 import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
-import {bar, currentTab, facts, h, heading, mark, path, section, table, tabs} from './elements.js';
+import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, minute, moment, short} from './formats.js';
 import {HEADLINES} from './promotion.js';
-import {findRepository, isOfEvidence, lastName, referenceLink, splitReference} from './references.js';
+import {findRepository, isOfEvidence, lastName, referenceLink, repositoryPath, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
 import {me} from './visit.js';
 import {scanSummary, SEVERITIES, severitiesIn, severityMarks, vulnerabilitiesTab} from './vulnerabilities.js';
@@ -47,7 +47,7 @@ export const image = {
     draw({missing, found, known, about, holders, waiting, next, attached}, place) {
         if (missing) {
             return [
-                path(link(address('repository', missing), missing)),
+                repositoryPath(missing),
                 heading('There is no such image'),
                 h('p', {}, 'It was never pushed, was removed, or you may not see it.')];
         }
@@ -57,7 +57,7 @@ export const image = {
         const fileName = `${title.replace(' ', '-')}-${tab}.csv`;
 
         return [
-            path(link(address('repository', name), name)),
+            repositoryPath(name),
             heading(title, known && imageActions(name, found.digest, known, about)),
             known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),

@@ -1,6 +1,6 @@
 /* How often a pipeline releases, how long that takes, and at which gates versions wait. */
 
-import {h, section} from './elements.js';
+import {h, sectionWithActions} from './elements.js';
 import {count, duration} from './formats.js';
 import {drawPlots, periodChoice, rankingCard, sumOf} from './plot.js';
 
@@ -16,7 +16,7 @@ export function drawPace(name, statistics, place) {
     const released = sumOf(releases);
     const seconds = sumOf(releases.map((n, i) => Number(n) * Number(lead[i])));
 
-    return section('Releases over time', periodChoice(place), drawPlots(name, statistics, [
+    return sectionWithActions('Releases over time', periodChoice(place), drawPlots(name, statistics, [
         {title: 'Releases into a last stage', series: [['releases', 'Releases'], ['rollbacks', 'Rollbacks']],
             figure: [released.toLocaleString(), ' ', h('small', {}, `and ${count(sumOf(rollbacks), 'rollback')}`)]},
         {title: 'From the first stage to the last', series: [['lead_seconds', 'Time to release']], unit: 'seconds',

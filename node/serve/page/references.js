@@ -2,6 +2,7 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
+import {path} from './elements.js';
 import {short} from './formats.js';
 
 /**
@@ -21,6 +22,19 @@ export function splitReference(text) {
  */
 export function imageAddress(repository, digest, query) {
     return address('image', `${repository}@${digest}`, query);
+}
+
+/**
+ * The path to a repository, through its folders.
+ * @param {string} name
+ * @param {boolean} [isLinked] whether the repository itself is a link
+ */
+export function repositoryPath(name, isLinked = true) {
+    const folders = name.split('/').slice(0, -1).map((folder, i, all) =>
+        link(address('images', all.slice(0, i + 1).join('/')), folder));
+
+    return path(link('#/images', 'Images'), folders,
+        isLinked ? link(address('repository', name), lastName(name)) : lastName(name));
 }
 
 /**

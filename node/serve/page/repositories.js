@@ -47,10 +47,10 @@ export const images = {
             steps.length > 0 && path(link(folderAddress('', place), 'Images'), steps.slice(0, -1).map((step, i) =>
                 link(folderAddress(steps.slice(0, i + 1).join('/'), place), step)), steps.at(-1)),
             heading(steps.join('/') || 'Images', !me.isVisitor && steps.length === 0 &&
-                h('span', {class: 'browse-links'}, link('#/scans', 'Scans'), link('#/deleted', 'Deleted'))),
+                [link('#/scans', 'Scans'), link('#/deleted', 'Deleted')]),
             readOnly.map(readOnlyNote),
             tabs(place, BROWSE_TABS),
-            h('div', {class: 'browse-filters'}, filterField(place, 'Part of a name'),
+            h('div', {class: 'browse-filters'}, filterField(place, 'Filter by name'),
                 queryChoice(place, 'Kind', 'kind', REPOSITORY_KINDS),
                 stages.length > 0 && queryChoice(place, 'Stage', 'stage',
                     [['', 'Any stage'], ...stages.map((one) => [one, one.replace('/', ' / ')])])),

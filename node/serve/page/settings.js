@@ -5,6 +5,7 @@ import {get} from './calls.js';
 import {button} from './controls.js';
 import {bar, currentTab, empty, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, moment} from './formats.js';
+import {icon} from './icons.js';
 import {foldedAnswer, retentionPreview, settingYaml} from './setting.js';
 import {me} from './visit.js';
 
@@ -107,7 +108,7 @@ export const settings = {
         const begin = () => { location.hash = address('setting', noun); };
 
         return [
-            heading('Settings', kind && me.administrator && button(`New ${kind.one}`, begin, 'main')),
+            heading('Settings', kind && me.administrator && button([icon('plus'), `New ${kind.one}`], begin, 'main')),
             tabs(place, settingTabs()),
             h('div', {class: 'settings'}, kind ? settingList(noun, entries) : backupFacts(backup))
         ];

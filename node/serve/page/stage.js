@@ -47,7 +47,7 @@ export const stage = {
                 field('At an earlier time', {type: 'datetime-local', name: 'at', value: localTime(place.query.at)})),
             place.query.at && link(address('stage', place.rest), 'Now')),
             h('div', {class: 'columns'},
-                section('Images', !place.query.at && filterField(place, 'Part of a name'),
+                section('Images', !place.query.at && filterField(place, 'Filter by name'),
                     rows.length > 0 ? table(['image', 'version', 'updated'], rows.map((row) => stageRow(row, next)))
                         : noImages(place),
                     nextPage(place, last),

@@ -2,9 +2,9 @@
 
 import {address, link} from './addresses.js';
 import {get, part} from './calls.js';
-import {empty, h, heading, mark, nextPage, path, table} from './elements.js';
+import {empty, h, heading, mark, nextPage, table} from './elements.js';
 import {code, moment, short} from './formats.js';
-import {imageAddress, splitReference} from './references.js';
+import {imageAddress, repositoryPath, splitReference} from './references.js';
 
 /** @type {import('./views.js').View} */
 export const tagHistory = {
@@ -20,7 +20,7 @@ export const tagHistory = {
         const [, tag] = splitReference(place.rest);
 
         return [
-            path(link('#/images', 'Images'), link(address('repository', name), name)),
+            repositoryPath(name),
             heading(`History of ${tag}`),
             intervals.length > 0
                 ? table(['image', 'from', 'until', 'set by'], intervals.map((one) => intervalRow(name, tag, one)))

@@ -72,7 +72,7 @@ const FINDINGS_SHOWN = 100; /* On one page. */
 export function tableTools(place, noun, found, total, exporter) {
     const plural = `${noun.replace(/y$/, 'ie')}s`;
 
-    return h('div', {class: 'table-tools'}, filterField(place, `Search ${plural}`),
+    return h('div', {class: 'table-tools'}, filterField(place, `Filter ${plural}`),
         h('span', {class: 'soft'}, found < total && `${found.toLocaleString()} of `, count(total, noun, plural)),
         found > 0 && exporter);
 }
