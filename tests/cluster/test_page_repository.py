@@ -1,8 +1,10 @@
 """A repository in a real browser: its README, the order and history of its tags, and the commands for its type."""
+import json
 import uuid
 
 import pytest
 
+import caisson
 from browser import axe
 from test_readme import push_artifact
 
@@ -45,3 +47,21 @@ def test_a_chart_with_a_readme_and_a_tag_that_moved(cluster, open_browser):
     page.until(".readme p", "A logo bad good")
     assert page.texts(".readme a") == ["good"] and not page.texts(".readme :is(img, script)")
     assert not page.problems(axe())
+
+
+def test_what_only_the_config_of_an_image_tells(cluster, open_browser):
+    name = f"single/{uuid.uuid4().hex}"
+    layer = {"mediaType": caisson.LAYER, "size": 5, "digest": cluster.push_blob(1, name, b"layer")}
+    for tag, system, architecture in (("0.9", "", ""), ("1.0", "linux", "arm64")):  # As `crane append` writes them.
+        config = json.dumps({"os": system, "architecture": architecture, "created": "0001-01-01T00:00:00Z",
+                             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]},
+                             "config": {"Labels": {"org.opencontainers.image.description": "From a LABEL"}}}).encode()
+        manifest = {"schemaVersion": 2, "mediaType": caisson.MANIFEST, "layers": [layer], "config": {
+            "mediaType": caisson.CONFIG, "size": len(config), "digest": cluster.push_blob(1, name, config)}}
+        assert cluster.put_manifest(1, name, tag, json.dumps(manifest).encode()).status == 201
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/repository/{name}", "tbody td", "linux/arm64")
+    page.until("tbody td", "single")
+    page.until(".lead", "From a LABEL")
+    page.go(f"#/image/{name}:1.0", "section", "From a LABEL")
+    assert "Built" not in page.text("main")

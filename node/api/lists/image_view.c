@@ -237,7 +237,7 @@ static json_t *platform_in(const json_t *root)
     const char *os = json_member_string(root, "os"), *variant = json_member_string(root, "variant");
     const char *architecture = json_member_string(root, "architecture");
 
-    if (os == NULL || architecture == NULL) {
+    if (os == NULL || architecture == NULL || os[0] == '\0' || architecture[0] == '\0') {
         return json_null();
     }
     return json_sprintf("%s/%s%s%s", os, architecture, variant != NULL ? "/" : "",

@@ -174,7 +174,8 @@ function contents(found, place) {
             [code(layer.command ?? 'unknown'), bytes(layer.bytes), code(short(layer.digest), layer.digest)])),
         facts(
             (found.commit ?? revision) && ['Commit', commitLink(source, found.commit ?? revision)],
-            found.config?.created && ['Built', moment(found.config.created)],
+            /* crane, ko and Bazel write the year 1 or 1970 for no time. */
+            Date.parse(found.config?.created) > 0 && ['Built', moment(found.config.created)],
             found.config?.user && ['User', found.config.user],
             found.config?.entrypoint && ['Entrypoint', code(found.config.entrypoint.join(' '))],
             found.config?.command && ['Command', code(found.config.command.join(' '))],

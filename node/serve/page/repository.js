@@ -14,6 +14,8 @@ const CHART_TYPE = 'application/vnd.cncf.helm.config.v1+json';
 const REPOSITORY_TABS = [['tags', 'Tags'], ['readme', 'README']];
 const TAG_ORDERS = [['newest', 'Newest'], ['version', 'Version'], ['name', 'Name']];
 const ALSO_SHOWN = 4;
+const CONFIGS_ASKED = 12; /* About a screen of tags. */
+const DESCRIPTION_LABEL = 'org.opencontainers.image.description';
 
 /**
  * The lines that fetch it, for the clients of its type.
@@ -60,17 +62,26 @@ export const repository = {
             !isReadme && get(tagsPath, {q, order, n: 50, last, vulnerabilities: 'counts'}),
             findRepository(rest),
             isReadme && optional(get(`repositories/${part(rest)}/readme`))]);
+        const {name, tags: [newest]} = first;
+        const configs = await configsOf(name, [...first.tags.filter(() => !about?.description),
+            ...(list ? list.tags.filter((one) => one.platforms.length === 0) : [])]);
+        const description = about?.description || configs.get(newest?.digest)?.labels?.[DESCRIPTION_LABEL];
 
-        return {name: first.name, newest: first.tags[0], list, about, readme};
+        for (const one of list ? list.tags : []) {
+            if (one.type === 'image' && one.platforms.length === 0) {
+                one.platforms = [configs.get(one.digest)?.platform ?? 'single'];
+            }
+        }
+        return {name, newest, description, list, about, readme};
     },
-    draw({name, newest, list, about, readme}, place) {
+    draw({name, newest, description, list, about, readme}, place) {
         return [
             about?.pipeline
                 ? path(link(address('board', about.pipeline), about.pipeline),
                     link(address('stage', `${about.pipeline}/${about.stage}`), about.stage))
                 : path(link('#/images', 'Images'), foldersAbove(name)),
             heading(name, repositoryActions(about)),
-            about?.description && h('p', {class: 'lead'}, about.description),
+            description && h('p', {class: 'lead'}, description),
             h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
             tabs(place, REPOSITORY_TABS),
             h('div', {class: 'after'},
@@ -78,6 +89,21 @@ export const repository = {
         ];
     }
 };
+
+let knownConfigs = new Map(); /* Of the last load, by digest. */
+
+/* Only an image's config has its labels and, without an index, its platform. The list does not fail for want of one. */
+async function configsOf(name, tags) {
+    const digests = [...new Set(tags.filter((one) => one.type === 'image').map((one) => one.digest))];
+    const ask = (digest) => get(`repositories/${part(name)}/images/${digest}`).then(({config}) => config, () => null);
+    const configs = new Map();
+
+    await Promise.all(digests.slice(0, CONFIGS_ASKED).map(async (digest) => {
+        configs.set(digest, knownConfigs.get(digest) ?? await ask(digest));
+    }));
+    knownConfigs = configs;
+    return configs;
+}
 
 function foldersAbove(name) {
     return name.split('/').slice(0, -1).map((folder, i, all) =>
