@@ -13,14 +13,15 @@ const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br'
 /**
  * @param {string} name the repository's
  * @param {any} found GET /repositories/{name}/readme, or null
+ * @param {boolean} mayPush whether to say how to attach one
  * @param {string} [newest] its newest tag
  */
-export function readmePart(name, found, newest = 'TAG') {
+export function readmePart(name, found, mayPush, newest = 'TAG') {
     const attach = copyable(
         `oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md${PLAIN_HTTP}`);
 
     if (!found?.source) {
-        return empty('No README', h('p', {}, 'Attach one to an image of this repository:'), attach);
+        return empty('No README', mayPush && [h('p', {}, 'Attach one to an image of this repository:'), attach]);
     }
     const {source: {tag, digest, attachment}, tree, is_cut: isCut} = found;
 
@@ -28,7 +29,7 @@ export function readmePart(name, found, newest = 'TAG') {
         h('article', {class: 'readme'}, readmeNodes(tree, [])),
         h('p', {class: 'after soft'}, isCut && 'It is too long to show in full. ',
             attachment ? 'Attached to ' : 'The description of ', link(imageAddress(name, digest), tag), '.'),
-        !attachment && folded('Attach a README', attach)
+        !attachment && mayPush && folded('Attach a README', attach)
     ];
 }
 

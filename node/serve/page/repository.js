@@ -85,7 +85,7 @@ export const repository = {
             h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
             tabs(place, REPOSITORY_TABS),
             h('div', {class: 'after'},
-                list ? tagsPart(name, list, about, place) : readmePart(name, readme, newest?.tag))
+                list ? tagsPart(name, list, about, place) : readmePart(name, readme, about?.may_push, newest?.tag))
         ];
     }
 };
