@@ -49,6 +49,7 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     page = at(shop, open_browser, "erin")
     page.go("#/repository/test/shop/api", "td .mark.bad", "1 critical")
     page.until("td", "no verified report")  # 2.0.0
+    assert page.texts(".path a") == ["Images", "test", "shop"]
     page.press("th a", "2.1.0")
     page.until(".lead", "Blocked promotion to prod: 1 critical")
     page.until(".lead .count", "1 critical")

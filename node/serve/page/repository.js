@@ -4,10 +4,10 @@ import {repositoryActions, tagActions} from './actions.js';
 import {address, link} from './addresses.js';
 import {get, optional, part} from './calls.js';
 import {copyable, filterField, folded} from './controls.js';
-import {currentTab, empty, h, heading, mark, nextPage, path, table, tabs} from './elements.js';
+import {currentTab, empty, h, heading, mark, nextPage, table, tabs} from './elements.js';
 import {ago, bytes, code, moment, short} from './formats.js';
 import {PLAIN_HTTP, readmePart} from './readme.js';
-import {findRepository, imageAddress, lastName, splitReference} from './references.js';
+import {findRepository, imageAddress, lastName, repositoryPath, splitReference} from './references.js';
 import {scanSummary} from './vulnerabilities.js';
 
 const CHART_TYPE = 'application/vnd.cncf.helm.config.v1+json';
@@ -76,11 +76,10 @@ export const repository = {
     },
     draw({name, newest, description, list, about, readme}, place) {
         return [
-            about?.pipeline
-                ? path(link(address('board', about.pipeline), about.pipeline),
-                    link(address('stage', `${about.pipeline}/${about.stage}`), about.stage))
-                : path(link('#/images', 'Images'), foldersAbove(name)),
-            heading(name, repositoryActions(about)),
+            repositoryPath(name, false),
+            heading(name, about?.pipeline &&
+                link(address('stage', `${about.pipeline}/${about.stage}`), `Stage ${about.stage} of ${about.pipeline}`),
+            repositoryActions(about)),
             description && h('p', {class: 'lead'}, description),
             h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
             tabs(place, REPOSITORY_TABS),
@@ -105,11 +104,6 @@ async function configsOf(name, tags) {
     return configs;
 }
 
-function foldersAbove(name) {
-    return name.split('/').slice(0, -1).map((folder, i, all) =>
-        link(address('images', all.slice(0, i + 1).join('/')), folder));
-}
-
 function tagsPart(name, {tags, last}, about, place) {
     const {q, order = 'newest'} = place.query;
 
@@ -117,7 +111,7 @@ function tagsPart(name, {tags, last}, about, place) {
         return empty('No tags', copyable(`docker push ${location.host}/${name}:TAG`));
     }
     return [
-        h('div', {class: 'tag-tools'}, filterField(place, 'Part of a tag'),
+        h('div', {class: 'tag-tools'}, filterField(place, 'Filter by tag'),
             h('p', {class: 'choices soft'}, 'Sort by', TAG_ORDERS.map(([id, label]) => h('a', {
                 href: address(place.view, place.rest, {q, order: id}), 'aria-current': id === order && 'true'
             }, label)))),
