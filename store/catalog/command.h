@@ -146,6 +146,15 @@ struct unpacker;
     X(COMMAND_SCAN_RECORD, 211, "scan.record")                                                     \
     X(COMMAND_SCAN_SAME, 212, "scan.same")                                                         \
     X(COMMAND_STATISTICS_ADD, 220, "statistics.add")                                               \
+    X(COMMAND_BUCKET_PUT, 230, "bucket.put")                                                       \
+    X(COMMAND_BUCKET_DELETE, 231, "bucket.delete")                                                 \
+    X(COMMAND_BUCKET_BEGIN, 232, "bucket.begin")                                                   \
+    X(COMMAND_BUCKET_STORED, 233, "bucket.stored")                                                 \
+    X(COMMAND_BUCKET_ABANDON, 234, "bucket.abandon")                                               \
+    X(COMMAND_BUCKET_LOST, 235, "bucket.lost")                                                     \
+    X(COMMAND_BUCKET_FOUND, 236, "bucket.found")                                                   \
+    X(COMMAND_BUCKET_GONE, 237, "bucket.gone")                                                     \
+    X(COMMAND_BUCKET_ADOPT, 238, "bucket.adopt")                                                   \
     X(COMMAND_PIPELINE_PUT, 100, "pipeline.put")                                                   \
     X(COMMAND_PIPELINE_DELETE, 101, "pipeline.delete")                                             \
     X(COMMAND_PROMOTION_CREATE, 110, "promotion.create")                                           \

@@ -125,7 +125,10 @@ struct unpacker;
     X(TABLE_AWAITED, "awaited-approvals")                                                          \
     X(TABLE_STAGE_RECEIPTS, "stage-receipts")                                                      \
     X(TABLE_SCANS, "scans")                                                                        \
-    X(TABLE_STATISTICS, "statistics")
+    X(TABLE_STATISTICS, "statistics")                                                              \
+    X(TABLE_BUCKET, "bucket")                                                                      \
+    X(TABLE_OBJECTS, "objects")                                                                    \
+    X(TABLE_OBJECTS_WANTED, "objects-wanted")
 
 enum table {
 #define X(id, name) id,

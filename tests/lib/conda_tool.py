@@ -14,6 +14,9 @@ COSIGN_2 = ("cosign", "2.6.0", "cosign")
 KYVERNO = ("kyverno-cli", "1.17.1", "kyverno")
 TRIVY = ("trivy", "0.70.0", "trivy")
 GRYPE = ("grype", "0.110.0", "grype")
+GARAGE = ("garage", "2.2.0", "garage")
+SEAWEEDFS = ("seaweedfs", "4.18", "weed")
+MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")
 
 
 class CannotRun(Exception):
@@ -45,7 +48,7 @@ def install(package, version, program):
 
 
 if __name__ == "__main__":
-    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE):
+    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE, GARAGE, SEAWEEDFS, MINIO):
         try:
             print(install(*tool))
         except CannotRun as why:
