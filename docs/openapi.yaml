@@ -3536,8 +3536,8 @@ paths:
     get:
       summary: List repositories with their size, newest tag and stage
       description: >-
-        If `anonymous` has a grant, callers without a login get what it may pull. For them, `by` is empty, here and in
-        lists of tags, and pipeline and stage are null.
+        If `anonymous` has a grant, callers without a login get what it may pull. For them, `by` is empty, and
+        pipeline and stage are null.
       operationId: listRepositories
       tags: [Images]
       x-caisson-right: pull
@@ -3655,7 +3655,7 @@ paths:
                         version: {type: string, nullable: true}
                         is_present: {type: boolean, description: The repository still has the image}
                         since: {type: string, format: date-time}
-                        by: {type: string, description: Empty for a caller without a login}
+                        by: {type: string}
                         promotion: {type: string, nullable: true}
                         until: {type: string, format: date-time, nullable: true}
                         deleted_by: {type: string, nullable: true, description: 'Like by; null unless the tag was deleted then'}

@@ -112,7 +112,6 @@ def test_without_a_login_there_is_what_is_public_and_no_name(cluster, top):
         assert rows(cluster, top, f"folder={top}", None) == "team/"
         found = get(cluster, 2, f"repositories?q={top}", None)["repositories"]
         assert [(one["name"], one["newest"]["by"]) for one in found] == [(f"{top}/team/x/{x}", "") for x in "ab"]
-        assert [one["by"] for one in get(cluster, 3, f"repositories/{top}/team/x/a/tags", None)["tags"]] == [""]
         for path in ("repositories?pipeline=a&stage=b", f"repositories/{top}/web/tags", f"search?q={top}", "pipelines"):
             get(cluster, 1, path, None, 401)
     assert get(cluster, 1, f"repositories/{top}/team/x/a/tags")["tags"][0]["by"] == cluster.admin[0]

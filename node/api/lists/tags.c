@@ -9,7 +9,6 @@
 #include "node/api/operation.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
-#include "node/http/anonymous.h"
 #include "node/http/remote_name.h"
 #include "promotion/image_scan.h"
 #include "promotion/policy/pipeline.h"
@@ -86,9 +85,6 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
                                    &now.digest, ALSO_MAX),
                       "ends", ends_ms > 0 ? view_time(ends_ms) : NULL, "vulnerabilities",
                       listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
-    if (anonymous_is_visitor(listing->exchange)) {
-        json_object_set_new(entry, "by", json_string(""));
-    }
     image_measures_add(listing->txn, listing->repository, &now.digest, entry);
     return entry;
 }
