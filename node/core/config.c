@@ -279,10 +279,31 @@ enum error config_load(struct config *config, const char *path, struct reason *w
     return error;
 }
 
+static enum error check_bucket_role(const struct config *config, struct reason *why)
+{
+    const char *role = config->bucket_role;
+
+    if (role[0] == '\0') {
+        return OK;
+    }
+    if (strcmp(role, "web-identity") != 0 && strcmp(role, "container") != 0 &&
+        strcmp(role, "instance") != 0) {
+        return fail(why, ERROR_INVALID,
+                    "bucket_role must be web-identity, container or instance, not '%.64s'", role);
+    }
+    if (config->bucket_credentials[0] != '\0') {
+        return fail(why, ERROR_INVALID, "set either bucket_credentials or bucket_role, not both");
+    }
+    return OK;
+}
+
 enum error config_check(struct config *config, struct reason *why)
 {
     enum error error = config_tls_check(config, why);
 
+    if (error == OK) {
+        error = check_bucket_role(config, why);
+    }
     if (error != OK) {
         return error;
     }

@@ -44,7 +44,8 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
         uint64_t rate;
     } rates[] = {{"repair_rate", config->repair_rate},
                  {"rebalance_rate", config->rebalance_rate},
-                 {"scrub_rate", config->scrub_rate}};
+                 {"scrub_rate", config->scrub_rate},
+                 {"bucket_rate", config->bucket_rate}};
     uint64_t disk = disk_size(config->data_dir);
     char text[300];
 

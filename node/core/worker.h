@@ -19,6 +19,7 @@ struct self;
 
 /* State of other modules for the handlers. To use it, include the module's header. */
 struct access_cache; /* node/access/access.h; one per node. */
+struct bucket;       /* node/bucket/bucket.h; one per node, on its first worker. */
 struct content;      /* node/content/content.h; one per worker, parts of it per node. */
 struct control;      /* node/core/control/control.h; one per node. */
 struct issuers;      /* node/access/issuers/keys.h; one per node. */
@@ -49,6 +50,7 @@ struct worker {
     struct log_time *log_time;
     struct catalog *catalog;
     struct access_cache *access;
+    struct bucket *bucket; /* NULL in unit tests. */
     struct content *content;
     struct control *control;
     struct issuers *issuers;
