@@ -1,11 +1,15 @@
 """Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a run share and must leave unchanged
 (all nodes up), and `fresh_cluster`, a factory for tests that need their own."""
 import subprocess
+import sys
 
 import pytest
 
 import caisson
 import place as places
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import buckets  # noqa: E402
 
 
 def pytest_collection_modifyitems(items):
@@ -63,6 +67,24 @@ def hub():
     import caches
     with caches.Upstream() as made:
         made.push(caches.APP, "1.0", [b"a layer"])
+        yield made
+
+
+@pytest.fixture(scope="module")
+def garage():
+    """An S3 server (tests/lib/buckets.py) for all tests of a file."""
+    try:
+        server = buckets.Garage()
+    except buckets.conda_tool.CannotRun as why:
+        pytest.skip(str(why))
+    with server:
+        yield server
+
+
+@pytest.fixture
+def bucket(garage):
+    """A buckets.Bucket: a prefix in it, and a proxy for faults, for this test alone."""
+    with buckets.Bucket(garage) as made:
         yield made
 
 
