@@ -22,13 +22,14 @@
 #include "node/core/peers/peers.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/download/fetch_owner.h"
+#include "node/download/follow.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/pull_rule.h"
 #include "node/http/response.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
-#include "node/remotes/fetch_owner.h"
-#include "node/remotes/follow.h"
+#include "node/remotes/private.h"
 #include "node/remotes/records.h"
 #include "node/remotes/uses.h"
 #include "store/catalog/cached/blocked.h"
@@ -253,7 +254,7 @@ static void answer_download(struct blob_pull *pull, uint64_t size)
         exchange_start(exchange, 200, "application/octet-stream", (int64_t)size);
         exchange_end(exchange);
     } else if (read_range(exchange, digest, size, &options.range)) {
-        follow_start(exchange, &options);
+        follow_start(pull->worker->remotes->downloads, exchange, &options);
     }
 }
 

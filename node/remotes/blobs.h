@@ -18,7 +18,7 @@ void remote_blob_serve(struct exchange *exchange, struct bytes repository,
                        const struct digest *digest);
 
 /* For another member that considers this one the blob's fetch owner, and sends its size. only_held:
- * see struct follower_options (node/remotes/downloads.h). */
+ * see struct follower_options (node/download/downloads.h). */
 void remote_blob_serve_peer(struct exchange *exchange, struct bytes repository,
                             const struct digest *digest, uint64_t size, bool only_held);
 

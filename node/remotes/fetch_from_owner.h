@@ -1,7 +1,7 @@
 #ifndef NODE_REMOTES_FETCH_FROM_OWNER_H
 #define NODE_REMOTES_FETCH_FROM_OWNER_H
 
-/* Sends a lookup to the repository's fetch owner (node/remotes/fetch_owner.h). On the home worker.
+/* Sends a lookup to the repository's fetch owner (node/download/fetch_owner.h). On the home worker.
  */
 
 struct lookup;

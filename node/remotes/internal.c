@@ -14,8 +14,8 @@
 
 #include <stdlib.h>
 
-/* The asking member considers this one the fetch owner (node/remotes/fetch_owner.h). This one never
- * forwards the request, even if it disagrees, so that requests cannot wander. */
+/* The asking member considers this one the fetch owner (node/download/fetch_owner.h). This one
+ * never forwards the request, even if it disagrees, so that requests cannot wander. */
 
 struct peer_lookup {
     struct exchange *exchange;

@@ -19,21 +19,18 @@ struct uses;
 #define REMOTES_TICK_MS 250u
 /* Default Retry-After, if the upstream gives none. */
 #define REMOTE_RETRY_S 5u
-/* One member's answer to another whose download began with wrong content (node/remotes/wrong.h):
- * the status of ERROR_DIGEST in node/http/error.c. */
-#define REMOTE_WRONG_STATUS 400u
 
 struct remotes {
     struct worker *home;
-    uint64_t free_min, opened_ms;
+    uint64_t free_min;
     struct periodic job;
     struct lookups *lookups;     /* node/remotes/lookups.h */
-    struct downloads *downloads; /* node/remotes/downloads.h */
+    struct downloads *downloads; /* node/download/downloads.h */
     struct records *records;     /* node/remotes/records.h */
     struct evictor *evictor;     /* node/remotes/evictor.h */
     struct uses *uses;           /* node/remotes/uses.c; thread-safe. */
     /* For remotes_status(). */
-    atomic_uint_fast64_t stale_answers, fetches, followers, wrong, evicted, evicted_bytes;
+    atomic_uint_fast64_t stale_answers, evicted, evicted_bytes;
 };
 
 #endif

@@ -1,13 +1,14 @@
 #include "node/remotes/remotes.h"
 
 #include "base/assert.h"
-#include "base/clock.h"
 #include "base/memory.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "node/remotes/downloads.h"
+#include "node/download/downloads.h"
+#include "node/download/private.h"
 #include "node/remotes/evictor.h"
 #include "node/remotes/lookups.h"
+#include "node/remotes/origin.h"
 #include "node/remotes/private.h"
 #include "node/remotes/records.h"
 #include "node/remotes/uses.h"
@@ -22,10 +23,8 @@ static void release(struct periodic *job)
     struct remotes *remotes = container_of(job, struct remotes, job);
 
     lookups_close(remotes->lookups);
-    downloads_close(remotes->downloads);
     records_close(remotes->records);
     evictor_close(remotes->evictor);
-    remotes->downloads = NULL; /* For followers that leave later. */
 }
 
 void remotes_begin(struct remotes *remotes)
@@ -43,7 +42,6 @@ static void tick(struct periodic *job)
     struct remotes *remotes = container_of(job, struct remotes, job);
 
     lookups_tick(remotes->lookups);
-    downloads_tick(remotes->downloads);
     records_tick(remotes->records);
     evictor_tick(remotes->evictor);
     uses_tick(remotes->uses);
@@ -55,9 +53,8 @@ struct remotes *remotes_open(const struct remotes_options *options)
 
     remotes->home = options->home;
     remotes->free_min = options->free_min;
-    remotes->opened_ms = clock_monotonic_ms();
     remotes->lookups = lookups_open(remotes);
-    remotes->downloads = downloads_open(remotes);
+    remotes->downloads = downloads_open(remotes->home, &remotes_origin, remotes, options->free_min);
     remotes->records = records_open(remotes);
     remotes->evictor = evictor_open(remotes, options->evict_interval_ms);
     remotes->uses = uses_open(remotes, options->uses_interval_ms);
@@ -66,18 +63,23 @@ struct remotes *remotes_open(const struct remotes_options *options)
     return remotes;
 }
 
+static void downloads_closed_cb(void *data)
+{
+    remotes_end(data);
+}
+
 void remotes_close(struct remotes *remotes, void (*closed_cb)(void *data), void *data)
 {
-    remotes_begin(remotes); /* Keeps the close from ending before all were told. */
+    remotes_begin(remotes); /* Until the downloads are closed. */
     periodic_close(&remotes->job, closed_cb, data);
     lookups_cancel(remotes->lookups);
-    downloads_cancel(remotes->downloads);
+    downloads_close(remotes->downloads, downloads_closed_cb, remotes);
     records_cancel(remotes->records);
-    remotes_end(remotes);
 }
 
 void remotes_release(struct remotes *remotes)
 {
+    downloads_release(remotes->downloads);
     uses_close(remotes->uses);
     free(remotes);
 }
@@ -90,9 +92,9 @@ struct worker *remotes_home(const struct remotes *remotes)
 void remotes_status(struct remotes *remotes, struct remotes_status *out)
 {
     *out = (struct remotes_status){.stale_answers = atomic_load(&remotes->stale_answers),
-                                   .fetches = atomic_load(&remotes->fetches),
-                                   .followers = atomic_load(&remotes->followers),
-                                   .wrong = atomic_load(&remotes->wrong),
+                                   .fetches = atomic_load(&remotes->downloads->n_items),
+                                   .followers = atomic_load(&remotes->downloads->n_followers),
+                                   .wrong = atomic_load(&remotes->downloads->n_wrong),
                                    .evicted = atomic_load(&remotes->evicted),
                                    .evicted_bytes = atomic_load(&remotes->evicted_bytes)};
 }

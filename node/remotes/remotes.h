@@ -8,8 +8,8 @@
  * (worker->remotes).
  *
  * For each repository, one member of the cluster asks for tags and fetches manifests
- * (node/remotes/fetch_owner.h); for each digest, one member downloads the blob. The others get them
- * from there. */
+ * (node/download/fetch_owner.h); for each digest, one member downloads the blob. The others get
+ * them from there. */
 
 struct remotes;
 struct worker;

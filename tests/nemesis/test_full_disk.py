@@ -26,7 +26,7 @@ from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-positi
 
 MIB = 1 << 20
 MARK = 40 * MIB
-PASSING_MAX = 256  # Of node/remotes/downloads.c.
+PASSING_MAX = 256  # Of node/download/downloads.c.
 SMALL = (f"free_space_mark: {MARK}\nlog_segment_size: 4MiB\nsnapshot_threshold: 60\n"
          "snapshot_trailing: 16\nscrub_rate: 0\ncollect_interval_ms: 1000\n")
 

@@ -5,10 +5,10 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/mailbox.h"
+#include "node/download/growing_file.h"
+#include "node/download/wrong.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
-#include "node/remotes/growing_file.h"
-#include "node/remotes/wrong.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 /* The health of the registries behind remotes. The repository determines the node that contacts the
- * registry (node/remotes/fetch_owner.h), and each node knows only the results of its own requests
+ * registry (node/download/fetch_owner.h), and each node knows only the results of its own requests
  * in the last hour. Therefore the results of several nodes are merged:
  *
  *   {"hub": {"up", "trouble", "age_ms", "good_age_ms", "limit_remaining"}}

@@ -18,9 +18,10 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/core/worker.h"
-#include "node/remotes/downloads.h"
-#include "node/remotes/growing_file.h"
+#include "node/download/downloads.h"
+#include "node/download/growing_file.h"
 #include "node/remotes/images/image_platforms.h"
+#include "node/remotes/private.h"
 #include "node/remotes/records.h"
 #include "node/remotes/uses.h"
 #include "promotion/record/attachment.h"
@@ -421,7 +422,7 @@ static void blob_start(struct image_fetch *fetch, const struct image_blob *blob)
     slot->fetch = fetch;
     slot->size = blob->size;
     fetch->n_busy++;
-    follower_join(fetch->worker, &options, slot, joined_cb);
+    follower_join(fetch->worker->remotes->downloads, fetch->worker, &options, slot, joined_cb);
 }
 
 static void blobs_next(struct image_fetch *fetch)

@@ -9,7 +9,7 @@
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "node/remotes/fetch_owner.h"
+#include "node/download/fetch_owner.h"
 #include "node/remotes/mirrors/choose.h"
 #include "node/remotes/mirrors/sync.h"
 #include "raft/consensus.h"

@@ -3,7 +3,7 @@
 
 /* Mirrors by schedule: checks their repositories when they are due (node/remotes/mirrors/sync.h).
  * One member is responsible for each repository, the one that also sends its other requests to the
- * registry (node/remotes/fetch_owner.h). The progress is in the log, so that another member can
+ * registry (node/download/fetch_owner.h). The progress is in the log, so that another member can
  * continue if one dies.
  *
  * One per node, on the loop of the first worker. */

@@ -1,4 +1,4 @@
-#include "node/remotes/fetch_owner.h"
+#include "node/download/fetch_owner.h"
 
 #include "base/bytes.h"
 #include "node/content/wanted_copies.h"

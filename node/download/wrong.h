@@ -1,5 +1,5 @@
-#ifndef NODE_REMOTES_WRONG_H
-#define NODE_REMOTES_WRONG_H
+#ifndef NODE_DOWNLOAD_WRONG_H
+#define NODE_DOWNLOAD_WRONG_H
 
 #include "base/digest.h"
 

@@ -5,7 +5,7 @@
  * Only one step runs at a time, and each ends in follow_next(). Once the content is complete, the
  * rest is sent from the file like any blob (node/http/file.h). */
 
-#include "node/remotes/follow.h"
+#include "node/download/follow.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -15,12 +15,11 @@
 #include "base/pool.h"
 #include "node/content/blob_answer.h"
 #include "node/core/worker.h"
+#include "node/download/downloads.h"
+#include "node/download/growing_file.h"
 #include "node/http/exchange.h"
 #include "node/http/file.h"
 #include "node/http/response.h"
-#include "node/remotes/downloads.h"
-#include "node/remotes/growing_file.h"
-#include "node/remotes/private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,6 +33,8 @@
 struct follow {
     struct exchange *exchange;
     struct worker *worker;
+    struct downloads *downloads;
+    enum follow_need need;
     char *repository;
     struct digest digest;
     uint64_t size, offset, end; /* offset: of the next byte to read. */
@@ -181,7 +182,7 @@ static bool send_rest(struct follow *follow)
 static bool join_again(struct follow *follow, enum error error)
 {
     if (error != ERROR_DIGEST || follow->has_begun || follow->is_second ||
-        follow->range.first > 0) {
+        (follow->range.first > 0 && follow->need != FOLLOW_FILE)) {
         return false;
     }
     follow->is_second = true;
@@ -193,7 +194,7 @@ static bool join_again(struct follow *follow, enum error error)
 static void follow_next(struct follow *follow)
 {
     struct growing_file *growing = follow->follower->growing;
-    uint64_t readable;
+    uint64_t readable, before = follow->need == FOLLOW_FILE ? follow->size - 1 : 0;
     struct reason why;
     enum error error = growing_file_poll(growing, &readable, &why);
 
@@ -201,10 +202,10 @@ static void follow_next(struct follow *follow)
         follow_over(follow);
     } else if (error != OK) {
         if (!join_again(follow, error)) {
-            follow_fail(follow, error, &why, REMOTE_RETRY_S);
+            follow_fail(follow, error, &why, DOWNLOAD_RETRY_S);
         }
-    } else if (readable == 0) {
-        growing_file_wait(growing, &follow->reader, 0, &follow->worker->mailbox, reader_cb);
+    } else if (readable <= before) {
+        growing_file_wait(growing, &follow->reader, before, &follow->worker->mailbox, reader_cb);
     } else if (!follow->has_begun && !begin(follow)) {
         follow_over(follow);
     } else if (follow->offset == follow->end) {
@@ -243,18 +244,23 @@ static void join(struct follow *follow)
     const struct follower_options options = {.repository = bytes_of_string(follow->repository),
                                              .digest = follow->digest,
                                              .size = follow->size,
-                                             .offset = follow->offset,
+                                             .offset = follow->need == FOLLOW_FILE ? 0
+                                                                                   : follow->offset,
+                                             .need = follow->need,
                                              .is_direct = follow->is_direct,
                                              .only_held = follow->only_held};
 
-    follower_join(follow->worker, &options, follow, joined_cb);
+    follower_join(follow->downloads, follow->worker, &options, follow, joined_cb);
 }
 
-void follow_start(struct exchange *exchange, const struct follow_options *options)
+void follow_start(struct downloads *downloads, struct exchange *exchange,
+                  const struct follow_options *options)
 {
     struct follow *follow = memory_zero(sizeof *follow);
 
     PRE(options->size > 0 && options->range.first + options->range.length <= options->size);
+    follow->downloads = downloads;
+    follow->need = options->need;
     follow->exchange = exchange;
     follow->worker = exchange_worker(exchange);
     follow->repository = memory_string(options->repository);

@@ -1,5 +1,5 @@
-#ifndef NODE_REMOTES_FETCH_OWNER_H
-#define NODE_REMOTES_FETCH_OWNER_H
+#ifndef NODE_DOWNLOAD_FETCH_OWNER_H
+#define NODE_DOWNLOAD_FETCH_OWNER_H
 
 #include "base/bytes.h"
 #include "store/catalog/members.h"

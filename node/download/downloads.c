@@ -4,7 +4,7 @@
  * belongs to its client's worker, and talks to the home worker by tasks: join, then consume any
  * number of times, then leave, which frees it. It holds the growing file in between. */
 
-#include "node/remotes/downloads.h"
+#include "node/download/downloads.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -18,12 +18,11 @@
 #include "node/content/uploads.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "node/remotes/download.h"
-#include "node/remotes/evictor.h"
-#include "node/remotes/fetch_owner.h"
-#include "node/remotes/growing_file.h"
-#include "node/remotes/private.h"
-#include "node/remotes/wrong.h"
+#include "node/download/download.h"
+#include "node/download/growing_file.h"
+#include "node/download/origin.h"
+#include "node/download/private.h"
+#include "node/download/wrong.h"
 #include "store/blobs/blob_store.h"
 
 #include <stdlib.h>
@@ -37,12 +36,6 @@
 /* Limits the memory that slow clients can hold in downloads that pass through. */
 #define PASSING_MAX 256u
 
-struct downloads {
-    struct remotes *remotes;
-    struct list items;
-    struct wrong_digests wrong;
-};
-
 /* --- the table -------------------------------------------------------------------------------- */
 
 static void reap(struct downloads *downloads, struct download *download)
@@ -50,7 +43,7 @@ static void reap(struct downloads *downloads, struct download *download)
     if (download->state == DOWNLOAD_OVER && download->followers == 0 &&
         download_is_idle(download)) {
         download_free(download);
-        atomic_fetch_sub(&downloads->remotes->fetches, 1);
+        atomic_fetch_sub(&downloads->n_items, 1);
     }
 }
 
@@ -83,14 +76,13 @@ static struct download *find(const struct downloads *downloads, const struct fol
 /* Would this much more, and the rest of the running downloads, leave room for uploads? */
 static bool has_room(struct downloads *downloads, uint64_t size)
 {
-    struct remotes *remotes = downloads->remotes;
-    uint64_t wanted = size + UPLOADS_ROOM(remotes->free_min);
+    uint64_t wanted = size + UPLOADS_ROOM(downloads->free_min);
 
     LIST_FOR_EACH (item, &downloads->items) {
         wanted += download_room(container_of(item, struct download, link));
     }
-    return blob_store_has_room(remotes->home->content->blobs, remotes->free_min, wanted, NULL) ==
-           OK;
+    return blob_store_has_room(downloads->home->content->blobs, downloads->free_min, wanted,
+                               NULL) == OK;
 }
 
 /* Other digests than SHA-256 can only be checked with a file of the whole content. */
@@ -107,21 +99,24 @@ static bool may_pass(const struct downloads *downloads, const struct digest *dig
 /* NULL: the disk has no room, and the content cannot pass through. */
 static struct download *make(struct downloads *downloads, const struct follower *follower)
 {
-    bool is_passing = !has_room(downloads, follower->size);
+    bool is_passing = follower->need == FOLLOW_PASSING && may_pass(downloads, &follower->digest);
     struct download *download;
 
-    if (is_passing) {
-        bool is_first = keeps_blob(downloads->remotes->home, &follower->digest, 1);
-
-        evictor_want_room(downloads->remotes->evictor, is_first ? follower->size : 0);
+    if (!is_passing && !has_room(downloads, follower->size)) {
+        if (downloads->origin->want_room != NULL) {
+            downloads->origin->want_room(downloads->data, &follower->digest, follower->size);
+        }
+        if (follower->need != FOLLOW_BYTES || !may_pass(downloads, &follower->digest)) {
+            return NULL;
+        }
+        is_passing = true;
     }
-    if (is_passing && !may_pass(downloads, &follower->digest)) {
-        return NULL;
+    if (list_is_empty(&downloads->items)) {
+        periodic_every(&downloads->job, DOWNLOADS_TICK_MS);
     }
-    download = download_make(downloads->remotes, follower->repository, &follower->digest,
-                             follower->size, is_passing, follower->is_direct);
+    download = download_make(downloads, follower, is_passing);
     list_append(&downloads->items, &download->link);
-    atomic_fetch_add(&downloads->remotes->fetches, 1);
+    atomic_fetch_add(&downloads->n_items, 1);
     return download;
 }
 
@@ -149,8 +144,6 @@ static void refuse(struct follower *follower, enum error error, unsigned retry_s
 
 static void connect_to(struct follower *follower, struct download *download)
 {
-    struct remotes *remotes = download->remotes;
-
     follower->download = download;
     follower->growing = download->growing;
     follower->is_passing = download->is_passing;
@@ -159,25 +152,28 @@ static void connect_to(struct follower *follower, struct download *download)
         growing_file_consume(download->growing, follower->offset); /* It skips the bytes before. */
     }
     download->followers++;
-    atomic_fetch_add(&remotes->followers, 1);
+    atomic_fetch_add(&follower->downloads->n_followers, 1);
     answer(follower);
 }
 
 static void join_run(struct task *task)
 {
     struct follower *follower = container_of(task, struct follower, task);
-    struct remotes *remotes = follower->worker->remotes;
-    struct downloads *downloads = remotes->downloads;
+    struct downloads *downloads = follower->downloads;
     struct download *download;
 
-    if (periodic_is_closing(&remotes->job)) {
+    if (periodic_is_closing(&downloads->job)) {
         refuse(follower, ERROR_UNAVAILABLE, 1, "this node is stopping: ask another");
         return;
     }
     if (!wrong_allows(&downloads->wrong, &follower->digest, follower->offset,
                       clock_monotonic_ms())) {
-        refuse(follower, ERROR_DIGEST, WRONG_MS / 1000,
-               "the registry sent other content for this digest: begin the download anew");
+        struct reason why;
+
+        fail(&why, ERROR_DIGEST,
+             "the %s sent other content for this digest: begin the download anew",
+             downloads->origin->noun);
+        refuse(follower, ERROR_DIGEST, WRONG_MS / 1000, why.text);
         return;
     }
     download = find(downloads, follower);
@@ -188,29 +184,32 @@ static void join_run(struct task *task)
     if (download == NULL) {
         download = make(downloads, follower);
     } else {
-        download_join(download, follower->is_direct);
+        download_join(download, follower);
     }
     if (download == NULL) {
-        refuse(follower, ERROR_UNAVAILABLE, REMOTE_RETRY_S,
+        refuse(follower, ERROR_UNAVAILABLE, DOWNLOAD_RETRY_S,
                "this node's disk has no room for the blob");
         return;
     }
     if (download->growing == NULL) {
-        refuse(follower, download->error, REMOTE_RETRY_S, download->why.text);
+        refuse(follower, download->error, DOWNLOAD_RETRY_S, download->why.text);
         reap(downloads, download);
         return;
     }
     connect_to(follower, download);
 }
 
-void follower_join(struct worker *worker, const struct follower_options *options, void *data,
+void follower_join(struct downloads *downloads, struct worker *worker,
+                   const struct follower_options *options, void *data,
                    void (*cb)(struct follower *follower))
 {
     struct follower *follower = memory_zero(sizeof *follower);
 
     PRE(options->offset < options->size);
     follower->data = data;
+    follower->downloads = downloads;
     follower->worker = worker;
+    follower->need = options->need;
     follower->repository = bytes_to_string(options->repository);
     follower->digest = options->digest;
     follower->size = options->size;
@@ -219,7 +218,7 @@ void follower_join(struct worker *worker, const struct follower_options *options
     follower->only_held = options->only_held;
     follower->cb = cb;
     follower->task.run = join_run;
-    mailbox_post(&worker->remotes->home->mailbox, &follower->task);
+    mailbox_post(&downloads->home->mailbox, &follower->task);
 }
 
 /* Runs before leave_run(), since a mailbox keeps the order. */
@@ -228,7 +227,7 @@ static void consume_run(struct task *task)
     struct follower *follower = container_of(task, struct follower, consume_task);
 
     atomic_store(&follower->is_consume_posted, false);
-    if (follower->worker->remotes->downloads != NULL) {
+    if (!follower->downloads->is_closed) {
         download_consumed(follower->download);
     }
 }
@@ -239,28 +238,27 @@ void follower_consume(struct follower *follower, uint64_t offset)
     growing_file_consume(follower->growing, offset);
     if (!atomic_exchange(&follower->is_consume_posted, true)) {
         follower->consume_task.run = consume_run;
-        mailbox_post(&follower->worker->remotes->home->mailbox, &follower->consume_task);
+        mailbox_post(&follower->downloads->home->mailbox, &follower->consume_task);
     }
 }
 
 static void leave_run(struct task *task)
 {
     struct follower *follower = container_of(task, struct follower, task);
-    struct remotes *remotes = follower->worker->remotes;
     struct download *download = follower->download;
 
     if (follower->growing != NULL) {
         growing_file_release(follower->growing);
-        atomic_fetch_sub(&remotes->followers, 1);
+        atomic_fetch_sub(&follower->downloads->n_followers, 1);
     }
-    if (download != NULL && remotes->downloads != NULL) {
+    if (download != NULL && !follower->downloads->is_closed) {
         CHECK(download->followers > 0);
         download->followers--;
         download->idle_ms = clock_monotonic_ms();
         if (download->is_passing) {
             download_end(download);
         }
-        reap(remotes->downloads, download);
+        reap(follower->downloads, download);
     }
     free(follower->repository);
     free(follower);
@@ -269,7 +267,7 @@ static void leave_run(struct task *task)
 void follower_leave(struct follower *follower)
 {
     follower->task.run = leave_run;
-    mailbox_post(&follower->worker->remotes->home->mailbox, &follower->task);
+    mailbox_post(&follower->downloads->home->mailbox, &follower->task);
 }
 
 /* --- upkeep ----------------------------------------------------------------------------------- */
@@ -286,8 +284,9 @@ static void poll_idle(struct download *download, uint64_t idle_ms, bool is_full)
     }
 }
 
-void downloads_tick(struct downloads *downloads)
+static void tick(struct periodic *job)
 {
+    struct downloads *downloads = container_of(job, struct downloads, job);
     uint64_t now = clock_monotonic_ms();
     bool is_full = !list_is_empty(&downloads->items) && !has_room(downloads, 0);
 
@@ -300,35 +299,49 @@ void downloads_tick(struct downloads *downloads)
         }
         reap(downloads, download);
     }
-}
-
-void downloads_note_wrong(struct downloads *downloads, const struct digest *digest)
-{
-    wrong_note(&downloads->wrong, digest, clock_monotonic_ms());
+    if (list_is_empty(&downloads->items)) {
+        periodic_pause(job);
+    }
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-struct downloads *downloads_open(struct remotes *remotes)
+static void closed(struct periodic *job)
 {
-    struct downloads *downloads = memory_zero(sizeof *downloads);
+    struct downloads *downloads = container_of(job, struct downloads, job);
 
-    downloads->remotes = remotes;
-    list_init(&downloads->items);
-    return downloads;
-}
-
-void downloads_cancel(struct downloads *downloads)
-{
-    LIST_FOR_EACH (item, &downloads->items) {
-        download_end(container_of(item, struct download, link));
-    }
-}
-
-void downloads_close(struct downloads *downloads)
-{
     LIST_FOR_EACH (item, &downloads->items) {
         download_free(container_of(item, struct download, link));
     }
+    downloads->is_closed = true;
+}
+
+struct downloads *downloads_open(struct worker *home, const struct origin *origin, void *data,
+                                 uint64_t free_min)
+{
+    struct downloads *downloads = memory_zero(sizeof *downloads);
+
+    downloads->home = home;
+    downloads->origin = origin;
+    downloads->data = data;
+    downloads->free_min = free_min;
+    downloads->opened_ms = clock_monotonic_ms();
+    list_init(&downloads->items);
+    periodic_init(&downloads->job, &home->loop, tick, closed);
+    return downloads;
+}
+
+void downloads_close(struct downloads *downloads, void (*closed_cb)(void *data), void *data)
+{
+    periodic_begin(&downloads->job); /* Keeps the close from ending before all were told. */
+    periodic_close(&downloads->job, closed_cb, data);
+    LIST_FOR_EACH (item, &downloads->items) {
+        download_end(container_of(item, struct download, link));
+    }
+    periodic_end(&downloads->job);
+}
+
+void downloads_release(struct downloads *downloads)
+{
     free(downloads);
 }

@@ -17,10 +17,10 @@
  *              digest right --> the last piece, and a blob of this node --> log
  *              digest wrong --> followers are cut, the file is removed
  *
- * If the disk has no room, the content only passes through: the file is in memory and holds what
+ * If the content only passes through, the file is in memory and holds what
  * its one follower has not read yet. */
 
-#include "node/remotes/download.h"
+#include "node/download/download.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -33,18 +33,14 @@
 #include "base/piece.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
+#include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "node/remotes/downloads.h"
-#include "node/remotes/fetch_owner.h"
-#include "node/remotes/growing_file.h"
-#include "node/remotes/private.h"
-#include "node/remotes/records.h"
+#include "node/download/downloads.h"
+#include "node/download/growing_file.h"
+#include "node/download/origin.h"
+#include "node/download/private.h"
+#include "node/download/wrong.h"
 #include "store/blobs/upload.h"
-#include "store/catalog/cached/cached.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/content/manifests.h"
-#include "store/catalog/remotes/remotes.h"
-#include "store/catalog/table.h"
 
 #include <stdlib.h>
 
@@ -60,8 +56,6 @@
 /* How often, and for how long, to propose a blob to a log that does not accept entries. */
 #define RECORD_MS     5000u
 #define RECORD_MAX_MS (10u * 60 * 1000)
-/* How long the member that sent a blob may take to report its copy to the log. */
-#define TOLD_MS 10000u
 
 static void download_next(struct download *download);
 
@@ -78,7 +72,7 @@ static void drop_upload(struct download *download)
 {
     PRE(!download->is_writing);
     if (download->upload != NULL) {
-        upload_discard(download->upload, &download->remotes->home->loop);
+        upload_discard(download->upload, &download->downloads->home->loop);
         download->upload = NULL;
     }
 }
@@ -102,16 +96,19 @@ static void end_download(struct download *download)
 
 static void refuse_content(struct download *download)
 {
-    struct remotes *remotes = download->remotes;
+    struct downloads *downloads = download->downloads;
     char digest[DIGEST_TEXT_MAX];
     struct reason why;
 
     digest_format(&download->digest, digest);
-    fail(&why, ERROR_DIGEST, "%s: its registry sent other content for %s", download->repository,
-         digest);
+    fail(&why, ERROR_DIGEST, "%s: its %s sent other content for %s", download->repository,
+         downloads->origin->noun, digest);
     LOG_WARN("%s", why.text);
-    atomic_fetch_add(&remotes->wrong, 1);
-    downloads_note_wrong(remotes->downloads, &download->digest);
+    atomic_fetch_add(&downloads->n_wrong, 1);
+    wrong_note(&downloads->wrong, &download->digest, clock_monotonic_ms());
+    if (!download->is_relayed && downloads->origin->sent_wrong != NULL) {
+        downloads->origin->sent_wrong(download);
+    }
     drop_growing_file(download, ERROR_DIGEST, &why);
     end_download(download);
 }
@@ -121,7 +118,7 @@ static void refuse_content(struct download *download)
 static void recorded_cb(void *data, enum error error, const struct reason *why)
 {
     struct download *download = data;
-    struct remotes *remotes = download->remotes;
+    struct downloads *downloads = download->downloads;
     uint64_t now = clock_monotonic_ms();
     bool is_later = error == ERROR_UNAVAILABLE || error == ERROR_TIMEOUT || error == ERROR_BUSY;
 
@@ -134,22 +131,21 @@ static void recorded_cb(void *data, enum error error, const struct reason *why)
         }
         end_download(download);
     }
-    remotes_end(remotes);
+    periodic_end(&downloads->job);
 }
 
 static void record(struct download *download)
 {
     download->is_recording = true;
-    remotes_begin(download->remotes);
-    record_blob(download->remotes, download->repository, &download->digest, download->size,
-                download->as_of_ms, recorded_cb, download);
+    periodic_begin(&download->downloads->job);
+    download->downloads->origin->record(download, recorded_cb);
 }
 
 static void committed_cb(struct upload *upload, void *data, enum error error,
                          const struct reason *why)
 {
     struct download *download = data;
-    struct remotes *remotes = download->remotes;
+    struct downloads *downloads = download->downloads;
 
     (void)upload;
     download->is_writing = false;
@@ -170,47 +166,22 @@ static void committed_cb(struct upload *upload, void *data, enum error error,
         download->stored_ms = clock_monotonic_ms();
         record(download);
     }
-    remotes_end(remotes);
+    periodic_end(&downloads->job);
 }
 
-/* Is no other node storing the blob? The member that sent it may have died, or dropped it before
- * its manifest arrived. */
-static bool is_alone(const struct download *download, struct catalog_txn *txn, struct bytes remote)
-{
-    return download->complete_ms > 0 && clock_monotonic_ms() - download->complete_ms >= TOLD_MS &&
-           !catalog_remote_has(txn, remote, &download->digest);
-}
-
-/* Should this node store the blob? The node that downloaded it from the upstream does, since nobody
- * else may have it, and so do the members that should have it. A blob without a manifest in the
- * catalog is served, but not stored. */
 static bool is_kept(const struct download *download)
 {
-    struct bytes repository = bytes_of_string(download->repository);
-    struct remote_record remote;
-    bool is_first = download->is_from_upstream;
-    struct catalog_txn txn;
-    unsigned copies = 0;
-
-    catalog_read(download->remotes->home->catalog, &txn);
-    if (remote_of_repository(&txn, repository, &remote) && !remote.is_ending &&
-        catalog_is_referred(&txn, repository, &download->digest)) {
-        copies = remote.copies;
-        is_first = is_first || is_alone(download, &txn, remote.name);
-    }
-    catalog_read_end(&txn);
-    return copies > 0 &&
-           (is_first || keeps_blob(download->remotes->home, &download->digest, copies));
+    return download->is_needed || download->downloads->origin->is_kept(download);
 }
 
 static void commit(struct download *download)
 {
     download->state = DOWNLOAD_RUNNING;
-    download->as_of_ms = copy_time_begin(download->remotes->home);
+    download->as_of_ms = copy_time_begin(download->downloads->home);
     download->is_writing = true;
-    remotes_begin(download->remotes);
-    upload_commit(download->upload, &download->remotes->home->loop, &download->digest, committed_cb,
-                  download);
+    periodic_begin(&download->downloads->job);
+    upload_commit(download->upload, &download->downloads->home->loop, &download->digest,
+                  committed_cb, download);
 }
 
 /* The catalog may have learned that the blob belongs here, or that nobody else has stored it. */
@@ -255,7 +226,9 @@ static bool publish(struct download *download)
         }
         growing_file_open(download->growing, fd);
     }
-    if (written == download->size && upload_is(download->upload, &download->digest)) {
+    /* Who needs a copy waits for the commit. */
+    if (written == download->size && !download->is_needed &&
+        upload_is(download->upload, &download->digest)) {
         readable = written;
     }
     growing_file_advance(download->growing, readable);
@@ -301,7 +274,7 @@ static void appended_cb(struct upload *upload, void *data, enum error error,
                         const struct reason *why)
 {
     struct download *download = data;
-    struct remotes *remotes = download->remotes;
+    struct downloads *downloads = download->downloads;
 
     (void)upload;
     download->is_writing = false;
@@ -312,7 +285,7 @@ static void appended_cb(struct upload *upload, void *data, enum error error,
         disk_fails(download, ERROR_IO, &(struct reason){"this node has too many files open"});
     }
     download_next(download);
-    remotes_end(remotes);
+    periodic_end(&downloads->job);
 }
 
 static void seal(struct download *download)
@@ -327,8 +300,8 @@ static void seal(struct download *download)
 static void append(struct download *download)
 {
     download->is_writing = true;
-    remotes_begin(download->remotes);
-    upload_append(download->upload, &download->remotes->home->loop,
+    periodic_begin(&download->downloads->job);
+    upload_append(download->upload, &download->downloads->home->loop,
                   piece_queue_first(&download->pending), appended_cb, download);
 }
 
@@ -358,16 +331,17 @@ static void source_piece(struct source *source, struct bytes piece)
 static void source_done(struct source *source, enum error error, const struct reason *why)
 {
     struct download *download = container_of(source, struct download, source);
-    struct remotes *remotes = download->remotes;
+    struct downloads *downloads = download->downloads;
 
     download->is_sourcing = false;
     download->is_from_upstream |= source->is_upstream;
+    download->is_relayed |= source->is_relayed;
     download->source_error = error;
     if (error != OK && download->disk_error == OK) {
         download->why = *why;
     }
     download_next(download);
-    remotes_end(remotes);
+    periodic_end(&downloads->job);
 }
 
 static void begin(struct download *download)
@@ -379,7 +353,7 @@ static void begin(struct download *download)
     if (download->upload == NULL) {
         download->upload = download->is_passing
                                ? upload_create_in_memory()
-                               : upload_create(download->remotes->home->content->blobs);
+                               : upload_create(download->downloads->home->content->blobs);
     }
     if (download->growing == NULL) {
         download->growing = growing_file_create(download->size);
@@ -392,8 +366,8 @@ static void begin(struct download *download)
     download->is_paused = false;
     download->received = blob.offset = upload_size(download->upload);
     download->is_sourcing = true;
-    remotes_begin(download->remotes);
-    source_start(&download->source, download->remotes, &blob, download->is_direct, &events);
+    periodic_begin(&download->downloads->job);
+    source_start(&download->source, download->downloads, &blob, download->is_direct, &events);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -410,7 +384,7 @@ static void handle_broken_source(struct download *download)
         return;
     }
     if (download->source_error == ERROR_DIGEST) { /* The downloading member found a wrong digest. */
-        downloads_note_wrong(download->remotes->downloads, &download->digest);
+        wrong_note(&download->downloads->wrong, &download->digest, clock_monotonic_ms());
         drop_growing_file(download, ERROR_DIGEST, &download->why);
         end_download(download);
         return;
@@ -454,33 +428,34 @@ static void download_next(struct download *download)
 
 /* --- for downloads.c -------------------------------------------------------------------------- */
 
-struct download *download_make(struct remotes *remotes, const char *repository,
-                               const struct digest *digest, uint64_t size, bool is_passing,
-                               bool is_direct)
+struct download *download_make(struct downloads *downloads, const struct follower *follower,
+                               bool is_passing)
 {
     struct download *download = memory_zero(sizeof *download);
 
-    PRE(size > 0);
+    PRE(follower->size > 0);
     list_init(&download->link);
-    download->remotes = remotes;
-    download->repository = memory_string(repository);
-    download->digest = *digest;
-    download->size = size;
+    download->downloads = downloads;
+    download->repository = memory_string(follower->repository);
+    download->digest = follower->digest;
+    download->size = follower->size;
     download->is_passing = is_passing;
     piece_queue_init(&download->pending);
-    download->is_direct = is_direct;
+    download->is_direct = follower->is_direct;
+    download->is_needed = follower->need == FOLLOW_COPY;
     begin(download);
     return download;
 }
 
-void download_join(struct download *download, bool is_direct)
+void download_join(struct download *download, const struct follower *follower)
 {
-    download->is_direct |= is_direct;
+    download->is_direct |= follower->is_direct;
+    download->is_needed |= follower->need == FOLLOW_COPY;
     if (download->state == DOWNLOAD_RESTING) {
         begin(download);
     } else if (download->state == DOWNLOAD_COMPLETE) {
         reconsider(download);
-    } else if (is_direct && download->is_sourcing) {
+    } else if (follower->is_direct && download->is_sourcing) {
         source_go_upstream(&download->source);
     }
 }
@@ -556,6 +531,6 @@ bool download_is_first_hand(const struct download *download)
 
 bool download_is_worth_its_end(const struct download *download)
 {
-    return !download->is_passing &&
-           (download->size <= WORTH_SIZE || download->received >= download->size / 2);
+    return !download->is_passing && (download->is_needed || download->size <= WORTH_SIZE ||
+                                     download->received >= download->size / 2);
 }

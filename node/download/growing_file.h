@@ -1,5 +1,5 @@
-#ifndef NODE_REMOTES_GROWING_FILE_H
-#define NODE_REMOTES_GROWING_FILE_H
+#ifndef NODE_DOWNLOAD_GROWING_FILE_H
+#define NODE_DOWNLOAD_GROWING_FILE_H
 
 #include "base/error.h"
 #include "base/list.h"

@@ -1,8 +1,9 @@
-#ifndef NODE_REMOTES_FOLLOW_H
-#define NODE_REMOTES_FOLLOW_H
+#ifndef NODE_DOWNLOAD_FOLLOW_H
+#define NODE_DOWNLOAD_FOLLOW_H
 
 #include "base/digest.h"
 #include "node/content/blob_range.h"
+#include "node/download/downloads.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,9 +19,12 @@ struct follow_options {
     struct digest digest;
     uint64_t size;
     struct blob_range range;
-    bool is_direct, only_held; /* As in struct follower_options (node/remotes/downloads.h). */
+    /* With FOLLOW_FILE, nothing is sent before the digest of the whole was checked. */
+    enum follow_need need;
+    bool is_direct, only_held; /* As in struct follower_options (node/download/downloads.h). */
 };
 
-void follow_start(struct exchange *exchange, const struct follow_options *options);
+void follow_start(struct downloads *downloads, struct exchange *exchange,
+                  const struct follow_options *options);
 
 #endif

@@ -1,4 +1,4 @@
-#include "node/remotes/wrong.h"
+#include "node/download/wrong.h"
 
 #include "base/digest.h"
 

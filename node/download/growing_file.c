@@ -1,4 +1,4 @@
-#include "node/remotes/growing_file.h"
+#include "node/download/growing_file.h"
 
 #include "base/assert.h"
 #include "base/error.h"

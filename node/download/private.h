@@ -1,0 +1,34 @@
+#ifndef NODE_DOWNLOAD_PRIVATE_H
+#define NODE_DOWNLOAD_PRIVATE_H
+
+#include "base/list.h"
+#include "node/core/periodic.h"
+#include "node/download/wrong.h"
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The inside of struct downloads, for the files of node/download/ and for origins. The first fields
+ * never change; the others, except the atomic ones, belong to the home worker's thread. */
+
+struct origin;
+struct worker;
+
+/* One member's answer to another whose download began with wrong content (node/download/wrong.h):
+ * the status of ERROR_DIGEST in node/http/error.c. */
+#define DOWNLOAD_WRONG_STATUS 400u
+
+struct downloads {
+    struct worker *home;
+    const struct origin *origin;
+    void *data; /* The origin's. */
+    uint64_t free_min, opened_ms;
+    struct periodic job; /* Ticks only while there are items. */
+    struct list items;
+    bool is_closed; /* For followers that leave later. */
+    struct wrong_digests wrong;
+    atomic_uint_fast64_t n_items, n_followers, n_wrong;
+};
+
+#endif
