@@ -17,6 +17,9 @@ struct member_record {
      * level, apply accepts any text. */
     struct bytes raft_address, data_address, client_address;
     uint64_t joined_index; /* Order of joining. */
+    /* It votes, and has content only while others cannot: store/catalog/placement.h. From
+     * LEVEL_GUARANTEES on; a member keeps what it joined as. */
+    bool is_witness;
 };
 
 #define MEMBERS_MAX       16

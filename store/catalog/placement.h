@@ -25,7 +25,8 @@ struct placement {
     uint64_t ids[MEMBERS_MAX];
     uint64_t keys[MEMBERS_MAX]; /* From the name, so a node that returns with an empty disk keeps
                                  * its place. */
-    size_t n;
+    bool is_witness[MEMBERS_MAX];
+    size_t n, n_witnesses;
 };
 
 /* The slot of new content: from its upload, or from its digest if that is already known. */
