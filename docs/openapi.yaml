@@ -5072,6 +5072,9 @@ components:
               version: {type: string}
               build: {type: string, description: The commit it was built from; absent if it is not known}
               kept_free_bytes: {type: integer, description: Its free_space_mark; absent until it has reported}
+              witness: {type: boolean, description: It holds content only in place of other members; absent for those}
+              held_blobs: {type: integer, description: What a witness holds now}
+              held_bytes: {type: integer}
               certificates:
                 type: object
                 description: Times at which its certificates end; absent if they are not known

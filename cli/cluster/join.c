@@ -32,6 +32,7 @@ static struct {
     struct cli_list peers;
     const char *token, *token_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
+    bool is_witness;
 } given;
 
 static const char *const join_usage =
@@ -46,6 +47,8 @@ static const char *const join_usage =
     "  --address HOST         where the others reach this machine, by name or IP\n"
     "                         address (default: the one that reaches the first peer)\n"
     "  --name NAME            of the node (default: the machine's name)\n"
+    "  --witness              a small third machine: it votes, and holds content\n"
+    "                         only in place of a node that is away\n"
     "\n"
     "The first form makes the node that is installed on this machine a member, and\n"
     "restarts the service. Its registry must be unused: no content, and no users but\n"
@@ -114,6 +117,7 @@ static enum error check_request(struct join_request *request, struct reason *why
         error = cli_parse_duration(given.timeout == NULL ? "30s" : given.timeout,
                                    &request->join.timeout_ms, why);
     }
+    request->join.is_witness = given.is_witness;
     request->join.peers = (const char(*)[80])request->config.join_peers.items;
     request->join.n_peers = request->config.join_peers.n;
     return error;
@@ -401,6 +405,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--peer", given.peers),
     CLI_OPTION("--timeout", given.timeout),
     CLI_OPTION("--address", given.address),
+    CLI_OPTION("--witness", given.is_witness),
     CLI_OPTION("--config", given.config_file),
     {0},
 };

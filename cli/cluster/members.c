@@ -12,6 +12,19 @@ static void up_cell(struct cli_table *table, const json_t *is_reachable)
     cli_table_cell(table, "%s", json_is_true(is_reachable) ? "yes" : "NO");
 }
 
+static void role_cell(struct cli_table *table, const json_t *member)
+{
+    const char *role = cli_text_or(member, "role", "-");
+
+    if (!json_is_true(json_object_get(member, "witness"))) {
+        cli_table_cell(table, "%s", role);
+    } else if (strcmp(role, "follower") == 0) {
+        cli_table_cell(table, "witness");
+    } else {
+        cli_table_cell(table, "witness,%s", role);
+    }
+}
+
 /* A node knows only the URL scheme of its own clients. */
 static void clients_cell(struct cli_table *table, const json_t *member)
 {
@@ -32,7 +45,7 @@ static void old_size_cell(struct cli_table *table, const json_t *bytes)
 
 const struct cli_column cli_member_brief_columns[] = {
     {"NAME", "name", .absent = "-"},
-    {"ROLE", "role", .absent = "-"},
+    {"ROLE", .cell = role_cell},
     {"UP", "reachable", up_cell},
     {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
     {"VERSION", "version", .absent = "-"},
@@ -43,7 +56,7 @@ const struct cli_column cli_member_brief_columns[] = {
 const struct cli_column cli_member_columns[] = {
     {"NAME", "name", .absent = "-"},
     {"ID", "id", .absent = "-"},
-    {"ROLE", "role", .absent = "-"},
+    {"ROLE", .cell = role_cell},
     {"UP", "reachable", up_cell},
     {"TERM", "term", cli_cell_number, .absent = "-"},
     {"COMMIT", "commit_index", cli_cell_number, .absent = "-"},

@@ -109,6 +109,26 @@ static void print_repair(const struct cli_client *client, const json_t *repair)
     }
 }
 
+/* While another node is away, the witness's disk decides how long pushes go on. */
+static void print_witness(const json_t *member)
+{
+    int64_t held = json_member_int(member, "held_blobs", 0);
+    int64_t room = json_member_int(member, "free_bytes", 0) -
+                   json_member_int(member, "kept_free_bytes", 0);
+    char holds[80] = "no content", takes[120] = "";
+
+    if (held > 0) {
+        snprintf(holds, sizeof holds, "%" PRId64 " blob%s, %s, for other nodes", held,
+                 cli_plural(held), CLI_SIZE((uint64_t)json_member_int(member, "held_bytes", 0)));
+    }
+    if (json_is_true(json_object_get(member, "reachable")) &&
+        json_object_get(member, "free_bytes") != NULL) {
+        snprintf(takes, sizeof takes, "; it has room for %s of pushes while a node is away",
+                 CLI_SIZE((uint64_t)(room > 0 ? room : 0)));
+    }
+    cli_line("witness: %s holds %s%s", cli_text_or(member, "name", "?"), holds, takes);
+}
+
 static void print_collection(const json_t *collection)
 {
     const json_t *last = json_object_get(collection, "last");
@@ -169,6 +189,12 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         print_details(cluster);
     }
     print_repair(args->client, json_object_get(cluster, "repair"));
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (json_is_true(json_object_get(member, "witness"))) {
+            print_witness(member);
+        }
+    }
     print_collection(json_object_get(cluster, "collection"));
     json_array_foreach(json_object_get(cluster, "warnings"), i, member)
     {

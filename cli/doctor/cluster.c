@@ -143,8 +143,16 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
     int64_t total = json_member_int(member, "total_bytes", 0);
     int64_t free_bytes = json_member_int(member, "free_bytes", total);
     int64_t part = total > 0 ? free_bytes / (total / 100 + 1) : 100;
+    bool is_full = total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", kept_free);
 
-    if (total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", kept_free)) {
+    if (json_is_true(json_object_get(member, "witness")) && (is_full || part < DISK_SOON_PART)) {
+        findings_add(out, is_full ? FINDING_BAD : FINDING_SOON, "disk",
+                     "the disk of the witness %s is %s: pushes %s while another node is away",
+                     name_of(member), is_full ? "full" : "nearly full",
+                     is_full ? "fail" : "will soon fail");
+        findings_fix(out, "Start every node: the witness then gives its copies back. If it holds "
+                          "none, free some space, or use a larger disk.");
+    } else if (is_full) {
         findings_add(out, FINDING_BAD, "disk",
                      "the disk of %s is full: it takes no uploads with %" PRId64 " MiB left",
                      name_of(member), free_bytes >> 20);

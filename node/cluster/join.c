@@ -172,7 +172,8 @@ static enum error post(struct join *join, const char *address, long *status, str
                                              .timeout_ms = REQUEST_MS};
     enum error error;
 
-    snprintf(url, sizeof url, "https://%s/internal/v1/join", address);
+    snprintf(url, sizeof url, "https://%s/internal/v1/join%s", address,
+             join->options->is_witness ? "/witness" : "");
     blocking_begin(http, &request);
     blocking_method(http, "POST", &body);
     blocking_header(http, "Content-Type: application/json");
@@ -195,7 +196,9 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
     if (error == OK && json_parse(buffer_view(&answer), ANSWER_MAX, &body, NULL) != OK) {
         body = NULL;
     }
-    if (error == OK) {
+    if (error == OK && status == 404 && join->options->is_witness) {
+        error = fail(why, ERROR_INVALID, "its version knows no witness: upgrade all members first");
+    } else if (error == OK) {
         error = status == 201 ? take_answer(join->files, body, why) : refusal(status, body, why);
     }
     json_decref(body);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -11,6 +12,7 @@
  *   POST /internal/v1/join {"secret", "csr", "name", "raft_address", "data_address",
  *                           "client_address", "level"}
  *   201 {"cluster", "member", "certificate", "ca"}
+ * A witness asks at /internal/v1/join/witness: an older member would ignore a new field.
  * The new member is a learner, and a voter once it has caught up. It replaces a member of the same
  * name: that is how a wiped node comes back, under a new member id. If the answer is lost or the
  * node restarts, it repeats the request (node/cluster/join_request.h): until that member has run,
@@ -23,6 +25,7 @@ struct join_options {
     const char (*peers)[80]; /* Data addresses of members, asked in turn. */
     size_t n_peers;
     uint64_t timeout_ms; /* For the whole join, with all peers and rounds. */
+    bool is_witness;
 };
 
 /* The new node's side, blocking; node/api/cluster/join.c has the member's. Initially, files has the

@@ -52,6 +52,8 @@ struct copies;
 #define SEND_TRIES 2
 /* How long to wait for the first members before others are asked, too. */
 #define HEDGE_MS 200
+/* The same for a witness, which should get nothing from members that are only busy. */
+#define HEDGE_WITNESS_MS 1000
 
 struct slot {
     struct copies *job;
@@ -76,8 +78,8 @@ struct copies {
     enum error save_status;
     struct reason save_why;
     size_t needed, wanted, in_flight;
-    size_t copies;    /* Number of copies that the repository should have. */
-    uv_timer_t hedge; /* Runs while wanted is less than copies. */
+    size_t n_hedged;  /* Further members to ask if the first ones are slow. */
+    uv_timer_t hedge; /* Runs until then. */
     bool is_hedged;
     size_t late_bytes; /* This job's part of the worker's late_bytes. */
     uint64_t as_of_ms;
@@ -381,18 +383,19 @@ static void hedge_cb(uv_timer_t *timer)
 
     if (!job->is_reported) {
         /* wanted may already include one more, for this node: see copies_plan(). */
-        job->wanted += job->copies - job->needed;
+        job->wanted += job->n_hedged;
         copies_next(job);
     }
 }
 
 /* While the client waits, this node sends only one stream, as with large uploads. */
-static void copies_hedge(struct copies *job)
+static void copies_hedge(struct copies *job, size_t n_more, uint64_t after_ms)
 {
     job->wanted = job->needed;
+    job->n_hedged = n_more;
     job->is_hedged = true;
     CHECK(uv_timer_init(&job->worker->loop, &job->hedge) == 0);
-    CHECK(uv_timer_start(&job->hedge, hedge_cb, HEDGE_MS, 0) == 0);
+    CHECK(uv_timer_start(&job->hedge, hedge_cb, after_ms, 0) == 0);
 }
 
 /* Find the members that should have the content, and its known holders, which need not get it
@@ -417,16 +420,19 @@ static void copies_plan(struct copies *job, const struct copies_options *options
     const struct replication_setting setting =
         replication_setting_of(job->worker, options->repository);
     struct blob_record known;
+    struct placement placement;
     uint64_t ids[MEMBERS_MAX];
-    size_t n = members_for(job->worker, copies_place(job, options, &known), ids);
-    size_t n_staged = 0; /* Only current members. */
+    size_t n, n_staged = 0; /* Only current members. */
     uint64_t now = clock_monotonic_ms();
 
+    placement_now(job->worker, &placement);
+    n = placement_rank(&placement, copies_place(job, options, &known), ids);
     job->needed = setting.write_quorum;
-    job->copies = setting.copies;
     job->wanted = job->has_content ? setting.copies : job->needed;
-    if (job->is_upload && options->content.size > COPIES_AT_ONCE) {
-        copies_hedge(job);
+    if (job->has_content && placement.n_witnesses > 0 && setting.copies == job->needed) {
+        copies_hedge(job, 1, HEDGE_WITNESS_MS);
+    } else if (job->is_upload && options->content.size > COPIES_AT_ONCE) {
+        copies_hedge(job, setting.copies - job->needed, HEDGE_MS);
     }
     for (size_t i = 0; i < n; i++) {
         n_staged += members_contain(options->staged, options->n_staged, ids[i]);

@@ -7,10 +7,10 @@
 #include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
 #include "node/core/control/leader_space.h"
-#include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
+#include "store/catalog/placement.h"
 
 /* Count the members that reported a full disk. */
 static size_t count_full(const struct consensus_status *log)
@@ -28,23 +28,24 @@ static size_t count_full(const struct consensus_status *log)
 enum error upload_pick_member(struct worker *worker, struct bytes repository, uint64_t *member,
                               struct reason *why)
 {
-    uint64_t members[PEERS_MAX];
-    size_t n_members = peers_members(worker->peers, members), n_full;
     unsigned quorum = replication_setting_of(worker, repository).write_quorum;
     enum error error = uploads_check_space(worker->content->uploads, why);
     struct consensus_status log;
+    struct placement members;
+    size_t n_full;
 
     *member = 0;
-    if (n_members == 0) {
+    placement_now(worker, &members);
+    if (members.n == 0) {
         return fail(why, ERROR_UNAVAILABLE,
                     "this node has just started and does not know the cluster's members yet");
     }
     control_status(worker->control, &log);
     n_full = count_full(&log) + (error != OK);
-    if (error != OK || self_is_stopping(worker->self)) {
-        *member = member_with_most_space(&log, false);
+    if (error != OK || self_is_stopping(worker->self) || placement_is_witness(&members, log.id)) {
+        *member = member_with_most_space(&log, &members, false);
     }
-    if (n_members >= n_full + quorum && (error == OK || *member != 0)) {
+    if (members.n >= n_full + quorum && (error == OK || *member != 0)) {
         return OK;
     }
     return error != OK
@@ -52,5 +53,5 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
                : fail(why, ERROR_FULL,
                       "the disks of %zu of the %zu nodes are full, and a push needs %u copies: "
                       "make room there (`caisson cluster status` shows which)",
-                      n_full, n_members, quorum);
+                      n_full, members.n, quorum);
 }

@@ -10,27 +10,39 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
+void placement_now(struct worker *worker, struct placement *out)
+{
+    struct catalog_txn txn;
+
+    catalog_read(worker->catalog, &txn);
+    catalog_placement(&txn, out);
+    catalog_read_end(&txn);
+}
+
 struct replication_setting replication_setting_of(struct worker *worker, struct bytes repository)
 {
-    uint64_t members[PEERS_MAX];
-    size_t n = peers_members(worker->peers, members);
     struct replication_setting setting;
+    struct placement placement;
     struct catalog_txn txn;
 
     catalog_read(worker->catalog, &txn);
     catalog_setting(&txn, repository, &setting);
+    catalog_placement(&txn, &placement);
     catalog_read_end(&txn);
-    return setting_for_members(setting, n > 0 ? n : 1);
+    setting = setting_for_members(setting, placement.n > 0 ? placement.n : 1);
+    if (placement.n_witnesses > 0) {
+        unsigned wanted = (unsigned)placement_wanted(&placement, setting.copies);
+
+        setting.copies = wanted > setting.write_quorum ? wanted : setting.write_quorum;
+    }
+    return setting;
 }
 
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
 {
     struct placement placement;
-    struct catalog_txn txn;
 
-    catalog_read(worker->catalog, &txn);
-    catalog_placement(&txn, &placement);
-    catalog_read_end(&txn);
+    placement_now(worker, &placement);
     return placement_rank(&placement, slot, out);
 }
 

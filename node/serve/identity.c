@@ -37,6 +37,7 @@ static enum error start_by_joining(const struct config *config, struct cluster_f
         .peers = config->join_peers.items,
         .n_peers = config->join_peers.n,
         .timeout_ms = files->gives_up ? AGAIN_TIMEOUT_MS : JOIN_TIMEOUT_MS,
+        .is_witness = config->join_witness,
     };
     enum error error;
 

@@ -45,16 +45,19 @@ void member_unpack(struct unpacker *in, struct member_record *out)
     out->client_address = unpack_string(in, ADDRESS_MAX);
 }
 
-/* TABLE_MEMBERS: id -> [joined_index, [id, name, raft, data, client]]. */
+/* TABLE_MEMBERS: id -> [joined_index, [id, name, raft, data, client]], and then true for a
+ * witness. */
 void member_record_unpack(struct bytes value, struct member_record *out)
 {
     struct unpacker in;
     uint64_t joined_index;
+    size_t n_fields;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 2);
+    n_fields = unpack_array(&in);
     joined_index = unpack_uint(&in);
     member_unpack(&in, out);
+    out->is_witness = n_fields > 2 && unpack_bool(&in);
     record_check(&in, TABLE_MEMBERS);
     out->joined_index = joined_index;
 }
@@ -65,9 +68,12 @@ void member_store(struct catalog_txn *txn, const struct member_record *member)
     struct buffer value;
 
     buffer_init(&value, 1024);
-    pack_array(&value, 2);
+    pack_array(&value, member->is_witness ? 3 : 2);
     pack_uint(&value, member->joined_index);
     member_pack(&value, member);
+    if (member->is_witness) {
+        pack_bool(&value, true);
+    }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_MEMBERS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);

@@ -10,6 +10,9 @@
  * content. A member that joins or leaves does not change the order of the others, so only its own
  * share moves.
  *
+ * A witness is last in the order of every slot, and should hold nothing. So it gets a copy only in
+ * place of a member that is away, and releases it when that member has the content.
+ *
  * Content is placed by slot and not by digest, because an upload's bytes go to their holders as
  * they arrive, before the digest is known (docs/decisions/0020-placement.md). Pure functions:
  * apply, the nodes and the simulator use the same ones. */
@@ -34,6 +37,11 @@ unsigned placement_slot(struct bytes upload);
 unsigned placement_slot_of_digest(const struct digest *digest);
 
 void placement_add(struct placement *placement, uint64_t id, struct bytes name);
+void placement_add_witness(struct placement *placement, uint64_t id, struct bytes name);
+bool placement_is_witness(const struct placement *placement, uint64_t member);
+/* The number of members that should hold content: copies, or all but the witnesses if these are
+ * fewer. Witnesses count if there is nobody else. */
+size_t placement_wanted(const struct placement *placement, unsigned copies);
 /* The placement of the members in the catalog. */
 void catalog_placement(struct catalog_txn *txn, struct placement *out);
 /* Rank all members; those that should hold the slot come first. Returns their number. */
@@ -46,7 +54,7 @@ bool placement_wants(const struct placement *placement, unsigned slot, unsigned 
 /* The state of content in a slot, from its holders in the log, in any order; holders that are not
  * members do not count. */
 struct placement_state {
-    size_t wanted; /* Members that should hold it: copies, or all members if fewer. */
+    size_t wanted; /* Members that should hold it: see placement_wanted(). */
     size_t right;  /* Members among them that do. */
     size_t live;   /* All members that hold it. */
 };

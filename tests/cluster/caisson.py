@@ -184,7 +184,7 @@ def remove(directory):
 class Cluster:
     """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick()."""
 
-    def __init__(self, nodes=3, extra="", is_open=False):
+    def __init__(self, nodes=3, extra="", is_open=False, witness=False):
         self.nodes = nodes
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
         self.base_port = free_base_port(nodes)
@@ -192,6 +192,8 @@ class Cluster:
         arguments = ["start", "--nodes", str(nodes), "--base-port", str(self.base_port)]
         if is_open:
             arguments.append("--open")
+        if witness:
+            arguments.append("--witness")
         path = self.dir / "extra-given.yaml"
         path.write_text(quick(extra))
         arguments += ["--config-extra", str(path)]

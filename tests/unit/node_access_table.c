@@ -248,6 +248,7 @@ static const struct expected {
     {GET, "/internal/v1/remote/answers/{question}", ACCESS_PEER},
     {GET, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER},
     {POST, "/internal/v1/join", ACCESS_JOIN},
+    {POST, "/internal/v1/join/witness", ACCESS_JOIN},
 };
 
 /* With HEAD where there is GET, as the router does it. */

@@ -176,6 +176,46 @@ static void test_placement__small_clusters_hold_all(void **state)
     }
 }
 
+static struct placement with_witness(size_t n_others)
+{
+    struct placement placement = members(n_others);
+
+    placement_add_witness(&placement, 7, BYTES_LITERAL("small"));
+    return placement;
+}
+
+static void test_placement__a_witness_only_stands_in(void **state)
+{
+    const struct placement two = members(2), three = with_witness(2);
+    const uint64_t all[] = {7, 101, 102};
+
+    (void)state;
+    for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
+        uint64_t before[MEMBERS_MAX], rank[MEMBERS_MAX];
+
+        assert_int_equal(placement_rank(&two, slot, before), 2);
+        assert_int_equal(placement_rank(&three, slot, rank), 3);
+        assert_memory_equal(rank, before, 2 * sizeof rank[0]);
+        assert_int_equal(rank[2], 7);
+        assert_int_equal(placement_duty(&three, slot, 3, all + 1, 1, 7), DUTY_NONE);
+        assert_int_equal(placement_duty(&three, slot, 3, all, 1, 101), DUTY_REPAIR);
+        assert_int_equal(placement_duty(&three, slot, 3, all, 2, 102), DUTY_MOVE);
+        assert_int_equal(placement_duty(&three, slot, 3, all, 2, 7), DUTY_NONE);
+        assert_int_equal(placement_duty(&three, slot, 3, all, 3, 7), DUTY_RELEASE);
+    }
+}
+
+static void test_placement__a_witness_keeps_the_second_copy(void **state)
+{
+    const struct placement two = with_witness(1), alone = with_witness(0);
+    const uint64_t both[] = {7, 101};
+
+    (void)state;
+    assert_int_equal(placement_duty(&two, 0, 3, both, 2, 7), DUTY_NONE);
+    assert_int_equal(placement_duty(&two, 0, 1, both, 2, 7), DUTY_RELEASE);
+    assert_int_equal(placement_wanted(&alone, 3), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +225,8 @@ int main(void)
         cmocka_unit_test(test_placement__uploads_spread_over_the_slots),
         cmocka_unit_test(test_placement__duties),
         cmocka_unit_test(test_placement__small_clusters_hold_all),
+        cmocka_unit_test(test_placement__a_witness_only_stands_in),
+        cmocka_unit_test(test_placement__a_witness_keeps_the_second_copy),
     };
 
     return cmocka_run_group_tests_name("store/placement", tests, NULL, NULL);

@@ -207,7 +207,7 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     struct member_view *member = &view->members[view->n_members];
     const struct member_status *in_log = view_status(view, record->id);
 
-    *member = (struct member_view){.id = record->id};
+    *member = (struct member_view){.id = record->id, .is_witness = record->is_witness};
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);
     if (record->id == view->log.id) {
@@ -323,6 +323,16 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
 
         view->write_quorum = quorum > view->write_quorum ? quorum : view->write_quorum;
     }
+    for (size_t i = 0; i < view->n_members; i++) {
+        struct member_view *member = &view->members[i];
+        struct member_share share;
+
+        if (member->is_witness) {
+            catalog_count_share(txn, member->id, setting.copies, &share);
+            member->held_blobs = share.held.blobs;
+            member->held_bytes = share.held.bytes;
+        }
+    }
     catalog_count_replication(txn, setting.copies, &replication);
     view->under_replicated = replication.under_replicated;
     view->misplaced = replication.misplaced;
@@ -417,6 +427,11 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
 
     if (member->url[0] != '\0') {
         json_object_set_new(object, "url", json_string(member->url));
+    }
+    if (member->is_witness) {
+        json_object_update_new(object, json_pack("{s:b, s:I, s:I}", "witness", 1, "held_blobs",
+                                                 (json_int_t)member->held_blobs, "held_bytes",
+                                                 (json_int_t)member->held_bytes));
     }
     if (member->level > 0) {
         json_object_set_new(object, "version", json_string(member->version));

@@ -59,6 +59,7 @@ struct joining {
     uint8_t token_sha256[32];
     struct command_id id;
     uint64_t member;
+    bool is_witness;
     struct buffer certificate, ca;
 };
 
@@ -218,6 +219,7 @@ static void propose_member(struct joining *joining)
         .raft_address = bytes_of_string(joining->raft_address),
         .data_address = bytes_of_string(joining->data_address),
         .client_address = bytes_of_string(joining->client_address),
+        .is_witness = joining->is_witness,
     };
 
     joining->propose.data = joining;
@@ -236,6 +238,9 @@ static void derive_ids(struct joining *joining, const char *csr)
     hasher_init(&hasher, DIGEST_SHA256);
     hasher_update(&hasher, bytes_of(joining->token_sha256, sizeof joining->token_sha256));
     hasher_update(&hasher, bytes_of_string(csr));
+    if (joining->is_witness) { /* It must not get the answer of an ordinary join. */
+        hasher_update(&hasher, BYTES_LITERAL("witness"));
+    }
     hasher_peek(&hasher, &digest);
     hasher_release(&hasher);
     memcpy(joining->id.bytes, digest.raw, sizeof joining->id.bytes);
@@ -275,6 +280,11 @@ static enum error check_level(struct joining *joining, struct reason *why)
         return fail(why, ERROR_UNAVAILABLE,
                     "not all members run a version that looks names up: upgrade them first, or "
                     "give this node an IP address");
+    }
+    if (wanted < LEVEL_GUARANTEES && joining->is_witness) {
+        return fail(why, ERROR_UNAVAILABLE,
+                    "not all members run a version that knows a witness (%s): upgrade them first",
+                    versions);
     }
     if (level >= (int64_t)wanted) {
         return OK;
@@ -393,13 +403,14 @@ static void look_further(struct joining *joining)
     control_read(exchange_worker(exchange), &joining->read, read_cb);
 }
 
-static void body_cb(struct exchange *exchange, struct bytes bytes)
+static void join_start(struct exchange *exchange, struct bytes bytes, bool is_witness)
 {
     struct joining *joining = memory_zero(sizeof *joining);
     struct reason why = {""};
     enum error error;
 
     joining->exchange = exchange;
+    joining->is_witness = is_witness;
     buffer_init(&joining->certificate, CERTIFICATE_MAX);
     buffer_init(&joining->ca, CERTIFICATE_MAX);
     exchange_set_data(exchange, joining, joining_free);
@@ -416,12 +427,28 @@ static void body_cb(struct exchange *exchange, struct bytes bytes)
     }
 }
 
+static void body_cb(struct exchange *exchange, struct bytes bytes)
+{
+    join_start(exchange, bytes, false);
+}
+
+static void witness_body_cb(struct exchange *exchange, struct bytes bytes)
+{
+    join_start(exchange, bytes, true);
+}
+
 static void post_join(struct exchange *exchange)
 {
     exchange_read_body(exchange, API_BODY_MAX, body_cb);
 }
 
+static void post_witness(struct exchange *exchange)
+{
+    exchange_read_body(exchange, API_BODY_MAX, witness_body_cb);
+}
+
 const struct route routes_join[] = {
     {HTTP_POST_, "/internal/v1/join", ACCESS_JOIN, post_join},
+    {HTTP_POST_, "/internal/v1/join/witness", ACCESS_JOIN, post_witness},
     {0},
 };

@@ -116,6 +116,10 @@ static enum error find_member(struct worker *worker, const json_t *body, uint64_
     catalog_read(worker->catalog, &txn);
     *id = member_find(&txn, bytes_of_string(wanted), &member) ? member.id : 0;
     catalog_read_end(&txn);
+    if (*id != 0 && member.is_witness) {
+        return fail(why, ERROR_INVALID,
+                    "%.64s is a witness, and would hand back at once: name another node", wanted);
+    }
     return *id != 0
                ? OK
                : fail(why, ERROR_NOT_FOUND,

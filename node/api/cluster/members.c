@@ -71,13 +71,18 @@ static enum error check_quorum(struct api_call *call, const struct removal *remo
 }
 
 /* Number of other members that must have the member's content: the write quorum if there are more
- * copies than that, else one less than the copies, but at least one. */
-static unsigned others_needed(struct catalog_txn *txn)
+ * copies than that, else one less than the copies, but at least one. Nothing is copied to a
+ * witness, so waiting for it would not help. */
+static unsigned others_needed(struct catalog_txn *txn, uint64_t leaving)
 {
-    size_t n_others = table_count(txn, TABLE_MEMBERS) - 1;
     struct replication_setting setting;
+    struct member_record member;
+    size_t n_others = 0;
     unsigned n;
 
+    MEMBER_FOR_EACH (member, txn) {
+        n_others += member.id != leaving && !member.is_witness;
+    }
     catalog_setting(txn, BYTES_NONE, &setting);
     n = setting.write_quorum < setting.copies ? setting.write_quorum : setting.copies - 1;
     n = n < n_others ? n : (unsigned)n_others;
@@ -86,7 +91,7 @@ static unsigned others_needed(struct catalog_txn *txn)
 
 static enum error check_content(struct api_call *call, const struct removal *removal)
 {
-    unsigned others = others_needed(call->txn);
+    unsigned others = others_needed(call->txn, removal->member);
     uint64_t n = catalog_count_depending(call->txn, removal->member, others);
 
     if (n == 0 || bytes_equal_string(api_query(call, "lose_data"), "true")) {

@@ -20,24 +20,19 @@
 #define PLACE   "the number of copies"
 #define DOWN_MS 5000u
 
-static size_t count_members(struct catalog_txn *txn)
-{
-    struct member_record member;
-    size_t n = 0;
-
-    MEMBER_FOR_EACH (member, txn) {
-        n++;
-    }
-    return n;
-}
-
 /* --- showing ---------------------------------------------------------------------------------- */
 
 /* A note if the cluster is too small for the setting, else null. */
-static json_t *notice(const struct replication_setting *setting, size_t n_members)
+static json_t *notice(const struct replication_setting *setting, const struct placement *members)
 {
+    const size_t n_members = members->n, wanted = placement_wanted(members, setting->copies);
     const struct replication_setting now = setting_for_members(*setting, n_members);
 
+    if (wanted < now.copies) {
+        return json_sprintf("a witness keeps no content, so content is on %zu of the %zu members; "
+                            "it follows by itself when nodes join",
+                            wanted, n_members);
+    }
     if (now.copies == setting->copies && now.write_quorum == setting->write_quorum) {
         return json_null();
     }
@@ -57,8 +52,8 @@ static json_t *copies_json(struct bytes glob, const struct replication_setting *
 
 static enum error copies_list(struct api_call *call)
 {
-    size_t n_members = count_members(call->txn);
     struct replication_setting setting;
+    struct placement members;
     json_t *list = json_array();
     struct bytes glob;
 
@@ -68,9 +63,10 @@ static enum error copies_list(struct api_call *call)
         }
     }
     catalog_setting(call->txn, BYTES_NONE, &setting);
+    catalog_placement(call->txn, &members);
     call->answer = json_pack("{s:i, s:i, s:I, s:o, s:o}", "copies", (int)setting.copies,
                              "write_quorum", (int)setting.write_quorum, "members",
-                             (json_int_t)n_members, "notice", notice(&setting, n_members),
+                             (json_int_t)members.n, "notice", notice(&setting, &members),
                              "repositories", list);
     return OK;
 }
@@ -144,7 +140,7 @@ static enum error read_setting(struct api_call *call, const struct replication_s
 enum error copies_put(struct api_call *call)
 {
     static const char *const allowed[] = {"copies", "write_quorum", "repositories", NULL};
-    size_t n_members = count_members(call->txn);
+    struct placement members;
     struct replication_setting before, setting;
     struct reason warning = {""};
     struct bytes glob = BYTES_NONE;
@@ -154,11 +150,12 @@ enum error copies_put(struct api_call *call)
     if (error != OK) {
         return error;
     }
+    catalog_placement(call->txn, &members);
     catalog_setting(call->txn, glob, &before);
     error = read_setting(call, &before, &setting);
     /* The plan for a file must not depend on which nodes are up. */
     if (error == OK && call->exchange != NULL) {
-        find_warning(call->worker, &before, &setting, n_members, &warning);
+        find_warning(call->worker, &before, &setting, members.n, &warning);
         error = json_body_check_force(call, PLACE, &warning, "replication update");
     }
     if (error == OK) {
@@ -166,7 +163,7 @@ enum error copies_put(struct api_call *call)
         call->answer = json_pack("{s:o, s:i, s:i, s:o}", "repositories",
                                  glob.size > 0 ? view_text(glob) : json_null(), "copies",
                                  (int)setting.copies, "write_quorum", (int)setting.write_quorum,
-                                 "notice", notice(&setting, n_members));
+                                 "notice", notice(&setting, &members));
     }
     return error;
 }

@@ -114,7 +114,7 @@ struct control *control_open(uv_loop_t *loop, struct consensus *consensus, struc
 
     PRE(consensus != NULL && self->id != 0);
     announcer_init(&control->announcer, consensus, catalog, self);
-    leader_room_init(&control->room, consensus, blobs, config->free_space_mark);
+    leader_room_init(&control->room, consensus, catalog, blobs, config->free_space_mark);
     control->loop = loop;
     control->consensus = consensus;
     control->catalog = catalog;

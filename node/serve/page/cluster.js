@@ -44,7 +44,8 @@ function withoutNoise({members, can_lose_a_node: canLose, warnings, under_replic
     return {
         members: members.map((one) => ({
             name: one.name,
-            role: one.role,
+            role: !one.witness ? one.role : one.role === 'follower' ? 'witness' : `witness, ${one.role}`,
+            held: one.held_blobs ?? 0,
             reachable: one.reachable,
             version: one.version,
             behind: newest - (one.applied_index ?? newest) > 100 ? newest - one.applied_index : 0,
@@ -61,13 +62,13 @@ function withoutNoise({members, can_lose_a_node: canLose, warnings, under_replic
     };
 }
 
-function memberRow({name, role, reachable, version, behind, free, used, skew, ends}) {
+function memberRow({name, role, held, reachable, version, behind, free, used, skew, ends}) {
     if (!reachable) {
         return [name, mark('bad', 'not reachable'), '', '', '', '', version];
     }
     return [
         name,
-        role,
+        held > 0 ? [role, h('div', {}, `holds ${count(held, 'blob')} for other nodes`)] : role,
         behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date',
         free && [bar(0, used, used > 0.9 ? 'full' : ''), h('div', {}, `${free} free`)],
         skew !== 0 ? mark('bad', `${skew} s off`) : 'in sync',

@@ -275,15 +275,18 @@ void apply_join_token_delete(const struct command_context *context, struct unpac
     }
 }
 
-/* --- member.put: [member, sha256 of the join token] ------------------------------------------ */
+/* --- member.put: [member, sha256 of the join token], and then true for a witness ------------- */
 
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct member_record *member, struct bytes join_token_sha256)
 {
     command_begin(out, COMMAND_MEMBER_PUT, id, actor);
-    pack_array(out, 2);
+    pack_array(out, member->is_witness ? 3 : 2);
     member_pack(out, member);
     pack_bin(out, join_token_sha256);
+    if (member->is_witness) {
+        pack_bool(out, true);
+    }
 }
 
 /* Use a join token once. All refusals have the same text, so that guessing reveals nothing. */
@@ -310,15 +313,31 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     return false;
 }
 
+/* A member stays what it joined as. The successor of a witness is one, too: a small machine that
+ * joins again by itself, after damage, must not be sent all content. */
+static bool will_be_witness(struct catalog_txn *txn, const struct member_record *member)
+{
+    struct member_record old;
+
+    if (catalog_member(txn, member->id, &old) == OK) {
+        return old.is_witness;
+    }
+    return member->is_witness ||
+           (catalog_member(txn, find_namesake(txn, member), &old) == OK && old.is_witness);
+}
+
 void apply_member_put(const struct command_context *context, struct unpacker *body,
                       struct outcome *outcome)
 {
     struct member_record member, old;
+    struct unpacker ahead = *body;
+    bool has_kind = unpack_array(&ahead) == 3 && catalog_level(context->txn) >= LEVEL_GUARANTEES;
     struct bytes sha256;
 
-    unpack_array_of(body, 2);
+    unpack_array_of(body, has_kind ? 3 : 2);
     member_unpack(body, &member);
     sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
+    member.is_witness = has_kind && unpack_bool(body);
     if (!body_check(body, outcome) || !member_check(&member, outcome)) {
         return;
     }
@@ -336,6 +355,7 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
         !token_spend(context, sha256, outcome)) {
         return;
     }
+    member.is_witness = will_be_witness(context->txn, &member);
     member_join(context, &member, outcome);
 }
 

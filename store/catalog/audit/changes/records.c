@@ -223,6 +223,9 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
     out->fields = json_pack("{s:o, s:o, s:o}", "raft", record_text(member.raft_address), "data",
                             record_text(member.data_address), "client",
                             record_text(member.client_address));
+    if (member.is_witness) {
+        json_object_set_new(out->fields, "witness", json_true());
+    }
 }
 
 static json_t *time_of(uint64_t time_ms)
