@@ -67,7 +67,7 @@ def test_content_goes_to_the_large_nodes_through_any_node(trio):
     assert refused.status == 400 and b"is a witness" in refused.body
 
 
-@pytest.mark.parametrize("victim,fault", [(1, "kill"), (2, "kill"), (1, "pause")])
+@pytest.mark.parametrize("victim,fault", [(1, "kill"), (2, "kill"), pytest.param(1, "pause", marks=pytest.mark.long)])
 def test_either_large_node_dies_under_pushes(trio, victim, fault):
     other, repository = 3 - victim, f"dies/{fault}-{victim}"
     pushed, failures, stop = [], [], threading.Event()
@@ -127,7 +127,8 @@ def test_a_full_witness_is_reported_and_stays_a_witness_when_wiped(trio):
     path.write_text(before + "free_space_mark: 1000TiB\n")
     try:
         trio.restart(WITNESS)
-        caisson.wait_until(lambda: "no room on node-3" in trio.status(1)["can_lose_a_node"]["why"], 120, "the verdict")
+        caisson.wait_until(lambda: all("no room on node-3" in trio.status(i)["can_lose_a_node"]["why"] for i in (1, 3)),
+                           120, "the verdict")
         assert "the disk of the witness node-3 is full" in run(trio, 1, "doctor").stdout
         push(trio, WITNESS, "full/app", 1, 1000)
         trio.kill(2)

@@ -41,7 +41,7 @@ static void test_witness__needs_its_level_and_stays_one(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    fixture_start(&fixture);
+    fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_GUARANTEES - 1);
     assert_int_equal(put(&fixture, 3, "small", true), ERROR_INVALID);
     fixture_set_level(&fixture, LEVEL_GUARANTEES);

@@ -9,7 +9,9 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/api/json_body.h"
+#include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
+#include "node/core/control/leader_space.h"
 #include "node/core/peers/body.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
@@ -20,6 +22,7 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -139,6 +142,15 @@ static enum error read_body(struct handover *handover, struct bytes bytes, struc
     return error;
 }
 
+/* 0: the log chooses. It might take a witness, which could hand back to this node. */
+static uint64_t choose_successor(struct worker *worker, const struct consensus_status *log)
+{
+    struct placement members;
+
+    placement_now(worker, &members);
+    return members.n_witnesses > 0 ? member_with_most_space(log, &members, true) : 0;
+}
+
 static void body_cb(struct exchange *exchange, struct bytes bytes)
 {
     struct handover *handover = memory_zero(sizeof *handover);
@@ -168,6 +180,7 @@ static void body_cb(struct exchange *exchange, struct bytes bytes)
     } else if (log.leader != log.id) {
         forward(handover, log.leader);
     } else {
+        handover->to = handover->to != 0 ? handover->to : choose_successor(worker, &log);
         handover->transfer.data = handover;
         exchange_hold(exchange);
         control_transfer(worker, &handover->transfer, handover->to, transfer_cb);
