@@ -63,8 +63,9 @@ bool keeps_repository(struct worker *worker, const struct consensus_status *log,
 
 bool keeps_blob(struct worker *worker, const struct digest *digest, unsigned copies)
 {
-    uint64_t ids[MEMBERS_MAX];
-    size_t n = members_for(worker, placement_slot_of_digest(digest), ids);
+    struct placement placement;
 
-    return members_contain(ids, n < copies ? n : copies, peers_self(worker->peers));
+    placement_now(worker, &placement);
+    return placement_wants(&placement, placement_slot_of_digest(digest), copies,
+                           peers_self(worker->peers));
 }
