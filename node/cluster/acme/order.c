@@ -10,8 +10,8 @@
 #include "base/tls/tls_order.h"
 #include "node/cluster/acme/jws.h"
 #include "node/core/peers/outbound.h"
+#include "node/core/peers/retry_after.h"
 #include "node/core/secret_file.h"
-#include "node/remotes/upstream/retry_after.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -64,7 +64,7 @@ typedef void (*outbound_cb)(struct outbound_request *request, enum error error,
                             const struct reason *why);
 
 /* The route of one transfer: direct or by the proxy, and only to addresses that the rules allow.
- * Also for modules that use libcurl themselves (node/remotes/upstream/hop.h). */
+ * Also for modules that use libcurl themselves (node/core/peers/hop.h). */
 struct outbound_way {
     bool has_proxy;
     enum error refused; /* The reason why nothing was sent; OK: it was. */

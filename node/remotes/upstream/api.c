@@ -1,7 +1,7 @@
 #include "node/remotes/upstream/api.h"
 
 #include "base/bytes.h"
-#include "node/remotes/upstream/hop.h"
+#include "node/core/peers/hop.h"
 #include "node/remotes/upstream/link.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/login.h"

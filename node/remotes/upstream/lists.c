@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/escape.h"
 #include "base/json.h"
-#include "node/remotes/upstream/hop.h"
+#include "node/core/peers/hop.h"
 #include "node/remotes/upstream/link.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/private.h"

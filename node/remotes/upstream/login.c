@@ -15,8 +15,8 @@
 #include "base/json.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "node/core/peers/hop.h"
 #include "node/core/secret_file.h"
-#include "node/remotes/upstream/hop.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/login_source.h"
 #include "node/remotes/upstream/presets.h"
@@ -389,11 +389,8 @@ static void ask_service(struct cached_token *cached, const char *login)
     cached->step = STEP_SERVICE;
     registry_asked(registry);
     buffer_init(&cached->answer, ANSWER_MAX);
-    cached->hop = hop_start(registry->upstream,
-                            &(struct hop_ask){.url = cached->url,
-                                              .headers = headers,
-                                              .is_known = registry_knows(registry, cached->url)},
-                            &events, cached);
+    cached->hop = registry_hop(registry, (struct hop_ask){.url = cached->url, .headers = headers},
+                               &events, cached);
 }
 
 /* --- the beginning ---------------------------------------------------------------------------- */

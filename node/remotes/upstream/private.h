@@ -2,7 +2,7 @@
 #define NODE_REMOTES_UPSTREAM_PRIVATE_H
 
 #include "base/list.h"
-#include "node/core/peers/curl_loop.h"
+#include "node/core/peers/hop.h"
 #include "node/core/peers/outbound.h"
 #include "node/remotes/upstream/upstream.h"
 
@@ -11,7 +11,6 @@
 /* Shared by the files of this module:
  *
  *   upstream.c     the loop: work that must not run inside libcurl's callbacks
- *   hop.c          one HTTP request
  *   registry.c     state of a remote's registry: pauses, connections, counts
  *   login.c        its logins; login_source.c reads them
  *   transfer.c     one request of a caller, with all hops, logins and retries; answers.c judges
@@ -20,8 +19,7 @@
  *   repositories.c the list of repositories, by the APIs of list_apis.c
  *   reader.c       all this for commands, with reader_blob.c and reader_call.c
  *   patience.c     the waits of commands
- *   challenge.c, link.c, location.c, api_page.c, presets.c, reply.c, retry_after.c, tag_page.c:
- * pure */
+ *   challenge.c, link.c, location.c, api_page.c, presets.c, reply.c, tag_page.c: pure */
 
 #define UPSTREAM_TICK_MS 250
 
@@ -38,9 +36,8 @@ struct upstream {
     uint64_t said_until_ms; /* The end of the last wait that the command was told of. */
     struct upstream_times times;
     struct list_limits list_limits;
-    struct curl_loop curl;
+    struct hops hops;
     uv_timer_t kick_timer, tick_timer;
-    struct list hops;       /* struct hop, until they are freed. */
     struct list transfers;  /* struct upstream_transfer. */
     struct list registries; /* struct registry; the list is changed under lock. */
     struct list programs;   /* struct program of login_source.c. */

@@ -240,7 +240,7 @@ enum error reader_open(const struct reader_options *options, struct reader **out
         .credentials = "",
         .command = &reader->command,
         .times = {.header_ms = 60000, .idle_ms = 60000, .limit_ms = 4000}});
-    curl_multi_setopt(reader->upstream->curl.multi, CURLMOPT_MAXCONNECTS, CONNECTIONS);
+    curl_multi_setopt(reader->upstream->hops.curl.multi, CURLMOPT_MAXCONNECTS, CONNECTIONS);
     error = buffer_status(&reader->login) == OK
                 ? open_registry(reader, options, why)
                 : fail(why, ERROR_INVALID, "user and password have more than %zu bytes", LOGIN_MAX);

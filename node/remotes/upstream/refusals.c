@@ -2,9 +2,9 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/peers/hop.h"
 #include "node/remotes/upstream/answers.h"
 #include "node/remotes/upstream/challenge.h"
-#include "node/remotes/upstream/hop.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/presets.h"
 #include "node/remotes/upstream/registry.h"

@@ -7,6 +7,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/core/peers/hop.h"
 #include "node/core/secret_file.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/login.h"
@@ -433,6 +434,23 @@ bool registry_knows(const struct registry *registry, const char *url)
            location_is_listed(url, registry->auth_hosts) ||
            location_is_listed(url, registry->preset->hosts) ||
            location_is_listed(url, registry->preset->content_hosts);
+}
+
+struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
+                         const struct hop_events *events, void *data)
+{
+    char host[LOCATION_HOST_MAX];
+    struct reason why;
+
+    if (!registry_knows(registry, ask.url)) {
+        location_host(ask.url, host);
+        (void)fail(&why, ERROR_DENIED,
+                   "with a proxy, only hosts that the remote names are asked: add %s to its "
+                   "auth_hosts if it belongs to the upstream",
+                   host);
+        ask.no_proxy = &why;
+    }
+    return hop_start(&registry->upstream->hops, &ask, events, data);
 }
 
 enum error registry_explain_distrust(const struct registry *registry, struct reason *why)

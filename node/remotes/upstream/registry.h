@@ -11,6 +11,9 @@
 /* A node's state of the registry behind a remote: pauses, running requests, and requirements for
  * logins. */
 
+struct hop;
+struct hop_ask;
+struct hop_events;
 struct preset;
 
 #define REGISTRY_CONNECTIONS 8u
@@ -117,6 +120,9 @@ bool registry_has_login(const struct registry *registry);
 bool registry_has_token(const struct registry *registry);
 /* Do the remote's settings or its preset list this URL's host, or is it below the upstream's? */
 bool registry_knows(const struct registry *registry, const char *url);
+/* hop_start() for this registry: only hosts that it knows are asked through a proxy. */
+struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
+                         const struct hop_events *events, void *data);
 /* May the remote's login be sent to this URL? */
 bool registry_trusts(const struct registry *registry, const char *url);
 /* Say why the registry's token service does not get the login, and what helps. Returns

@@ -7,8 +7,8 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "node/core/peers/hop.h"
 #include "node/remotes/upstream/answers.h"
-#include "node/remotes/upstream/hop.h"
 #include "node/remotes/upstream/lists.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/patience.h"
@@ -340,13 +340,11 @@ static void ask(struct upstream_transfer *transfer, const char *authorization)
     transfer->step = TRANSFER_ASKING;
     transfer->is_content = false;
     registry_asked(transfer->registry);
-    transfer->hop =
-        hop_start(transfer->upstream,
-                  &(struct hop_ask){.url = transfer->url,
-                                    .headers = headers,
-                                    .is_head = transfer_is_head(transfer),
-                                    .is_known = registry_knows(transfer->registry, transfer->url)},
-                  &events, transfer);
+    transfer->hop = registry_hop(transfer->registry,
+                                 (struct hop_ask){.url = transfer->url,
+                                                  .headers = headers,
+                                                  .is_head = transfer_is_head(transfer)},
+                                 &events, transfer);
     if (transfer->is_paused || transfer->is_slowed) {
         hop_pause(transfer->hop);
     }

@@ -8,9 +8,9 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/core/peers/hop.h"
 #include "node/core/worker.h"
 #include "node/remotes/upstream/api_page.h"
-#include "node/remotes/upstream/hop.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/login_source.h"
 #include "node/remotes/upstream/private.h"
@@ -37,8 +37,7 @@ static void kick_cb(uv_timer_t *timer)
 
     login_kick_all(upstream);
     transfers_kick(upstream);
-    hops_kick(upstream);
-    hops_collect(upstream);
+    hops_kick(&upstream->hops);
 }
 
 void upstream_kick(struct upstream *upstream)
@@ -54,16 +53,16 @@ static void tick_cb(uv_timer_t *timer)
 
     transfers_tick(upstream);
     login_sources_tick(upstream);
-    hops_tick(upstream);
-    if (list_is_empty(&upstream->transfers) && list_is_empty(&upstream->hops) &&
+    hops_tick(&upstream->hops);
+    if (list_is_empty(&upstream->transfers) && list_is_empty(&upstream->hops.all) &&
         list_is_empty(&upstream->programs)) {
         uv_timer_stop(timer);
     }
 }
 
-static void moved(struct curl_loop *curl)
+static void wake(struct hops *hops)
 {
-    hops_collect(container_of(curl, struct upstream, curl));
+    upstream_kick(container_of(hops, struct upstream, hops));
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -290,7 +289,6 @@ struct upstream *upstream_open(const struct upstream_options *options)
                                               .down_ms = given(times->down_ms, 10000),
                                               .limit_ms = given(times->limit_ms, 30000),
                                               .again_ms = given(times->again_ms, 500)};
-    list_init(&upstream->hops);
     list_init(&upstream->transfers);
     list_init(&upstream->registries);
     list_init(&upstream->programs);
@@ -298,8 +296,11 @@ struct upstream *upstream_open(const struct upstream_options *options)
     CHECK(uv_timer_init(upstream->loop, &upstream->kick_timer) == 0);
     CHECK(uv_timer_init(upstream->loop, &upstream->tick_timer) == 0);
     upstream->open_handles = 3; /* Including libcurl's. */
-    upstream->curl.moved = moved;
-    curl_loop_open(&upstream->curl, upstream->loop);
+    upstream->hops = (struct hops){.rules = &upstream->rules,
+                                   .header_ms = upstream->times.header_ms,
+                                   .idle_ms = upstream->times.idle_ms,
+                                   .wake = wake};
+    hops_open(&upstream->hops, upstream->loop);
     return upstream;
 }
 
@@ -333,7 +334,7 @@ void upstream_handle_closed(struct upstream *upstream)
 
 static void curl_closed(struct curl_loop *curl)
 {
-    upstream_handle_closed(container_of(curl, struct upstream, curl));
+    upstream_handle_closed(container_of(curl, struct upstream, hops.curl));
 }
 
 static void kick_closed(uv_handle_t *timer)
@@ -354,11 +355,10 @@ void upstream_close(struct upstream *upstream, void (*closed_cb)(void *data), vo
     upstream->closed_data = data;
     login_sources_close(upstream);
     login_close_all(upstream);
-    hops_close(upstream);
     LIST_FOR_EACH (item, &upstream->registries) {
         registry_free(container_of(item, struct registry, link));
     }
     uv_close((uv_handle_t *)&upstream->kick_timer, kick_closed);
     uv_close((uv_handle_t *)&upstream->tick_timer, tick_closed);
-    curl_loop_close(&upstream->curl, curl_closed);
+    hops_close(&upstream->hops, curl_closed);
 }

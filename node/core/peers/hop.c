@@ -1,7 +1,7 @@
 /* libcurl's multi interface must not be used inside its callbacks, so these only record starts,
  * resumes and ends in the hop; hops_kick() performs them. */
 
-#include "node/remotes/upstream/hop.h"
+#include "node/core/peers/hop.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -11,11 +11,10 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/core/peers/outbound.h"
-#include "node/remotes/upstream/location.h"
-#include "node/remotes/upstream/private.h"
-#include "node/remotes/upstream/retry_after.h"
+#include "node/core/peers/retry_after.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define BUFFER_SIZE   (128L * 1024)
@@ -23,14 +22,15 @@
 
 struct hop {
     struct list link;
-    struct upstream *upstream;
+    struct hops *hops;
     const struct hop_events *events; /* NULL: dropped. */
     void *data;
     struct log_origin origin;
     struct outbound_way way;
     CURL *easy;
     struct curl_slist *headers;
-    uint64_t progress_ms;
+    uint64_t progress_ms, header_ms;
+    uint64_t body_offset, body_size;
     bool is_started, has_header, is_paused, is_held /* by libcurl, after the pause */;
     bool is_enough, is_late, is_untrusted;
 };
@@ -74,6 +74,42 @@ static size_t piece_cb(char *piece, size_t one, size_t n, void *data)
     return n;
 }
 
+static size_t body_cb(char *out, size_t one, size_t size, void *data)
+{
+    struct hop *hop = data;
+    uint64_t left = hop->body_size - hop->body_offset;
+    size_t n;
+
+    (void)one;
+    if (hop->events == NULL) {
+        return CURL_READFUNC_ABORT;
+    }
+    if (left == 0) {
+        return 0;
+    }
+    n = hop->events->body(hop, hop->data, hop->body_offset, (uint8_t *)out,
+                          left < size ? (size_t)left : size);
+    if (n == 0) {
+        hop->is_paused = hop->is_held = true;
+        return CURL_READFUNC_PAUSE;
+    }
+    hop->body_offset += n;
+    hop->progress_ms = clock_monotonic_ms();
+    return n;
+}
+
+/* libcurl begins again if a kept connection turns out to be dead. */
+static int rewind_cb(void *data, curl_off_t offset, int origin)
+{
+    struct hop *hop = data;
+
+    if (origin != SEEK_SET || offset != 0) {
+        return CURL_SEEKFUNC_CANTSEEK;
+    }
+    hop->body_offset = 0;
+    return CURL_SEEKFUNC_OK;
+}
+
 /* --- the end ---------------------------------------------------------------------------------- */
 
 static void hop_free(struct hop *hop)
@@ -86,13 +122,12 @@ static void hop_free(struct hop *hop)
 
 static enum error judge_end(const struct hop *hop, CURLcode code, struct reason *why)
 {
-    const struct upstream_times *times = &hop->upstream->times;
-
     if (hop->is_late && hop->has_header) {
-        return fail(why, ERROR_TIMEOUT, "nothing came for %" PRIu64 " s", times->idle_ms / 1000);
+        return fail(why, ERROR_TIMEOUT, "nothing came for %" PRIu64 " s",
+                    hop->hops->idle_ms / 1000);
     }
     if (hop->is_late) {
-        return fail(why, ERROR_TIMEOUT, "no answer for %" PRIu64 " s", times->header_ms / 1000);
+        return fail(why, ERROR_TIMEOUT, "no answer for %" PRIu64 " s", hop->header_ms / 1000);
     }
     return code == CURLE_OK || hop->is_enough
                ? outbound_way_judge(&hop->way, hop->easy, why)
@@ -105,7 +140,7 @@ static void hop_finish(struct hop *hop, CURLcode code)
 
     hop->is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
     if (hop->is_started) {
-        curl_multi_remove_handle(hop->upstream->curl.multi, hop->easy);
+        curl_multi_remove_handle(hop->hops->curl.multi, hop->easy);
     }
     if (hop->events != NULL) {
         enum error error = judge_end(hop, code, &why);
@@ -117,12 +152,12 @@ static void hop_finish(struct hop *hop, CURLcode code)
     hop_free(hop);
 }
 
-void hops_collect(struct upstream *upstream)
+static void collect(struct curl_loop *curl)
 {
     CURLMsg *message;
     int left;
 
-    while ((message = curl_multi_info_read(upstream->curl.multi, &left)) != NULL) {
+    while ((message = curl_multi_info_read(curl->multi, &left)) != NULL) {
         CURLcode code = message->data.result;
         char *hop = NULL;
 
@@ -135,29 +170,39 @@ void hops_collect(struct upstream *upstream)
 
 /* --- one request ------------------------------------------------------------------------------ */
 
+static void set_up_body(struct hop *hop, uint64_t size)
+{
+    hop->body_size = size;
+    hop->headers = curl_slist_append(hop->headers, "Expect:");
+    CHECK(hop->headers != NULL);
+    curl_easy_setopt(hop->easy, CURLOPT_UPLOAD, 1L);
+    curl_easy_setopt(hop->easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)size);
+    curl_easy_setopt(hop->easy, CURLOPT_UPLOAD_BUFFERSIZE, BUFFER_SIZE);
+    curl_easy_setopt(hop->easy, CURLOPT_READFUNCTION, body_cb);
+    curl_easy_setopt(hop->easy, CURLOPT_READDATA, hop);
+    curl_easy_setopt(hop->easy, CURLOPT_SEEKFUNCTION, rewind_cb);
+    curl_easy_setopt(hop->easy, CURLOPT_SEEKDATA, hop);
+}
+
 static void set_up(struct hop *hop, const struct hop_ask *ask)
 {
     CURL *easy = hop->easy;
 
-    outbound_way_choose(&hop->way, &hop->upstream->rules, easy, ask->url);
-    if (hop->way.has_proxy && hop->way.refused == OK && !ask->is_known) {
-        char host[LOCATION_HOST_MAX];
-        struct reason why;
-
-        location_host(ask->url, host);
-        (void)fail(&why, ERROR_DENIED,
-                   "with a proxy, only hosts that the remote names are asked: add %s to its "
-                   "auth_hosts if it belongs to the upstream",
-                   host);
-        outbound_way_refuse(&hop->way, easy, &why);
+    outbound_way_choose(&hop->way, hop->hops->rules, easy, ask->url);
+    if (hop->way.has_proxy && hop->way.refused == OK && ask->no_proxy != NULL) {
+        outbound_way_refuse(&hop->way, easy, ask->no_proxy);
     }
     for (const char *const *header = ask->headers; *header != NULL; header++) {
         hop->headers = curl_slist_append(hop->headers, *header);
         CHECK(hop->headers != NULL);
     }
     curl_easy_setopt(easy, CURLOPT_PRIVATE, hop);
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, hop->headers);
     curl_easy_setopt(easy, CURLOPT_NOBODY, ask->is_head ? 1L : 0L);
+    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, ask->method);
+    if (ask->has_body) {
+        set_up_body(hop, ask->body_size);
+    }
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, hop->headers);
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, KEEP_CONN_SEC);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, BUFFER_SIZE);
@@ -167,12 +212,13 @@ static void set_up(struct hop *hop, const struct hop_ask *ask)
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, hop);
 }
 
-struct hop *hop_start(struct upstream *upstream, const struct hop_ask *ask,
-                      const struct hop_events *events, void *data)
+struct hop *hop_start(struct hops *hops, const struct hop_ask *ask, const struct hop_events *events,
+                      void *data)
 {
     struct hop *hop = memory_zero(sizeof *hop);
 
-    hop->upstream = upstream;
+    hop->hops = hops;
+    hop->header_ms = ask->header_ms != 0 ? ask->header_ms : hops->header_ms;
     hop->events = events;
     hop->data = data;
     hop->origin = log_origin();
@@ -180,8 +226,8 @@ struct hop *hop_start(struct upstream *upstream, const struct hop_ask *ask,
     CHECK(hop->easy != NULL);
     hop->progress_ms = clock_monotonic_ms();
     set_up(hop, ask);
-    list_append(&upstream->hops, &hop->link);
-    upstream_kick(upstream);
+    list_append(&hops->all, &hop->link);
+    hops->wake(hops);
     return hop;
 }
 
@@ -193,19 +239,19 @@ void hop_pause(struct hop *hop)
 void hop_resume(struct hop *hop)
 {
     hop->is_paused = false;
-    upstream_kick(hop->upstream);
+    hop->hops->wake(hop->hops);
 }
 
 void hop_enough(struct hop *hop)
 {
     hop->is_enough = true;
-    upstream_kick(hop->upstream);
+    hop->hops->wake(hop->hops);
 }
 
 void hop_drop(struct hop *hop)
 {
     hop->events = NULL;
-    upstream_kick(hop->upstream);
+    hop->hops->wake(hop->hops);
 }
 
 unsigned hop_status(const struct hop *hop)
@@ -261,7 +307,7 @@ static void hop_kick(struct hop *hop)
     } else if (!hop->is_started) {
         hop->is_started = true;
         hop->progress_ms = clock_monotonic_ms();
-        CHECK(curl_multi_add_handle(hop->upstream->curl.multi, hop->easy) == CURLM_OK);
+        CHECK(curl_multi_add_handle(hop->hops->curl.multi, hop->easy) == CURLM_OK);
     } else if (hop->is_held && !hop->is_paused) {
         hop->is_held = false;
         hop->progress_ms = clock_monotonic_ms();
@@ -269,45 +315,54 @@ static void hop_kick(struct hop *hop)
     }
 }
 
-void hops_kick(struct upstream *upstream)
+void hops_open(struct hops *hops, uv_loop_t *loop)
+{
+    list_init(&hops->all);
+    hops->curl.moved = collect;
+    curl_loop_open(&hops->curl, loop);
+}
+
+void hops_kick(struct hops *hops)
 {
     struct list waiting;
 
     /* Events may drop any hop, which only marks it, and start new ones, which wait for the next
      * kick. */
-    list_move(&upstream->hops, &waiting);
+    list_move(&hops->all, &waiting);
     while (!list_is_empty(&waiting)) {
         struct hop *hop = container_of(waiting.next, struct hop, link);
 
         list_remove(&hop->link);
-        list_append(&upstream->hops, &hop->link);
+        list_append(&hops->all, &hop->link);
         hop_kick(hop);
     }
+    collect(&hops->curl);
 }
 
-void hops_tick(struct upstream *upstream)
+void hops_tick(struct hops *hops)
 {
     uint64_t now = clock_monotonic_ms();
 
-    LIST_FOR_EACH (item, &upstream->hops) {
+    LIST_FOR_EACH (item, &hops->all) {
         struct hop *hop = container_of(item, struct hop, link);
-        uint64_t most = hop->has_header ? upstream->times.idle_ms : upstream->times.header_ms;
+        uint64_t most = hop->has_header ? hops->idle_ms : hop->header_ms;
 
         if (hop->is_held && hop->is_paused) {
             hop->progress_ms = now;
         } else if (hop->is_started && now - hop->progress_ms > most) {
             hop->is_late = true;
-            upstream_kick(upstream);
+            hops->wake(hops);
         }
     }
 }
 
-void hops_close(struct upstream *upstream)
+void hops_close(struct hops *hops, void (*closed)(struct curl_loop *curl))
 {
-    LIST_FOR_EACH (item, &upstream->hops) {
+    LIST_FOR_EACH (item, &hops->all) {
         struct hop *hop = container_of(item, struct hop, link);
 
         hop->events = NULL;
         hop_finish(hop, CURLE_ABORTED_BY_CALLBACK);
     }
+    curl_loop_close(&hops->curl, closed);
 }

@@ -1,4 +1,4 @@
-#include "node/remotes/upstream/retry_after.h"
+#include "node/core/peers/retry_after.h"
 
 #include "base/bytes.h"
 #include "base/bytes_trim.h"

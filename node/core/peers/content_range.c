@@ -1,4 +1,4 @@
-#include "node/remotes/upstream/content_range.h"
+#include "node/core/peers/content_range.h"
 
 #include "base/bytes.h"
 

@@ -1,0 +1,319 @@
+#include "node/s3/answer.h"
+
+#include "base/bytes.h"
+#include "base/controls.h"
+#include "base/memory.h"
+#include "node/s3/xml.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CLOCK_OFF_S INT64_C(840) /* S3 allows 15 minutes. */
+#define TOKEN_MAX   4096
+
+/* --- refusals --------------------------------------------------------------------------------- */
+
+struct refusal {
+    bool is_there;
+    char code[64], message[240], region[64];
+};
+
+static bool refusal_cb(void *data, const char *path, const char *text)
+{
+    struct refusal *refusal = data;
+
+    if (strcmp(path, "Error/Code") == 0) {
+        snprintf(refusal->code, sizeof refusal->code, "%s", text);
+    } else if (strcmp(path, "Error/Message") == 0) {
+        snprintf(refusal->message, sizeof refusal->message, "%s", text);
+    } else if (strcmp(path, "Error/Region") == 0) {
+        snprintf(refusal->region, sizeof refusal->region, "%s", text);
+    }
+    refusal->is_there = strcmp(path, "Error") == 0;
+    return strncmp(path, "Error", 5) == 0;
+}
+
+static enum s3_result classify(const struct s3_reply *reply, const char *code)
+{
+    static const struct {
+        const char *code;
+        unsigned status; /* 0: any. */
+        enum s3_result result;
+    } codes[] = {
+        {"NoSuchKey", 404, S3_NO_KEY},
+        {"NoSuchUpload", 0, S3_NO_UPLOAD},
+        {"RequestTimeTooSkewed", 0, S3_WRONG_CLOCK},
+        {"AuthorizationHeaderMalformed", 0, S3_WRONG_REGION},
+        {"IllegalLocationConstraintException", 0, S3_WRONG_REGION},
+        {"InvalidRegion", 0, S3_WRONG_REGION},
+        {"BadDigest", 0, S3_WRONG_MD5},
+        {"InvalidDigest", 0, S3_WRONG_MD5},
+        {"RequestTimeout", 0, S3_UNAVAILABLE},
+        {"IncompleteBody", 0, S3_UNAVAILABLE},
+        {"OperationAborted", 0, S3_UNAVAILABLE},
+        {"SlowDown", 0, S3_UNAVAILABLE},
+    };
+    unsigned status = reply->status;
+
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        if (strcmp(code, codes[i].code) == 0 &&
+            (codes[i].status == 0 || codes[i].status == status)) {
+            return codes[i].result;
+        }
+    }
+    if (status < 300 || (status >= 500 && status != 501) || status == 408 || status == 429) {
+        return S3_UNAVAILABLE;
+    }
+    if (status == 404 || status == 416) {
+        return status == 404 ? S3_BARE_404 : S3_WRONG_RANGE;
+    }
+    if (status == 301 || (status <= 400 && reply->region[0] != '\0')) {
+        return S3_WRONG_REGION;
+    }
+    /* Answers to HEAD have no code. */
+    return code[0] == '\0' && imaxabs(reply->clock_ahead_s) > CLOCK_OFF_S ? S3_WRONG_CLOCK
+                                                                          : S3_REFUSED;
+}
+
+/* Does the refusal only say that things are as the request wants them, or that nothing is set? */
+static bool is_harmless(const struct s3_reply *reply, enum s3_result result, const char *code)
+{
+    return (reply->operation == S3_DELETE && result == S3_NO_KEY) ||
+           (reply->operation == S3_ABORT && (result == S3_NO_KEY || result == S3_NO_UPLOAD)) ||
+           (reply->operation == S3_LIFECYCLE &&
+            strcmp(code, "NoSuchLifecycleConfiguration") == 0) ||
+           ((reply->operation == S3_LIFECYCLE || reply->operation == S3_VERSIONING) &&
+            reply->status == 501);
+}
+
+static enum s3_result refuse(const struct s3_reply *reply, const struct refusal *refusal,
+                             struct reason *why)
+{
+    enum s3_result result = classify(reply, refusal->code);
+    const char *region = reply->region[0] != '\0' ? reply->region : refusal->region;
+    char hint[100] = "";
+
+    if (is_harmless(reply, result, refusal->code)) {
+        return S3_OK;
+    }
+    if (result == S3_WRONG_CLOCK && reply->clock_ahead_s != 0) {
+        snprintf(hint, sizeof hint, " (this node's clock is %jd s %s the bucket's)",
+                 imaxabs(reply->clock_ahead_s), reply->clock_ahead_s > 0 ? "ahead of" : "behind");
+    } else if (result == S3_WRONG_REGION && region[0] != '\0') {
+        snprintf(hint, sizeof hint, " (its region is %.63s)", region);
+    }
+    (void)fail(why, ERROR_PEER, "it answered %u%s%s%s%s%s", reply->status,
+               refusal->code[0] != '\0' ? " " : "", refusal->code,
+               refusal->message[0] != '\0' ? ": " : "", refusal->message, hint);
+    controls_hide(why->text);
+    return result;
+}
+
+/* --- documents -------------------------------------------------------------------------------- */
+
+struct reading {
+    const struct s3_reply *reply;
+    struct s3_answer *answer;
+    bool is_encoded;
+    /* The entry or rule that is being read. */
+    char *key, *upload;
+    uint64_t size;
+    bool has_size, is_enabled, removes;
+};
+
+static bool keep(char **out, const char *text, size_t most)
+{
+    free(*out);
+    *out = memory_string(text);
+    return strlen(text) <= most;
+}
+
+static bool add_entry(struct reading *reading)
+{
+    struct s3_answer *answer = reading->answer;
+
+    if (reading->key == NULL || answer->n_entries == S3_PAGE_MAX) {
+        return false;
+    }
+    if (answer->entries == NULL) {
+        answer->entries = memory_alloc(S3_PAGE_MAX * sizeof *answer->entries);
+    }
+    answer->entries[answer->n_entries++] =
+        (struct s3_entry){reading->key, reading->upload, reading->size};
+    reading->key = reading->upload = NULL;
+    reading->has_size = false;
+    return true;
+}
+
+static bool visit_list(struct reading *reading, const char *path, const char *text)
+{
+    if (strcmp(path, "Contents/Key") == 0) {
+        return keep(&reading->key, text, (size_t)3 * S3_KEY_MAX);
+    }
+    if (strcmp(path, "Contents/Size") == 0) {
+        reading->has_size = true;
+        return bytes_to_uint(bytes_of_string(text), &reading->size) == OK;
+    }
+    if (strcmp(path, "NextContinuationToken") == 0) {
+        return keep(&reading->answer->token, text, TOKEN_MAX);
+    }
+    if (strcmp(path, "EncodingType") == 0) {
+        reading->is_encoded = strcmp(text, "url") == 0;
+    }
+    return strcmp(path, "Contents") != 0 || (reading->has_size && add_entry(reading));
+}
+
+static bool visit_uploads(struct reading *reading, const char *path, const char *text)
+{
+    if (strcmp(path, "Upload/Key") == 0) {
+        return keep(&reading->key, text, S3_KEY_MAX);
+    }
+    if (strcmp(path, "Upload/UploadId") == 0) {
+        return keep(&reading->upload, text, S3_UPLOAD_MAX);
+    }
+    if (strcmp(path, "Upload") != 0) {
+        return true;
+    }
+    /* An abort without an id would be a DELETE of the object. */
+    if (reading->key == NULL || reading->upload == NULL || reading->upload[0] == '\0') {
+        return false;
+    }
+    return strcmp(reading->key, reading->reply->key) != 0 || add_entry(reading);
+}
+
+static bool visit_begin(struct reading *reading, const char *path, const char *text)
+{
+    return strcmp(path, "UploadId") != 0 ||
+           (text[0] != '\0' && keep(&reading->answer->upload, text, S3_UPLOAD_MAX));
+}
+
+static bool visit_versioning(struct reading *reading, const char *path, const char *text)
+{
+    reading->answer->is_set |= strcmp(path, "Status") == 0 &&
+                               (strcmp(text, "Enabled") == 0 || strcmp(text, "Suspended") == 0);
+    return true;
+}
+
+static bool visit_lifecycle(struct reading *reading, const char *path, const char *text)
+{
+    if (strcmp(path, "Rule") == 0) {
+        struct bytes own = bytes_of_string(reading->reply->key);
+        struct bytes its = bytes_of_string(reading->key != NULL ? reading->key : "");
+
+        reading->answer->is_set |= reading->is_enabled && reading->removes &&
+                                   (bytes_starts_with(own, its) || bytes_starts_with(its, own));
+        reading->is_enabled = reading->removes = false;
+        return keep(&reading->key, "", 0);
+    }
+    reading->is_enabled |= strcmp(path, "Rule/Status") == 0 && strcmp(text, "Enabled") == 0;
+    reading->removes |= strcmp(path, "Rule/Expiration/Days") == 0 ||
+                        strcmp(path, "Rule/Expiration/Date") == 0 ||
+                        (strcmp(path, "Rule/Transition/StorageClass") == 0 &&
+                         (strcmp(text, "GLACIER") == 0 || strstr(text, "ARCHIVE") != NULL));
+    return !bytes_ends_with(bytes_of_string(path), BYTES_LITERAL("/Prefix")) ||
+           keep(&reading->key, text, S3_KEY_MAX);
+}
+
+static const struct {
+    const char *root; /* NULL: the operation has no document. */
+    bool (*visit)(struct reading *reading, const char *path, const char *text);
+} documents[S3_OPERATIONS] = {
+    [S3_LIST] = {"ListBucketResult", visit_list},
+    [S3_BEGIN] = {"InitiateMultipartUploadResult", visit_begin},
+    [S3_COMPLETE] = {"CompleteMultipartUploadResult", NULL},
+    [S3_UPLOADS] = {"ListMultipartUploadsResult", visit_uploads},
+    [S3_VERSIONING] = {"VersioningConfiguration", visit_versioning},
+    [S3_LIFECYCLE] = {"LifecycleConfiguration", visit_lifecycle},
+};
+
+static bool document_cb(void *data, const char *path, const char *text)
+{
+    struct reading *reading = data;
+    enum s3_operation operation = reading->reply->operation;
+    const char *slash = strchr(path, '/');
+
+    if (slash == NULL) {
+        return strcmp(path, documents[operation].root) == 0;
+    }
+    if (strcmp(slash + 1, "IsTruncated") == 0) {
+        reading->answer->has_more = strcmp(text, "false") != 0;
+    }
+    return documents[operation].visit == NULL ||
+           documents[operation].visit(reading, slash + 1, text);
+}
+
+/* Undo encoding-type=url in place. A key with a NUL is left encoded: it is none of ours. */
+static void decode(char *key)
+{
+    char *out = key;
+
+    for (const char *in = key; *in != '\0'; in++) {
+        bool is_code = in[0] == '%' && isxdigit((uint8_t)in[1]) && isxdigit((uint8_t)in[2]) &&
+                       strncmp(in, "%00", 3) != 0;
+
+        if (is_code) {
+            *out++ = (char)strtoul((char[]){in[1], in[2], '\0'}, NULL, 16);
+            in += 2;
+        } else {
+            *out++ = (char)(*in == '+' ? ' ' : *in);
+        }
+    }
+    *out = '\0';
+}
+
+static bool read_document(const struct s3_reply *reply, struct s3_answer *out)
+{
+    struct reading reading = {.reply = reply, .answer = out};
+    bool is_good = xml_read(reply->body, document_cb, &reading) == OK;
+
+    free(reading.key);
+    free(reading.upload);
+    for (size_t i = 0; reading.is_encoded && i < out->n_entries; i++) {
+        char *key = (char *)(uintptr_t)out->entries[i].key;
+
+        decode(key);
+        is_good = is_good && strlen(key) <= S3_KEY_MAX;
+    }
+    if (reply->operation == S3_UPLOADS) {
+        /* Longer keys come later: without an entry, asking again would bring nothing. */
+        out->has_more = out->has_more && out->n_entries > 0;
+    } else if (reply->operation == S3_LIST && out->has_more) {
+        return is_good && out->token != NULL && out->token[0] != '\0';
+    }
+    return is_good && (reply->operation != S3_BEGIN || out->upload != NULL);
+}
+
+enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *out,
+                              struct reason *why)
+{
+    struct refusal refusal = {0};
+
+    if (xml_read(reply->body, refusal_cb, &refusal) != OK || !refusal.is_there) {
+        refusal = (struct refusal){0};
+    }
+    if (reply->status / 100 != 2 || refusal.is_there) {
+        return refuse(reply, &refusal, why);
+    }
+    if (documents[reply->operation].root != NULL && !read_document(reply, out)) {
+        s3_answer_release(out);
+        (void)fail(why, ERROR_PEER, "its answer is no valid %s: is this the endpoint of S3?",
+                   documents[reply->operation].root);
+        return S3_UNAVAILABLE;
+    }
+    return S3_OK;
+}
+
+void s3_answer_release(struct s3_answer *answer)
+{
+    for (size_t i = 0; i < answer->n_entries; i++) {
+        free((void *)(uintptr_t)answer->entries[i].key);
+        free((void *)(uintptr_t)answer->entries[i].upload);
+    }
+    free(answer->entries);
+    free(answer->upload);
+    free(answer->token);
+    *answer = (struct s3_answer){0};
+}

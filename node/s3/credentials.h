@@ -1,0 +1,28 @@
+#ifndef NODE_S3_CREDENTIALS_H
+#define NODE_S3_CREDENTIALS_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The keys with which a client signs, from a file, a program or a role. Nothing is searched for.
+ * Keys that end are renewed at half of their time, and used on while that fails. */
+
+struct s3_credentials;
+struct s3_options;
+struct sign_keys;
+
+/* options is borrowed. ready_cb runs from the loop when a renewal has ended, well or not. */
+struct s3_credentials *s3_credentials_open(const struct s3_options *options,
+                                           void (*ready_cb)(void *data), void *data);
+void s3_credentials_close(struct s3_credentials *credentials);
+/* Keys that last for another least_ms; *out is valid until the next call here, or the loop's next
+ * turn. ERROR_BUSY: ready_cb will be called. ERROR_UNAVAILABLE, ERROR_TIMEOUT: the source has
+ * failed. Others: it is set up wrongly. */
+enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least_ms,
+                              const struct sign_keys **out, struct reason *why) MUST_USE;
+/* The bucket has refused the current keys: ask the source again, unless that was just done. */
+void s3_credentials_doubt(struct s3_credentials *credentials);
+
+#endif

@@ -1,0 +1,25 @@
+#ifndef NODE_S3_KEYS_H
+#define NODE_S3_KEYS_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/s3/sign.h"
+
+/* The forms in which credentials come. Pure. Each function fails with ERROR_INVALID, and no reason
+ * quotes a secret. The caller wipes out. */
+
+#define S3_KEYS_TEXT_MAX ((size_t)32 * 1024)
+
+struct s3_keys {
+    struct sign_keys keys;
+    uint64_t end_wall_ms; /* 0: they do not end. */
+};
+
+/* "KEY:SECRET". */
+enum error s3_keys_of_line(struct bytes text, struct s3_keys *out, struct reason *why) MUST_USE;
+/* The JSON of credential_process, or of a container's or machine's service. */
+enum error s3_keys_of_json(struct bytes text, struct s3_keys *out, struct reason *why) MUST_USE;
+/* The answer to AssumeRoleWithWebIdentity. If it is a refusal, why has its code. */
+enum error s3_keys_of_xml(struct bytes text, struct s3_keys *out, struct reason *why) MUST_USE;
+
+#endif
