@@ -19,6 +19,7 @@
 #include "promotion/webhook.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/table.h"
@@ -159,6 +160,21 @@ static void check_holds(struct catalog_txn *txn, const struct promotion *promoti
              hold.kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold.id));
 }
 
+/* An object in the bucket counts as two copies, and is added to *n_objects. */
+static size_t copies_of(struct catalog_txn *txn, const struct digest *digest, size_t *n_objects)
+{
+    uint64_t holders[HOLDERS_MAX];
+    struct blob_record blob;
+    bool is_in_bucket;
+
+    if (catalog_blob(txn, digest, &blob) != OK) {
+        return 0;
+    }
+    is_in_bucket = blob.has_object && catalog_has_bucket(txn);
+    *n_objects += is_in_bucket;
+    return catalog_live_holders(txn, &blob, holders) + (is_in_bucket ? 2 : 0);
+}
+
 /* Metadata must not get ahead of the bytes: every blob needs two copies, or one in a cluster of
  * one. */
 static void check_replicas(struct catalog_txn *txn, const struct promotion *promotion,
@@ -166,18 +182,14 @@ static void check_replicas(struct catalog_txn *txn, const struct promotion *prom
 {
     struct gate_outcome *out = add_outcome(evaluation, "replicated");
     size_t wanted = table_count(txn, TABLE_MEMBERS) < 2 ? table_count(txn, TABLE_MEMBERS) : 2;
-    size_t fewest = SIZE_MAX, lacking = 0, n = 0, i, k;
+    size_t fewest = SIZE_MAX, lacking = 0, n = 0, n_objects = 0, i, k;
     char digest[DIGEST_TEXT_MAX] = "";
 
     for (i = 0; i < promotion->n_items; i++) {
         const struct closure *closure = &promotion->items[i].closure;
 
         for (k = 0; k < closure->n; k++, n++) {
-            uint64_t holders[HOLDERS_MAX];
-            struct blob_record blob;
-            size_t copies = catalog_blob(txn, &closure->entries[k].digest, &blob) == OK
-                                ? catalog_live_holders(txn, &blob, holders)
-                                : 0;
+            size_t copies = copies_of(txn, &closure->entries[k].digest, &n_objects);
 
             fewest = copies < fewest ? copies : fewest;
             if (copies < wanted) {
@@ -185,6 +197,12 @@ static void check_replicas(struct catalog_txn *txn, const struct promotion *prom
                 digest_format(&closure->entries[k].digest, digest);
             }
         }
+    }
+    if (lacking == 0 && n_objects > 0) {
+        snprintf(out->text, sizeof out->text,
+                 "%zu digests, each in the bucket or on %zu %s or more", n, wanted,
+                 gate_words(txn, promotion, wanted, "node", "nodes"));
+        return;
     }
     if (lacking == 0) {
         snprintf(out->text, sizeof out->text, "%zu %s on %zu %s or more (wanted: %zu)", n,

@@ -114,6 +114,15 @@ APPLY(webhook_delete);
 APPLY(webhook_progress);
 APPLY(webhook_resend);
 APPLY(statistics_add);
+APPLY(bucket_put);
+APPLY(bucket_delete);
+APPLY(bucket_begin);
+APPLY(bucket_stored);
+APPLY(bucket_abandon);
+APPLY(bucket_lost);
+APPLY(bucket_found);
+APPLY(bucket_gone);
+APPLY(bucket_adopt);
 
 #undef APPLY
 

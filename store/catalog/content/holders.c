@@ -1,9 +1,4 @@
-/* Content and the nodes that hold it. Blobs of the same slot (store/catalog/placement.h) with the
- * same holders form a group. In addition to the record of each blob, two derived tables answer
- * "which blobs does node N lack" and "how much is on too few nodes" without a walk over all blobs,
- * and do not change with the members: TABLE_HOLDER_SETS counts each group, TABLE_BLOBS_BY_HOLDERS
- * lists its blobs (group, digest; no value). At rest there is one group for each slot in use, so at
- * most PLACEMENT_SLOTS, however many blobs there are. */
+/* The records of content, and the nodes that hold it. */
 
 #include "store/catalog/content/holders.h"
 
@@ -12,11 +7,14 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/holder_groups.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/replication.h"
@@ -25,33 +23,21 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-/* A flag in the stored number of wanted copies, which is smaller. */
-#define REPLACEABLE 0x80u
-
-static void copies_read(unsigned stored, unsigned *copies, bool *is_replaceable)
-{
-    *copies = stored & ~REPLACEABLE;
-    *is_replaceable = (stored & REPLACEABLE) != 0;
-}
-
-static unsigned copies_stored(const struct blob_record *blob)
-{
-    return blob->copies | (blob->is_replaceable ? REPLACEABLE : 0);
-}
-
-/* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, copies, [holder, ...],
- * [proven_ms, ...], [member, released_ms, ...]], holders ascending. */
+/* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, traits, [holder, ...],
+ * [proven_ms, ...], [member, released_ms, ...]], holders ascending; then the object, if there
+ * is one. */
 static void blob_record_unpack(struct bytes value, struct blob_record *out)
 {
     struct unpacker in;
+    size_t n_fields;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 8);
+    n_fields = unpack_array(&in);
     out->size = unpack_uint(&in);
     out->generation = unpack_uint(&in);
     out->created_ms = unpack_uint(&in);
     out->slot = (unsigned)unpack_uint(&in);
-    copies_read((unsigned)unpack_uint(&in), &out->copies, &out->is_replaceable);
+    blob_traits_read((unsigned)unpack_uint(&in), out);
     out->n_holders = holders_unpack(&in, out->holders);
     unpack_array_of(&in, out->n_holders);
     for (size_t i = 0; i < out->n_holders; i++) {
@@ -62,6 +48,7 @@ static void blob_record_unpack(struct bytes value, struct blob_record *out)
         out->releases[i].member = unpack_uint(&in);
         out->releases[i].time_ms = unpack_uint(&in);
     }
+    out->object = n_fields > 8 ? unpack_uint(&in) : 0;
     record_check(&in, TABLE_BLOBS);
 }
 
@@ -72,18 +59,21 @@ static void blob_record_put(struct catalog_txn *txn, const struct digest *digest
     struct buffer value;
 
     buffer_init(&value, 1024);
-    pack_array(&value, 8);
+    pack_array(&value, blob->object != 0 ? 9 : 8);
     pack_uint(&value, blob->size);
     pack_uint(&value, blob->generation);
     pack_uint(&value, blob->created_ms);
     pack_uint(&value, blob->slot);
-    pack_uint(&value, copies_stored(blob));
+    pack_uint(&value, blob_traits(blob));
     holders_pack(&value, blob->holders, blob->n_holders);
     holders_pack(&value, blob->proven_ms, blob->n_holders);
     pack_array(&value, 2 * blob->n_releases);
     for (size_t i = 0; i < blob->n_releases; i++) {
         pack_uint(&value, blob->releases[i].member);
         pack_uint(&value, blob->releases[i].time_ms);
+    }
+    if (blob->object != 0) {
+        pack_uint(&value, blob->object);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_BLOBS, table_key_view(&key), buffer_view(&value));
@@ -133,110 +123,6 @@ void holders_pack(struct buffer *out, const uint64_t *holders, size_t n)
     pack_array(out, n);
     for (i = 0; i < n; i++) {
         pack_uint(out, holders[i]);
-    }
-}
-
-/* --- groups ---------------------------------------------------------------------------------- */
-
-/* A group's key: slot in two bytes, copies and number of holders in one each, each holder in eight,
- * big-endian. */
-#define GROUP_HEAD    4u
-#define GROUP_KEY_MAX (GROUP_HEAD + HOLDERS_MAX * 8)
-
-struct group_key {
-    uint8_t data[GROUP_KEY_MAX];
-    size_t size;
-};
-
-static void group_key_of(const struct blob_record *blob, struct group_key *out)
-{
-    out->data[0] = (uint8_t)(blob->slot >> 8);
-    out->data[1] = (uint8_t)blob->slot;
-    out->data[2] = (uint8_t)copies_stored(blob);
-    out->data[3] = (uint8_t)blob->n_holders;
-    out->size = GROUP_HEAD;
-    for (size_t i = 0; i < blob->n_holders; i++) {
-        for (size_t k = 0; k < 8; k++) {
-            out->data[out->size++] = (uint8_t)(blob->holders[i] >> (56 - 8 * k));
-        }
-    }
-}
-
-static void group_unpack(struct bytes key, struct bytes value, struct holder_group *out)
-{
-    struct unpacker in;
-
-    if (key.size < GROUP_HEAD || key.data[3] > HOLDERS_MAX ||
-        key.size != GROUP_HEAD + 8u * key.data[3]) {
-        fail_stop("the catalog is damaged: a group of holders does not decode");
-    }
-    out->key = key;
-    out->slot = (unsigned)key.data[0] << 8 | key.data[1];
-    copies_read(key.data[2], &out->copies, &out->is_replaceable);
-    out->n_holders = key.data[3];
-    for (size_t i = 0; i < out->n_holders; i++) {
-        out->holders[i] = key_number(key, GROUP_HEAD + 8 * i);
-    }
-    unpack_start(&in, value);
-    unpack_array_of(&in, 2);
-    out->blobs = unpack_uint(&in);
-    out->bytes = unpack_uint(&in);
-    record_check(&in, TABLE_HOLDER_SETS);
-}
-
-bool holder_group_next(struct table_cursor *cursor, struct holder_group *out)
-{
-    if (!table_cursor_next(cursor)) {
-        return false;
-    }
-    group_unpack(cursor->key, cursor->value, out);
-    return true;
-}
-
-/* Add (change 1) or remove (-1) one blob of this size. */
-static void group_change(struct catalog_txn *txn, struct bytes key, uint64_t size, int change)
-{
-    struct holder_group group = {.blobs = 0};
-    struct buffer packed;
-    struct bytes value;
-
-    if (table_get(txn, TABLE_HOLDER_SETS, key, &value) == OK) {
-        group_unpack(key, value, &group);
-    }
-    CHECK(change > 0 || (group.blobs > 0 && group.bytes >= size));
-    group.blobs = change > 0 ? group.blobs + 1 : group.blobs - 1;
-    group.bytes = change > 0 ? group.bytes + size : group.bytes - size;
-    if (group.blobs == 0) {
-        enum error error = table_delete(txn, TABLE_HOLDER_SETS, key);
-
-        CHECK(error == OK);
-        return;
-    }
-    buffer_init(&packed, 32);
-    pack_array(&packed, 2);
-    pack_uint(&packed, group.blobs);
-    pack_uint(&packed, group.bytes);
-    table_put(txn, TABLE_HOLDER_SETS, key, buffer_view(&packed));
-    buffer_release(&packed);
-}
-
-static void index_change(struct catalog_txn *txn, const struct digest *digest,
-                         const struct blob_record *blob, int change)
-{
-    struct group_key group;
-    struct table_key key;
-    struct bytes view;
-
-    group_key_of(blob, &group);
-    view = bytes_of(group.data, group.size);
-    key = key_of_name_digest(view, digest);
-    group_change(txn, view, blob->size, change);
-    if (change > 0) {
-        table_put(txn, TABLE_BLOBS_BY_HOLDERS, table_key_view(&key), BYTES_NONE);
-    } else {
-        enum error error = table_delete(txn, TABLE_BLOBS_BY_HOLDERS, table_key_view(&key));
-
-        CHECK(error == OK);
     }
 }
 
@@ -321,20 +207,21 @@ static void holder_remove(struct blob_record *blob, uint64_t node)
     blob->n_holders = kept;
 }
 
-static bool same_group(const struct blob_record *a, const struct blob_record *b)
+static bool is_unchanged(const struct blob_record *a, const struct blob_record *b)
 {
-    return copies_stored(a) == copies_stored(b) && a->n_holders == b->n_holders &&
+    return blob_traits(a) == blob_traits(b) && a->object == b->object &&
+           a->n_holders == b->n_holders &&
            memcmp(a->holders, b->holders, a->n_holders * sizeof a->holders[0]) == 0;
 }
 
 static void blob_replace(struct catalog_txn *txn, const struct digest *digest,
                          const struct blob_record *old, const struct blob_record *new)
 {
-    if (same_group(old, new)) {
+    if (is_unchanged(old, new)) {
         return;
     }
-    index_change(txn, digest, old, -1);
-    index_change(txn, digest, new, 1);
+    holder_group_change(txn, digest, old, -1);
+    holder_group_change(txn, digest, new, 1);
     blob_record_put(txn, digest, new);
 }
 
@@ -346,6 +233,12 @@ static void claim_add(struct catalog_txn *txn, struct blob_record *blob, const s
             holder_add(blob, claim->holders[i], claim->as_of_ms);
         }
     }
+}
+
+/* For a moment after the bucket was deleted, records still have their objects. */
+static bool is_in_bucket(struct catalog_txn *txn, const struct blob_record *blob)
+{
+    return blob->has_object && catalog_has_bucket(txn);
 }
 
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
@@ -364,7 +257,7 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     n = catalog_live_holders(txn, &blob, live);
     catalog_setting(txn, repository, &setting);
     setting = setting_for_members(setting, table_count(txn, TABLE_MEMBERS));
-    if (n >= setting.write_quorum) {
+    if (n >= setting.write_quorum || is_in_bucket(txn, &blob)) {
         return true;
     }
     (void)outcome_fail(
@@ -387,7 +280,7 @@ void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_
         new.slot = slot;
         new.generation = time_ms;
         new.created_ms = time_ms;
-        index_change(txn, digest, &new, 1);
+        holder_group_change(txn, digest, &new, 1);
         blob_record_put(txn, digest, &new);
     } else {
         blob_replace(txn, digest, &old, &new);
@@ -413,7 +306,7 @@ void blob_set_holder(struct catalog_txn *txn, const struct digest *digest, uint6
 }
 
 void blob_set_copies(struct catalog_txn *txn, const struct digest *digest, unsigned copies,
-                     bool is_replaceable)
+                     bool is_replaceable, enum content_store store)
 {
     struct blob_record old, new;
 
@@ -421,31 +314,51 @@ void blob_set_copies(struct catalog_txn *txn, const struct digest *digest, unsig
         new = old;
         new.copies = copies;
         new.is_replaceable = is_replaceable;
+        new.store = old.size > OBJECT_SMALL_MAX ? store : STORE_DISK;
         blob_replace(txn, digest, &old, &new);
     }
+}
+
+void blob_set_object(struct catalog_txn *txn, const struct digest *digest, uint64_t object,
+                     bool has_object)
+{
+    struct blob_record old, new;
+    enum error error = catalog_blob(txn, digest, &old);
+
+    PRE(error == OK && object != 0);
+    new = old;
+    new.object = object;
+    new.has_object = has_object;
+    blob_replace(txn, digest, &old, &new);
+}
+
+static bool may_release(struct catalog_txn *txn, const struct blob_record *blob, uint64_t member)
+{
+    struct replication_setting setting;
+    struct placement placement;
+
+    if (blob_is_cold(blob)) {
+        return catalog_owns_bucket(txn) && members_contain(blob->holders, blob->n_holders, member);
+    }
+    catalog_placement(txn, &placement);
+    catalog_setting(txn, BYTES_NONE, &setting);
+    return blob_duty(&placement, blob, setting.copies, member) == DUTY_RELEASE;
 }
 
 void blob_release(struct catalog_txn *txn, const struct digest *digest, uint64_t member,
                   uint64_t time_ms)
 {
-    struct replication_setting setting;
-    struct placement placement;
     struct blob_record old, new;
 
     /* A cluster never has that many members, but a damaged command could name them. */
-    if (catalog_blob(txn, digest, &old) != OK || old.n_releases == HOLDERS_MAX) {
-        return;
-    }
-    catalog_placement(txn, &placement);
-    catalog_setting(txn, BYTES_NONE, &setting);
-    if (placement_duty(&placement, old.slot, blob_copies(&old, setting.copies), old.holders,
-                       old.n_holders, member) != DUTY_RELEASE) {
+    if (catalog_blob(txn, digest, &old) != OK || old.n_releases == HOLDERS_MAX ||
+        !may_release(txn, &old, member)) {
         return;
     }
     new = old;
     prune(txn, &new);
     holder_remove(&new, member);
-    CHECK(new.n_holders >= 1 && new.n_releases < HOLDERS_MAX);
+    CHECK((new.n_holders >= 1 || new.has_object) && new.n_releases < HOLDERS_MAX);
     new.releases[new.n_releases++] = (struct blob_release){member, time_ms};
     blob_replace(txn, digest, &old, &new);
 }
@@ -473,9 +386,10 @@ void blob_drop(struct catalog_txn *txn, const struct digest *digest, uint64_t ti
     enum error error = catalog_blob(txn, digest, &blob);
 
     CHECK(error == OK && catalog_uses(txn, digest) == 0);
-    index_change(txn, digest, &blob, -1);
+    holder_group_change(txn, digest, &blob, -1);
     error = table_delete(txn, TABLE_BLOBS, table_key_view(&key));
     CHECK(error == OK);
+    object_retire(txn, digest, &blob, time_ms);
     facts_forget(txn, digest);
     commit_forget(txn, digest);
     deleted_forget(txn, digest);
@@ -506,6 +420,13 @@ size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *b
         }
     }
     return n;
+}
+
+bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob)
+{
+    uint64_t live[HOLDERS_MAX];
+
+    return !is_in_bucket(txn, blob) && catalog_live_holders(txn, blob, live) == 0;
 }
 
 size_t catalog_proven_copies(struct catalog_txn *txn, const struct digest *digest,

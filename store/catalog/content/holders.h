@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/content/settings.h"
 #include "store/catalog/table.h"
 
 /* The record of each blob or manifest, and its holders. See also
@@ -25,6 +26,10 @@ struct blob_record {
     /* Only remotes (store/catalog/remotes/remotes.h) and caches use it: it can be fetched or made
      * again. */
     bool is_replaceable;
+    /* What its repositories want: STORE_BOTH if they differ, STORE_DISK if it is small. */
+    enum content_store store;
+    uint64_t object; /* The number of its object (store/catalog/bucket/objects.h); 0: none. */
+    bool has_object; /* False with a number: that object is lost. */
     uint64_t holders[HOLDERS_MAX]; /* Ids of the nodes with a durable copy. */
     /* When each holder last proved its copy (promotion/record/proof.h), in the log's time; 0:
      * never. */
@@ -41,10 +46,12 @@ struct blob_record {
 /* The blobs with the same slot, wanted copies and holders, counted
  * (store/catalog/content/holders.c). Private to store/. */
 struct holder_group {
-    struct bytes key;              /* Key in TABLE_HOLDER_SETS, and prefix of its blobs' keys in
-                                      TABLE_BLOBS_BY_HOLDERS; borrowed. */
-    unsigned slot, copies;         /* copies: as in struct blob_record. */
-    bool is_replaceable;           /* The same. */
+    struct bytes key;         /* Key in TABLE_HOLDER_SETS, and prefix of its blobs' keys in
+                                 TABLE_BLOBS_BY_HOLDERS; borrowed. */
+    unsigned slot, copies;    /* copies: as in struct blob_record. */
+    bool is_replaceable;      /* The same. */
+    enum content_store store; /* The same. */
+    bool has_object, is_object_lost;
     uint64_t holders[HOLDERS_MAX]; /* Ascending, including members that left the cluster. */
     size_t n_holders;
     uint64_t blobs, bytes;
@@ -55,6 +62,11 @@ struct holder_group {
     RECORD_FOR_EACH (group, table_cursor_under(txn, TABLE_HOLDER_SETS, BYTES_NONE),                \
                      holder_group_next)
 bool holder_group_next(struct table_cursor *cursor, struct holder_group *out);
+
+/* Is it cold: in the bucket, and free to leave the disks? Groups of cold content have slot 0,
+ * because a cache has any set of holders. */
+bool blob_is_cold(const struct blob_record *blob);
+bool holder_group_is_cold(const struct holder_group *group);
 
 /* The size of all blobs and manifests now, one copy of each. */
 uint64_t catalog_stored_bytes(struct catalog_txn *txn);
@@ -80,6 +92,9 @@ bool catalog_holder_is_live(struct catalog_txn *txn, uint64_t node);
 size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *blob,
                             uint64_t out[HOLDERS_MAX]);
 
+/* Is the content on no member's disk, and not in the bucket either? */
+bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob);
+
 /* Number of current members that have proved their copy since since_ms. */
 size_t catalog_proven_copies(struct catalog_txn *txn, const struct digest *digest,
                              uint64_t since_ms);
@@ -90,7 +105,7 @@ void catalog_note_proof(struct catalog_txn *txn, const struct digest *digest, ui
 
 /* Do enough current members hold the content, including the claim's, for a push to the repository?
  * Fails the outcome if not. The proposing node's catalog may be behind, and count former members or
- * released copies. */
+ * released copies. An object in the bucket is always enough. */
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome);
@@ -99,11 +114,14 @@ void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_
                    unsigned slot, const struct claim *claim, uint64_t time_ms);
 void blob_set_holder(struct catalog_txn *txn, const struct digest *digest, uint64_t node,
                      bool present, uint64_t as_of_ms);
-/* Set the number of wanted copies (0: the cluster's number), and whether it can be fetched again.
- */
+/* Set the number of wanted copies (0: the cluster's number), whether it can be fetched again, and
+ * where it is wanted. */
 void blob_set_copies(struct catalog_txn *txn, const struct digest *digest, unsigned copies,
-                     bool is_replaceable);
-/* Remove the member from the holders, if its copy is surplus. */
+                     bool is_replaceable, enum content_store store);
+/* Set the two fields for the object of content, which must have a record. */
+void blob_set_object(struct catalog_txn *txn, const struct digest *digest, uint64_t object,
+                     bool has_object);
+/* Remove the member from the holders, if its copy is surplus, or part of its cache. */
 void blob_release(struct catalog_txn *txn, const struct digest *digest, uint64_t member,
                   uint64_t time_ms);
 /* Remove the record of unused content; its digest enters the list of drops. */

@@ -11,12 +11,49 @@
 
 unsigned blob_copies(const struct blob_record *blob, unsigned copies)
 {
+    if (blob_is_cold(blob)) {
+        return 0;
+    }
     return blob->copies > 0 ? blob->copies : copies;
 }
 
 static unsigned group_copies(const struct holder_group *group, unsigned copies)
 {
+    if (holder_group_is_cold(group)) {
+        return 0;
+    }
     return group->copies > 0 ? group->copies : copies;
+}
+
+/* placement_duty(), for content that may have an object to be repaired from. */
+static enum placement_duty duty_of(const struct placement *placement, unsigned slot,
+                                   unsigned copies, const uint64_t *holders, size_t n_holders,
+                                   bool has_object, uint64_t member)
+{
+    struct placement_state state;
+
+    if (has_object && placement_wants(placement, slot, copies, member)) {
+        placement_evaluate(placement, slot, copies, holders, n_holders, &state);
+        if (state.live == 0) {
+            return DUTY_REPAIR;
+        }
+    }
+    return placement_duty(placement, slot, copies, holders, n_holders, member);
+}
+
+enum placement_duty blob_duty(const struct placement *placement, const struct blob_record *blob,
+                              unsigned copies, uint64_t member)
+{
+    return duty_of(placement, blob->slot, blob_copies(blob, copies), blob->holders, blob->n_holders,
+                   blob->has_object, member);
+}
+
+static enum placement_duty group_duty(const struct placement *placement,
+                                      const struct holder_group *group, unsigned copies,
+                                      uint64_t member)
+{
+    return duty_of(placement, group->slot, group_copies(group, copies), group->holders,
+                   group->n_holders, group->has_object, member);
 }
 
 /* --- counting -------------------------------------------------------------------------------- */
@@ -37,13 +74,16 @@ void catalog_count_replication(struct catalog_txn *txn, unsigned copies,
                            group.n_holders, &state);
         out->blobs += group.blobs;
         out->bytes += group.bytes;
+        if (holder_group_is_cold(&group)) {
+            continue;
+        }
         if (state.live < state.wanted) {
             out->under_replicated += at_stake;
         } else if (state.right < state.wanted || state.live > state.wanted) {
             out->misplaced += group.blobs;
         }
-        out->lost += state.live == 0 ? at_stake : 0;
-        out->single += state.live == 1 && placement.n > 1 ? at_stake : 0;
+        out->lost += state.live == 0 && !group.has_object ? at_stake : 0;
+        out->single += state.live == 1 && !group.has_object && placement.n > 1 ? at_stake : 0;
     }
 }
 
@@ -65,8 +105,7 @@ void catalog_count_share(struct catalog_txn *txn, uint64_t member, unsigned copi
         if (members_contain(group.holders, group.n_holders, member)) {
             count_add(&out->held, &group);
         }
-        switch (placement_duty(&placement, group.slot, group_copies(&group, copies), group.holders,
-                               group.n_holders, member)) {
+        switch (group_duty(&placement, &group, copies, member)) {
         case DUTY_NONE:
             break;
         case DUTY_REPAIR:
@@ -110,7 +149,8 @@ uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsig
         struct placement_state state;
 
         placement_evaluate(&others, group.slot, 1, group.holders, group.n_holders, &state);
-        if (!group.is_replaceable && members_contain(group.holders, group.n_holders, member) &&
+        if (!group.is_replaceable && !group.has_object &&
+            members_contain(group.holders, group.n_holders, member) &&
             state.live < others_wanted(&group, others_min)) {
             count += group.blobs;
         }
@@ -120,12 +160,52 @@ uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsig
 
 /* --- the blobs of some groups ----------------------------------------------------------------- */
 
+static bool is_lacking(const struct group_walk *walk, const struct holder_group *group)
+{
+    struct placement_state state;
+
+    placement_evaluate(&walk->placement, group->slot, group_copies(group, walk->copies),
+                       group->holders, group->n_holders, &state);
+    return !group->is_replaceable &&
+           (walk->copies > 0 ? state.live < state.wanted : state.live == 0 && !group->has_object);
+}
+
+static bool is_due(const struct group_walk *walk, const struct holder_group *group)
+{
+    return group_duty(&walk->placement, group, walk->copies, walk->member) == walk->duty;
+}
+
+static bool is_unwritten(const struct group_walk *walk, const struct holder_group *group)
+{
+    uint64_t rank[MEMBERS_MAX];
+    size_t n;
+
+    if (group->store == STORE_DISK || group->has_object) {
+        return false;
+    }
+    n = placement_rank(&walk->placement, group->slot, rank);
+    for (size_t i = 0; i < n; i++) {
+        if (members_contain(group->holders, group->n_holders, rank[i]) &&
+            (rank[i] == walk->member || !members_contain(walk->away, walk->n_away, rank[i]))) {
+            return rank[i] == walk->member;
+        }
+    }
+    return false;
+}
+
+static bool is_cached(const struct group_walk *walk, const struct holder_group *group)
+{
+    return holder_group_is_cold(group) &&
+           members_contain(group->holders, group->n_holders, walk->member);
+}
+
 /* copies 0: only content without any copy. */
 struct group_walk group_walk_lacking(struct catalog_txn *txn, unsigned copies)
 {
     struct group_walk walk = {.groups = table_cursor_under(txn, TABLE_HOLDER_SETS, BYTES_NONE),
                               .blobs = table_cursor_none(),
-                              .copies = copies};
+                              .copies = copies,
+                              .selects = is_lacking};
 
     catalog_placement(txn, &walk.placement);
     return walk;
@@ -140,22 +220,34 @@ struct group_walk group_walk_due(struct catalog_txn *txn, uint64_t member, enum 
     walk.member = member;
     walk.duty = duty;
     walk.place = place;
+    walk.selects = is_due;
     return walk;
 }
 
-static bool is_wanted(const struct group_walk *walk, const struct holder_group *group)
+struct group_walk group_walk_unwritten(struct catalog_txn *txn, uint64_t member,
+                                       const uint64_t *away, size_t n_away, struct table_key *place)
 {
-    unsigned copies = group_copies(group, walk->copies);
-    struct placement_state state;
+    struct group_walk walk = group_walk_lacking(txn, 0);
 
-    if (walk->place != NULL) {
-        return placement_duty(&walk->placement, group->slot, copies, group->holders,
-                              group->n_holders, walk->member) == walk->duty;
-    }
-    placement_evaluate(&walk->placement, group->slot, copies, group->holders, group->n_holders,
-                       &state);
-    return !group->is_replaceable &&
-           (walk->copies > 0 ? state.live < state.wanted : state.live == 0);
+    walk.member = member;
+    walk.away = away;
+    walk.n_away = n_away;
+    walk.place = place;
+    walk.selects = is_unwritten;
+    return walk;
+}
+
+struct group_walk group_walk_cached(struct catalog_txn *txn, uint64_t member,
+                                    struct table_key *place)
+{
+    static const uint8_t first_slot[2] = {0, 0};
+
+    return (struct group_walk){.groups = table_cursor_under(
+                                   txn, TABLE_HOLDER_SETS, bytes_of(first_slot, sizeof first_slot)),
+                               .blobs = table_cursor_none(),
+                               .member = member,
+                               .place = place,
+                               .selects = is_cached};
 }
 
 bool group_walk_next(struct group_walk *walk, struct digest *out)
@@ -166,7 +258,7 @@ bool group_walk_next(struct group_walk *walk, struct digest *out)
         if (!holder_group_next(&walk->groups, &group)) {
             return false;
         }
-        if (is_wanted(walk, &group)) {
+        if (walk->selects(walk, &group)) {
             table_cursor_close(&walk->blobs);
             walk->blobs =
                 table_cursor_page(walk->groups.txn, TABLE_BLOBS_BY_HOLDERS, group.key,

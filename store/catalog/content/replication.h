@@ -11,9 +11,14 @@
 
 struct blob_record;
 struct digest;
+struct holder_group;
 
-/* The number of members that should hold the blob; copies: the cluster's setting. */
+/* The number of members that should hold the blob; copies: the cluster's setting. 0 for cold
+ * content (blob_is_cold()). */
 unsigned blob_copies(const struct blob_record *blob, unsigned copies);
+/* placement_duty() for the blob. If no member holds it, it is repaired from its object. */
+enum placement_duty blob_duty(const struct placement *placement, const struct blob_record *blob,
+                              unsigned copies, uint64_t member);
 
 /* The most blobs for one blob.copies: store/catalog/content/wanted_copies.h. */
 #define COPIES_RECOUNT_MAX 500u
@@ -25,7 +30,7 @@ unsigned blob_copies(const struct blob_record *blob, unsigned copies);
 /* The content that too few members hold: under_replicated below. */
 #define BLOB_LACKING_FOR_EACH(digest, txn, copies)                                                 \
     WALK_FOR_EACH (digest, group_walk, group_walk_lacking(txn, copies))
-/* The content that no member holds, except replaceable content. */
+/* The content that no member holds, except replaceable content and what has an object. */
 #define BLOB_LOST_FOR_EACH(digest, txn) BLOB_LACKING_FOR_EACH (digest, txn, 0)
 struct group_walk {
     /* Private. */
@@ -34,16 +39,26 @@ struct group_walk {
     unsigned copies;
     uint64_t member;
     enum placement_duty duty;
-    struct table_key *place; /* NULL: the walk is for missing copies, not for a duty. */
+    const uint64_t *away;
+    size_t n_away;
+    struct table_key *place; /* NULL: the walk cannot resume. */
+    bool (*selects)(const struct group_walk *walk, const struct holder_group *group);
 };
 struct group_walk group_walk_due(struct catalog_txn *txn, uint64_t member, enum placement_duty duty,
                                  unsigned copies, struct table_key *place);
 struct group_walk group_walk_lacking(struct catalog_txn *txn, unsigned copies);
+/* For the loops of store/catalog/bucket/objects.h. */
+struct group_walk group_walk_unwritten(struct catalog_txn *txn, uint64_t member,
+                                       const uint64_t *away, size_t n_away,
+                                       struct table_key *place);
+struct group_walk group_walk_cached(struct catalog_txn *txn, uint64_t member,
+                                    struct table_key *place);
 bool group_walk_next(struct group_walk *walk, struct digest *out);
 void group_walk_close(struct group_walk *walk);
 
 /* Content that only remotes use counts in blobs and bytes, but never as missing copies, because it
- * can be fetched again. */
+ * can be fetched again. Content with an object is never lost or single, and cold content wants no
+ * copy. */
 struct replication_count {
     uint64_t blobs;            /* Content of all kinds. */
     uint64_t bytes;            /* Of one copy of each. */
@@ -72,8 +87,8 @@ void catalog_count_share(struct catalog_txn *txn, uint64_t member, unsigned copi
                          struct member_share *out);
 
 /* The number of the member's blobs that fewer than others_min other members hold, without those
- * that only remotes use. If a repository's setting wants fewer copies, one less than that is
- * enough, but at least one. */
+ * that only remotes use or that have an object. If a repository's setting wants fewer copies, one
+ * less than that is enough, but at least one. */
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min);
 
 #endif

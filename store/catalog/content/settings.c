@@ -1,4 +1,5 @@
-/* Replication settings: TABLE_SETTINGS, pattern (empty: the cluster's) -> [copies, quorum]. */
+/* Replication settings: TABLE_SETTINGS, pattern (empty: the cluster's) -> [copies, quorum], and
+ * then the store, unless it is STORE_DISK. */
 
 #include "store/catalog/content/settings.h"
 
@@ -7,10 +8,12 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
+#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
@@ -18,6 +21,25 @@
 
 /* Before the pattern in a key, because LMDB does not allow empty keys. */
 #define SETTING_PREFIX "r"
+
+static const char *const store_names[] = {"disk", "both", "bucket"};
+
+const char *content_store_name(enum content_store store)
+{
+    PRE(store <= STORE_BUCKET);
+    return store_names[store];
+}
+
+bool content_store_parse(struct bytes name, enum content_store *out)
+{
+    for (unsigned i = 0; i <= STORE_BUCKET; i++) {
+        if (bytes_equal_string(name, store_names[i])) {
+            *out = (enum content_store)i;
+            return true;
+        }
+    }
+    return false;
+}
 
 static struct table_key setting_key(struct bytes glob)
 {
@@ -30,11 +52,13 @@ static struct table_key setting_key(struct bytes glob)
 void setting_unpack(struct bytes value, struct replication_setting *out)
 {
     struct unpacker in;
+    size_t n_fields;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 2);
+    n_fields = unpack_array(&in);
     out->copies = (unsigned)unpack_uint(&in);
     out->write_quorum = (unsigned)unpack_uint(&in);
+    out->store = n_fields > 2 ? (enum content_store)unpack_uint(&in) : STORE_DISK;
     record_check(&in, TABLE_SETTINGS);
 }
 
@@ -87,6 +111,19 @@ void catalog_setting(struct catalog_txn *txn, struct bytes repository,
     }
 }
 
+bool catalog_settings_name_bucket(struct catalog_txn *txn)
+{
+    TABLE_FOR_EACH (row, txn, TABLE_SETTINGS) {
+        struct replication_setting setting;
+
+        setting_unpack(row.value, &setting);
+        if (setting.store != STORE_DISK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct replication_setting setting_for_members(struct replication_setting setting, size_t n_members)
 {
     unsigned n = n_members < COPIES_MAX ? (unsigned)n_members : COPIES_MAX;
@@ -100,16 +137,42 @@ struct replication_setting setting_for_members(struct replication_setting settin
     return setting;
 }
 
-/* --- settings.put: [pattern, copies, write_quorum] -------------------------------------------- */
+/* --- settings.put: [pattern, copies, write_quorum], and the store as in the record ------------ */
 
 void command_settings_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes glob, const struct replication_setting *setting)
 {
     command_begin(out, COMMAND_SETTINGS_PUT, id, actor);
-    pack_array(out, 3);
+    pack_array(out, setting->store != STORE_DISK ? 4 : 3);
     pack_string(out, glob);
     pack_uint(out, setting->copies);
     pack_uint(out, setting->write_quorum);
+    if (setting->store != STORE_DISK) {
+        pack_uint(out, setting->store);
+    }
+}
+
+/* A setting that outlived its bucket keeps its store when its numbers change. */
+static bool store_check(struct catalog_txn *txn, struct bytes glob, uint64_t store,
+                        struct outcome *outcome)
+{
+    struct replication_setting before = {.store = STORE_DISK};
+    struct table_key key = setting_key(glob);
+    struct bytes value;
+
+    if (table_get(txn, TABLE_SETTINGS, table_key_view(&key), &value) == OK) {
+        setting_unpack(value, &before);
+    }
+    if (store > STORE_BUCKET) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "store is disk, both or bucket");
+        return false;
+    }
+    if (store != STORE_DISK && store != before.store && !catalog_has_bucket(txn)) {
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "the cluster has no bucket: see `caisson bucket create`");
+        return false;
+    }
+    return true;
 }
 
 static bool setting_check(struct catalog_txn *txn, uint64_t copies, uint64_t quorum,
@@ -135,15 +198,18 @@ static bool setting_check(struct catalog_txn *txn, uint64_t copies, uint64_t quo
 void apply_settings_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
-    uint64_t copies, quorum;
+    struct unpacker ahead = *body;
+    bool has_store = unpack_array(&ahead) == 4 && catalog_level(context->txn) >= LEVEL_GUARANTEES;
+    uint64_t copies, quorum, store;
     struct table_key key;
     struct buffer value;
     struct bytes glob;
 
-    unpack_array_of(body, 3);
+    unpack_array_of(body, has_store ? 4 : 3);
     glob = unpack_string(body, NAME_MAX_SIZE);
     copies = unpack_uint(body);
     quorum = unpack_uint(body);
+    store = has_store ? unpack_uint(body) : STORE_DISK;
     if (!body_check(body, outcome)) {
         return;
     }
@@ -156,13 +222,17 @@ void apply_settings_put(const struct command_context *context, struct unpacker *
         }
         return;
     }
-    if (!setting_check(context->txn, copies, quorum, outcome)) {
+    if (!setting_check(context->txn, copies, quorum, outcome) ||
+        !store_check(context->txn, glob, store, outcome)) {
         return;
     }
     buffer_init(&value, 64);
-    pack_array(&value, 2);
+    pack_array(&value, store != STORE_DISK ? 3 : 2);
     pack_uint(&value, copies);
     pack_uint(&value, quorum);
+    if (store != STORE_DISK) {
+        pack_uint(&value, store);
+    }
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_SETTINGS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);

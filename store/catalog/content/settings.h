@@ -14,9 +14,21 @@ struct command_id;
 #define COPIES_DEFAULT       3u
 #define WRITE_QUORUM_DEFAULT 2u
 
+/* Where content is kept (store/catalog/bucket/objects.h). The numbers are in the log. */
+enum content_store {
+    STORE_DISK,
+    STORE_BOTH,   /* In the bucket, and with all its copies on disks. */
+    STORE_BUCKET, /* Once it is in the bucket, its copies on disks are a cache. */
+};
+
+/* "disk", "both" or "bucket", and back. False: it is none of them. */
+const char *content_store_name(enum content_store store);
+bool content_store_parse(struct bytes name, enum content_store *out);
+
 struct replication_setting {
-    unsigned copies;       /* Nodes that should hold the content. */
-    unsigned write_quorum; /* Durable copies before a push is answered; at most copies. */
+    unsigned copies;          /* Nodes that should hold the content. */
+    unsigned write_quorum;    /* Durable copies before a push is answered; at most copies. */
+    enum content_store store; /* Other than STORE_DISK: from LEVEL_GUARANTEES on, with a bucket. */
 };
 
 /* The setting of a repository: that of the longest matching pattern (the first bytewise among
@@ -36,6 +48,9 @@ struct replication_setting setting_for_members(struct replication_setting settin
 struct table_cursor replication_setting_cursor(struct catalog_txn *txn);
 bool replication_setting_next(struct table_cursor *cursor, struct bytes *glob,
                               struct replication_setting *out);
+
+/* Does the cluster's setting, or that of a pattern, name the bucket? */
+bool catalog_settings_name_bucket(struct catalog_txn *txn);
 
 /* glob empty: the cluster's setting. copies 0: remove the setting. */
 void command_settings_put(struct buffer *out, const struct command_id *id, struct bytes actor,

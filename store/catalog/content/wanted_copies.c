@@ -1,8 +1,8 @@
-/* The wanted copies of each blob, and whether only remotes and caches use it. Settings are for
- * patterns of repositories (store/catalog/content/settings.h), and a blob may be used by several
- * repositories: the highest number among them applies. The blob's record has it only if it differs
- * from the cluster's number, so that setting the latter changes no record. TABLE_USERS_OF: digest,
- * repository -> nothing, lists the users for a recount.
+/* The wanted copies of each blob, its store, and whether only remotes and caches use it. Settings
+ * are for patterns of repositories (store/catalog/content/settings.h), and a blob may be used by
+ * several repositories: the highest number among them applies. The blob's record has it only if it
+ * differs from the cluster's number, so that setting the latter changes no record. TABLE_USERS_OF:
+ * digest, repository -> nothing, lists the users for a recount.
  *
  * Setting or removing a pattern may change the number of any blob: blob.copies recounts them, some
  * in each entry, and COPIES_CURSOR_KEY has the position. */
@@ -15,6 +15,8 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/evictable.h"
@@ -64,7 +66,16 @@ struct bytes catalog_first_user(struct catalog_txn *txn, const struct digest *di
 struct demand {
     unsigned most, checked; /* Copies, and users. */
     bool has_local;         /* An ordinary repository uses it: not a remote's, not a cache. */
+    bool has_store;         /* store has a value. */
+    bool is_store_final;    /* Further users want the same. */
+    enum content_store store;
 };
+
+/* Content goes to the bucket if one user wants that, and leaves the disks only if all allow it. */
+static enum content_store store_for_both(enum content_store a, enum content_store b)
+{
+    return a == b ? a : STORE_BOTH;
+}
 
 /* False: no further user may be checked. */
 static bool demand_add(struct demand *demand, struct catalog_txn *txn, struct bytes repository)
@@ -74,29 +85,47 @@ static bool demand_add(struct demand *demand, struct catalog_txn *txn, struct by
     catalog_setting(txn, repository, &setting);
     demand->most = setting.copies > demand->most ? setting.copies : demand->most;
     demand->has_local = demand->has_local || !repository_is_evictable(txn, repository);
+    if (!demand->is_store_final) {
+        demand->store = demand->has_store ? store_for_both(demand->store, setting.store)
+                                          : setting.store;
+        demand->has_store = true;
+        demand->is_store_final = demand->store == STORE_BOTH;
+    }
     return ++demand->checked < USERS_CHECKED_MAX;
 }
 
-static void store_count(struct catalog_txn *txn, const struct digest *digest, unsigned most,
-                        unsigned cluster, bool is_replaceable)
+/* blob_copies(), whether or not the content is cold. */
+static unsigned copies_counted(const struct blob_record *blob, unsigned cluster)
 {
-    blob_set_copies(txn, digest, most == cluster ? 0 : most, is_replaceable);
+    return blob->copies > 0 ? blob->copies : cluster;
+}
+
+static void store_count(struct catalog_txn *txn, const struct digest *digest, unsigned most,
+                        unsigned cluster, bool is_replaceable, enum content_store store)
+{
+    blob_set_copies(txn, digest, most == cluster ? 0 : most, is_replaceable, store);
 }
 
 /* If there were too many users to check them all, the number does not fall. Content without users
- * stays replaceable if it was. */
+ * stays replaceable if it was, and stays in its store while any setting names the bucket. */
 static void demand_store(struct demand *demand, struct catalog_txn *txn,
                          const struct digest *digest, const struct blob_record *blob,
                          unsigned cluster)
 {
+    enum content_store store = demand->checked > 0 ? demand->store : blob->store;
+
     if (demand->checked == USERS_CHECKED_MAX) {
+        store = store_for_both(store, blob->store);
         demand->has_local = true;
-        if (blob_copies(blob, cluster) > demand->most) {
-            demand->most = blob_copies(blob, cluster);
+        if (copies_counted(blob, cluster) > demand->most) {
+            demand->most = copies_counted(blob, cluster);
         }
     }
+    if (store != STORE_DISK && !catalog_settings_name_bucket(txn)) {
+        store = STORE_DISK;
+    }
     store_count(txn, digest, demand->most, cluster,
-                demand->checked > 0 ? !demand->has_local : blob->is_replaceable);
+                demand->checked > 0 ? !demand->has_local : blob->is_replaceable, store);
 }
 
 /* Set the wanted copies by the content's users: at least the number for newest (a repository, or
@@ -111,6 +140,9 @@ static void count_for_users(struct catalog_txn *txn, const struct digest *digest
 
     if (catalog_blob(txn, digest, &blob) != OK) {
         return;
+    }
+    if (blob.has_object && !catalog_has_bucket(txn)) {
+        blob_set_object(txn, digest, blob.object, false); /* The bucket was deleted. */
     }
     if (newest.size > 0) {
         (void)demand_add(&demand, txn, newest);
@@ -158,15 +190,16 @@ static void count_added(struct catalog_txn *txn, const struct digest *digest,
     has_others = has_other_user(txn, digest, repository);
     catalog_setting(txn, BYTES_NONE, &cluster);
     catalog_setting(txn, repository, &setting);
-    most = has_others ? blob_copies(&blob, cluster.copies) : 0;
+    most = has_others ? copies_counted(&blob, cluster.copies) : 0;
     store_count(txn, digest, setting.copies > most ? setting.copies : most, cluster.copies,
-                is_cached && (blob.is_replaceable || !has_others));
+                is_cached && (blob.is_replaceable || !has_others),
+                has_others ? store_for_both(blob.store, setting.store) : setting.store);
 }
 
 /* Can further users change nothing, if none wants more than enough copies? */
 static bool is_settled(const struct demand *demand, unsigned enough)
 {
-    return demand->has_local && demand->most >= enough;
+    return demand->has_local && demand->most >= enough && demand->is_store_final;
 }
 
 /* Add users from *from on. True: it has stopped at a remote, whose repositories all want the same,
@@ -204,10 +237,12 @@ static void count_removed(struct catalog_txn *txn, const struct digest *digest,
     }
     catalog_setting(txn, BYTES_NONE, &cluster);
     catalog_setting(txn, repository, &setting);
-    enough = blob_copies(&blob, cluster.copies);
+    enough = copies_counted(&blob, cluster.copies);
     /* If the number is not from this user, it is from another one, which still exists. */
     demand.most = setting.copies < enough ? enough : 0;
     demand.has_local = !blob.is_replaceable && repository_is_evictable(txn, repository);
+    demand.is_store_final = blob.store != STORE_BOTH; /* All users want the same. */
+    demand.store = blob.store;
     if (is_settled(&demand, enough)) {
         return;
     }
@@ -216,8 +251,8 @@ static void count_removed(struct catalog_txn *txn, const struct digest *digest,
     demand_store(&demand, txn, digest, &blob, cluster.copies);
 }
 
-/* Without patterns, remotes and caches all content has the cluster's number, except leftovers of
- * the last remote or cache. */
+/* Without patterns, remotes, caches and a store other than the disks, all content has the cluster's
+ * number, except leftovers of the last remote or cache. */
 static bool is_counted(struct catalog_txn *txn, const struct digest *digest)
 {
     struct table_key pattern;
@@ -225,6 +260,7 @@ static bool is_counted(struct catalog_txn *txn, const struct digest *digest)
 
     return table_count(txn, TABLE_REMOTES) > 0 || table_count(txn, TABLE_CACHES) > 0 ||
            table_first_key(replication_setting_cursor(txn), &pattern) ||
+           catalog_settings_name_bucket(txn) ||
            (catalog_level(txn) >= LEVEL_REMOTES && catalog_blob(txn, digest, &blob) == OK &&
             blob.is_replaceable);
 }
@@ -309,6 +345,9 @@ void apply_blob_copies(const struct command_context *context, struct unpacker *b
     }
     if (value.size > 0 && digest_unpack(value, &cursor) != OK) {
         fail_stop("the catalog is damaged: how far the copies were counted does not decode");
+    }
+    if (objects_forget(txn)) {
+        return;
     }
     BLOB_FOR_EACH (digest, blob, txn, &cursor) {
         digests[n_digests++] = digest;

@@ -110,5 +110,14 @@ const struct command_row catalog_commands[] = {
     {COMMAND_WEBHOOK_PROGRESS, "webhook.progress", apply_webhook_progress, LEVEL_GUARANTEES},
     {COMMAND_WEBHOOK_RESEND, "webhook.resend", apply_webhook_resend, LEVEL_GUARANTEES},
     {COMMAND_STATISTICS_ADD, "statistics.add", apply_statistics_add, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_PUT, "bucket.put", apply_bucket_put, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_DELETE, "bucket.delete", apply_bucket_delete, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_BEGIN, "bucket.begin", apply_bucket_begin, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_STORED, "bucket.stored", apply_bucket_stored, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_ABANDON, "bucket.abandon", apply_bucket_abandon, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_LOST, "bucket.lost", apply_bucket_lost, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_FOUND, "bucket.found", apply_bucket_found, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_GONE, "bucket.gone", apply_bucket_gone, LEVEL_GUARANTEES},
+    {COMMAND_BUCKET_ADOPT, "bucket.adopt", apply_bucket_adopt, LEVEL_GUARANTEES},
 };
 const size_t catalog_commands_n = sizeof catalog_commands / sizeof catalog_commands[0];

@@ -148,7 +148,7 @@ static void take_list(const struct command_context *context, struct unpacker *bo
         write_quorum_check(txn, BYTES_NONE, &list, &claim, outcome)) {
         blob_register(txn, &list, size, (unsigned)slot, &claim, context->time_ms);
         if (catalog_uses(txn, &list) == 0) {
-            blob_set_copies(txn, &list, 0, true);
+            blob_set_copies(txn, &list, 0, true, STORE_DISK);
         }
         row = scan_row_read(txn, digest, scanner);
         row.offered_list = list;

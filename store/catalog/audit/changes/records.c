@@ -21,6 +21,7 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/audit/changes/bucket_records.h"
 #include "store/catalog/audit/changes/remote_records.h"
 #include "store/catalog/audit/changes/retention_records.h"
 #include "store/catalog/audit/changes/scanner_records.h"
@@ -413,6 +414,9 @@ static void show_copies(struct shown *out, struct bytes key, struct bytes value,
     name_setting(out, key, "copies");
     out->fields = json_pack("{s:i, s:i}", "copies", (int)setting.copies, "write_quorum",
                             (int)setting.write_quorum);
+    if (setting.store != STORE_DISK) {
+        json_object_set_new(out->fields, "store", json_string(content_store_name(setting.store)));
+    }
 }
 
 /* The lease is [ms]; the time for untagged manifests is a plain number. The last collection is a
@@ -583,6 +587,7 @@ const struct audited audited_tables[TABLE_N] = {
     [TABLE_TAG_ENDS] = {show_tag_expiry, "tag-end.set", "tag-end.set", NULL},
     [TABLE_BLOCKED] = {show_blocked, "remote-digest.barred", NULL, "remote-digest.allowed"},
     [TABLE_CACHES] = {show_key_only, "cache.added", NULL, "cache.removed"},
+    [TABLE_BUCKET] = {show_bucket, "bucket.added", "bucket.changed", "bucket.removed"},
     [TABLE_SCANNERS] = {show_scanner, "scanner.added", "scanner.changed", "scanner.removed"},
     [TABLE_ALIASES] = {show_alias, NULL, NULL, "alias.removed"},
     [TABLE_KNOWN_KEYS] = {show_known_key, "known-key.added", "known-key.changed",

@@ -1,0 +1,318 @@
+/* TABLE_BUCKET: BUCKET_KEY -> [settings, owner, has adopted]. */
+
+#include "store/catalog/bucket/bucket.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/settings.h"
+#include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/members.h"
+#include "store/catalog/table.h"
+
+#include <string.h>
+
+#define BUCKET_KEY BYTES_LITERAL("bucket")
+#define RECORD_MAX 8192u
+
+static void settings_pack(struct buffer *out, const struct bucket_record *bucket)
+{
+    pack_array(out, 12);
+    pack_string(out, bucket->name);
+    pack_string(out, bucket->prefix);
+    pack_string(out, bucket->endpoint);
+    pack_string(out, bucket->region);
+    pack_bool(out, bucket->is_path_style);
+    pack_string(out, bucket->storage_class);
+    pack_uint(out, bucket->keep_deleted_ms);
+    pack_bool(out, bucket->is_read_only);
+    pack_string(out, bucket->redirect_networks);
+    pack_string(out, bucket->public_endpoint);
+    pack_string(out, bucket->adopt_prefix);
+    pack_bool(out, bucket->deletes_adopted);
+}
+
+static void settings_unpack(struct unpacker *in, struct bucket_record *out)
+{
+    *out = (struct bucket_record){.has_adopted = false};
+    unpack_array_of(in, 12);
+    out->name = unpack_string(in, BUCKET_NAME_MAX);
+    out->prefix = unpack_string(in, BUCKET_PREFIX_MAX);
+    out->endpoint = unpack_string(in, BUCKET_ENDPOINT_MAX);
+    out->region = unpack_string(in, BUCKET_WORD_MAX);
+    out->is_path_style = unpack_bool(in);
+    out->storage_class = unpack_string(in, BUCKET_WORD_MAX);
+    out->keep_deleted_ms = unpack_uint(in);
+    out->is_read_only = unpack_bool(in);
+    out->redirect_networks = unpack_string(in, BUCKET_NETWORKS_MAX);
+    out->public_endpoint = unpack_string(in, BUCKET_ENDPOINT_MAX);
+    out->adopt_prefix = unpack_string(in, BUCKET_PREFIX_MAX);
+    out->deletes_adopted = unpack_bool(in);
+}
+
+void bucket_record_unpack(struct bytes value, struct bucket_record *out)
+{
+    struct unpacker in;
+
+    unpack_start(&in, value);
+    unpack_array_of(&in, 3);
+    settings_unpack(&in, out);
+    out->owner = unpack_string(&in, RECORD_MAX);
+    out->has_adopted = unpack_bool(&in);
+    record_check(&in, TABLE_BUCKET);
+}
+
+static void record_put(struct catalog_txn *txn, const struct bucket_record *bucket)
+{
+    struct buffer value;
+
+    buffer_init(&value, RECORD_MAX);
+    pack_array(&value, 3);
+    settings_pack(&value, bucket);
+    pack_string(&value, bucket->owner);
+    pack_bool(&value, bucket->has_adopted);
+    CHECK(buffer_status(&value) == OK);
+    table_put(txn, TABLE_BUCKET, BUCKET_KEY, buffer_view(&value));
+    buffer_release(&value);
+}
+
+bool catalog_bucket(struct catalog_txn *txn, struct bucket_record *out)
+{
+    struct bytes value;
+
+    if (table_get(txn, TABLE_BUCKET, BUCKET_KEY, &value) != OK) {
+        return false;
+    }
+    bucket_record_unpack(value, out);
+    return true;
+}
+
+bool catalog_has_bucket(struct catalog_txn *txn)
+{
+    return table_count(txn, TABLE_BUCKET) > 0;
+}
+
+static struct bytes cluster_id(struct catalog_txn *txn)
+{
+    struct cluster_record cluster;
+
+    return catalog_cluster(txn, &cluster) == OK ? cluster.id : BYTES_NONE;
+}
+
+bool catalog_owns_bucket(struct catalog_txn *txn)
+{
+    struct bucket_record bucket;
+
+    return catalog_bucket(txn, &bucket) && bytes_equal(bucket.owner, cluster_id(txn));
+}
+
+bool catalog_writes_bucket(struct catalog_txn *txn)
+{
+    struct bucket_record bucket;
+
+    return catalog_bucket(txn, &bucket) && !bucket.is_read_only &&
+           bytes_equal(bucket.owner, cluster_id(txn));
+}
+
+void bucket_note_adoption(struct catalog_txn *txn)
+{
+    struct bucket_record bucket;
+    bool exists = catalog_bucket(txn, &bucket);
+
+    PRE(exists);
+    if (!bucket.has_adopted) {
+        bucket.has_adopted = true;
+        record_put(txn, &bucket);
+    }
+}
+
+/* --- checking settings ------------------------------------------------------------------------ */
+
+/* Has it at most max letters, digits and signs? */
+static bool is_made_of(struct bytes text, size_t max, const char *signs)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t c = text.data[i];
+
+        if (!(c >= 'a' && c <= 'z') && !(c >= 'A' && c <= 'Z') && !(c >= '0' && c <= '9') &&
+            (c == '\0' || strchr(signs, c) == NULL)) {
+            return false;
+        }
+    }
+    return text.size <= max;
+}
+
+/* Servers and proxies disagree about empty parts of a path, and about "." and "..". */
+static bool is_prefix(struct bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        bool begins_part = i == 0 || text.data[i - 1] == '/';
+
+        if (begins_part && (text.data[i] == '/' || text.data[i] == '.')) {
+            return false;
+        }
+    }
+    return is_made_of(text, BUCKET_PREFIX_MAX, "-_./") &&
+           !bytes_ends_with(text, BYTES_LITERAL("/"));
+}
+
+enum error bucket_record_check(const struct bucket_record *bucket, struct reason *why)
+{
+    static const char url_signs[] = "-_.:/[]";
+
+    if (bucket->name.size == 0 || bucket->name.data[0] == '.' ||
+        !is_made_of(bucket->name, BUCKET_NAME_MAX, "-_.")) {
+        return fail(why, ERROR_INVALID,
+                    "the name of a bucket has 1 to %u letters, digits, '-', '_' and '.'",
+                    BUCKET_NAME_MAX);
+    }
+    if (!is_prefix(bucket->prefix) || !is_prefix(bucket->adopt_prefix)) {
+        return fail(why, ERROR_INVALID,
+                    "%s has at most %u letters, digits, '-', '_' and '.', in parts that have one "
+                    "'/' between them and do not begin with '.'",
+                    is_prefix(bucket->prefix) ? "adopt_prefix" : "the prefix", BUCKET_PREFIX_MAX);
+    }
+    if (bucket->endpoint.size == 0 ||
+        !is_made_of(bucket->endpoint, BUCKET_ENDPOINT_MAX, url_signs) ||
+        !is_made_of(bucket->public_endpoint, BUCKET_ENDPOINT_MAX, url_signs)) {
+        return fail(why, ERROR_INVALID,
+                    "an endpoint is a URL of at most %u characters, without a login or a query",
+                    BUCKET_ENDPOINT_MAX);
+    }
+    if (bucket->region.size == 0 || !is_made_of(bucket->region, BUCKET_WORD_MAX, "-_.") ||
+        !is_made_of(bucket->storage_class, BUCKET_WORD_MAX, "-_.")) {
+        return fail(why, ERROR_INVALID,
+                    "region and storage_class are words of 1 to %u letters, digits, '-', '_' and "
+                    "'.'",
+                    BUCKET_WORD_MAX);
+    }
+    if (!is_made_of(bucket->redirect_networks, BUCKET_NETWORKS_MAX, ".:/, ")) {
+        return fail(why, ERROR_INVALID,
+                    "redirect_networks is a list of networks, of at most %u characters",
+                    BUCKET_NETWORKS_MAX);
+    }
+    if (bucket->keep_deleted_ms > KEEP_DELETED_MAX_MS) {
+        return fail(why, ERROR_INVALID, "keep_deleted is at most ten years");
+    }
+    return OK;
+}
+
+/* --- bucket.put: [settings, takes over] ------------------------------------------------------- */
+
+void command_bucket_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct bucket_record *bucket, bool takes_over)
+{
+    command_begin(out, COMMAND_BUCKET_PUT, id, actor);
+    pack_array(out, 2);
+    settings_pack(out, bucket);
+    pack_bool(out, takes_over);
+}
+
+static bool has_objects(struct catalog_txn *txn)
+{
+    struct objects_count count;
+
+    catalog_count_objects(txn, &count);
+    return count.stored.blobs > 0 || table_count(txn, TABLE_OBJECTS) > 0;
+}
+
+static enum error change_check(struct catalog_txn *txn, const struct bucket_record *old,
+                               const struct bucket_record *new, struct reason *why)
+{
+    bool moves = !bytes_equal(old->name, new->name) || !bytes_equal(old->prefix, new->prefix) ||
+                 !bytes_equal(old->endpoint, new->endpoint);
+
+    if (old->deletes_adopted && !new->deletes_adopted) {
+        return fail(why, ERROR_DENIED,
+                    "delete_adopted stays once it is set: a late deletion could hit what is "
+                    "adopted afterwards");
+    }
+    if (old->has_adopted && !bytes_equal(old->adopt_prefix, new->adopt_prefix)) {
+        return fail(why, ERROR_DENIED, "adopt_prefix cannot change: layers were adopted there");
+    }
+    if (moves && !old->is_read_only && has_objects(txn)) {
+        return fail(why, ERROR_DENIED,
+                    "the bucket has objects: before its place changes, run `caisson bucket update "
+                    "--read-only`, and copy them");
+    }
+    return OK;
+}
+
+void apply_bucket_put(const struct command_context *context, struct unpacker *body,
+                      struct outcome *outcome)
+{
+    struct catalog_txn *txn = context->txn;
+    struct bucket_record old, new;
+    bool takes_over;
+
+    unpack_array_of(body, 2);
+    settings_unpack(body, &new);
+    takes_over = unpack_bool(body);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    outcome->error = bucket_record_check(&new, &outcome->why);
+    if (outcome->error != OK) {
+        return;
+    }
+    new.owner = cluster_id(txn);
+    if (catalog_bucket(txn, &old)) {
+        outcome->error = change_check(txn, &old, &new, &outcome->why);
+        new.owner = takes_over ? new.owner : old.owner;
+        new.has_adopted = old.has_adopted;
+    } else if (has_objects(txn)) {
+        (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
+                           "the cluster is still forgetting the objects of the bucket that was "
+                           "deleted: try again in a moment");
+    }
+    if (outcome->error == OK) {
+        record_put(txn, &new);
+    }
+}
+
+/* --- bucket.delete: is forced ----------------------------------------------------------------- */
+
+void command_bucket_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           bool is_forced)
+{
+    command_begin(out, COMMAND_BUCKET_DELETE, id, actor);
+    pack_bool(out, is_forced);
+}
+
+static enum error unneeded_check(struct catalog_txn *txn, struct reason *why)
+{
+    struct objects_count count;
+
+    if (catalog_settings_name_bucket(txn)) {
+        return fail(why, ERROR_DENIED,
+                    "settings still keep content in the bucket: change them with `caisson "
+                    "settings set --store disk`");
+    }
+    catalog_count_objects(txn, &count);
+    if (count.needed.blobs > 0) {
+        return fail(why, ERROR_DENIED,
+                    "%llu blobs are not back on the disks yet: see `caisson cluster status`",
+                    (unsigned long long)count.needed.blobs);
+    }
+    return OK;
+}
+
+void apply_bucket_delete(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    bool is_forced = unpack_bool(body);
+
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    if (table_delete(context->txn, TABLE_BUCKET, BUCKET_KEY) != OK) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the cluster has no bucket");
+        return;
+    }
+    outcome->error = is_forced ? OK : unneeded_check(context->txn, &outcome->why);
+    copies_recount(context->txn);
+}

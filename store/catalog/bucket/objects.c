@@ -1,0 +1,533 @@
+/* The names of objects that no record has. TABLE_OBJECTS:
+ *   "begun", digest, number             -> [size, since, writer, false]
+ *   "dead", digest, number              -> [size, since, 0, was stored]
+ *   "due-unused", since, digest, number -> nothing: the dead names that no record had
+ *   "due-stored", since, digest, number -> nothing: the other dead names
+ *   "sum-names", "sum-bytes"            -> a number: of all dead names, if there are any */
+
+#include "store/catalog/bucket/objects.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/content/replication.h"
+#include "store/catalog/content/settings.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/name.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+
+#define BEGUN      BYTES_LITERAL("begun")
+#define DEAD       BYTES_LITERAL("dead")
+#define DUE_UNUSED BYTES_LITERAL("due-unused")
+#define DUE_STORED BYTES_LITERAL("due-stored")
+#define SUM_NAMES  BYTES_LITERAL("sum-names")
+#define SUM_BYTES  BYTES_LITERAL("sum-bytes")
+
+#define ADOPTED_SIZE_MAX (UINT64_C(1) << 46) /* More than S3 allows; sums of sizes must not wrap.  \
+                                              */
+#define FORGOTTEN_MAX 1000u                  /* Records in one command. */
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static struct table_key name_key(struct bytes space, const struct object_name *name)
+{
+    struct table_key key = key_of_name_digest(space, &name->digest);
+
+    table_key_add_uint(&key, name->number);
+    return key;
+}
+
+static struct table_key due_key(const struct object_record *object)
+{
+    struct table_key key = key_of_name(object->was_stored ? DUE_STORED : DUE_UNUSED);
+
+    table_key_add_uint(&key, object->since_ms);
+    table_key_add_digest(&key, &object->name.digest);
+    table_key_add_uint(&key, object->name.number);
+    return key;
+}
+
+static void name_take(struct bytes key, struct object_name *out)
+{
+    key_take_digest(&key, &out->digest);
+    out->number = key_take_number(&key);
+}
+
+static void value_unpack(struct bytes value, struct object_record *out)
+{
+    struct unpacker in;
+
+    unpack_start(&in, value);
+    unpack_array_of(&in, 4);
+    out->size = unpack_uint(&in);
+    out->since_ms = unpack_uint(&in);
+    out->writer = unpack_uint(&in);
+    out->was_stored = unpack_bool(&in);
+    record_check(&in, TABLE_OBJECTS);
+}
+
+static bool record_get(struct catalog_txn *txn, struct bytes space, const struct object_name *name,
+                       struct object_record *out)
+{
+    struct table_key key = name_key(space, name);
+    struct bytes value;
+
+    if (table_get(txn, TABLE_OBJECTS, table_key_view(&key), &value) != OK) {
+        return false;
+    }
+    out->name = *name;
+    value_unpack(value, out);
+    return true;
+}
+
+static void record_put(struct catalog_txn *txn, struct bytes space,
+                       const struct object_record *object)
+{
+    struct table_key key = name_key(space, &object->name);
+    struct buffer value;
+
+    buffer_init(&value, 64);
+    pack_array(&value, 4);
+    pack_uint(&value, object->size);
+    pack_uint(&value, object->since_ms);
+    pack_uint(&value, object->writer);
+    pack_bool(&value, object->was_stored);
+    table_put(txn, TABLE_OBJECTS, table_key_view(&key), buffer_view(&value));
+    buffer_release(&value);
+}
+
+static void key_delete(struct catalog_txn *txn, struct table_key key)
+{
+    enum error error = table_delete(txn, TABLE_OBJECTS, table_key_view(&key));
+
+    CHECK(error == OK);
+}
+
+static void sum_change(struct catalog_txn *txn, struct bytes key, uint64_t amount, int change)
+{
+    uint64_t sum = number_get(txn, TABLE_OBJECTS, key);
+
+    sum = change > 0 ? sum + amount : sum - amount;
+    if (sum > 0) {
+        number_put(txn, TABLE_OBJECTS, key, sum);
+    } else {
+        (void)table_delete(txn, TABLE_OBJECTS, key);
+    }
+}
+
+/* Make a name dead that is in no record, and is not begun. */
+static void bury(struct catalog_txn *txn, const struct object_name *name, uint64_t size,
+                 bool was_stored, uint64_t time_ms)
+{
+    struct object_record dead = {*name, size, time_ms, .was_stored = was_stored};
+    struct table_key due = due_key(&dead);
+
+    record_put(txn, DEAD, &dead);
+    table_put(txn, TABLE_OBJECTS, table_key_view(&due), BYTES_NONE);
+    sum_change(txn, SUM_NAMES, 1, 1);
+    sum_change(txn, SUM_BYTES, size, 1);
+}
+
+void object_retire(struct catalog_txn *txn, const struct digest *digest,
+                   const struct blob_record *blob, uint64_t time_ms)
+{
+    struct bucket_record bucket;
+
+    if (blob->object != 0 && catalog_bucket(txn, &bucket) &&
+        (blob->object != OBJECT_ADOPTED || bucket.deletes_adopted)) {
+        bury(txn, &(struct object_name){*digest, blob->object}, blob->size, true, time_ms);
+    }
+}
+
+bool objects_forget(struct catalog_txn *txn)
+{
+    struct table_key key;
+    size_t n = 0;
+
+    while (n < FORGOTTEN_MAX && !catalog_has_bucket(txn) &&
+           table_first_key(table_cursor_under(txn, TABLE_OBJECTS, BYTES_NONE), &key)) {
+        key_delete(txn, key);
+        n++;
+    }
+    return n == FORGOTTEN_MAX;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+enum object_state catalog_object_state(struct catalog_txn *txn, const struct object_name *name)
+{
+    struct object_record object;
+    struct blob_record blob;
+
+    if (name->number != 0 && catalog_blob(txn, &name->digest, &blob) == OK &&
+        blob.object == name->number) {
+        return blob.has_object ? OBJECT_STORED : OBJECT_LOST;
+    }
+    if (record_get(txn, BEGUN, name, &object)) {
+        return OBJECT_BEGUN;
+    }
+    return record_get(txn, DEAD, name, &object) ? OBJECT_DEAD : OBJECT_UNKNOWN;
+}
+
+struct table_cursor object_begun_cursor(struct catalog_txn *txn)
+{
+    return table_cursor_under(txn, TABLE_OBJECTS, BEGUN);
+}
+
+bool object_begun_next(struct table_cursor *cursor, struct object_record *out)
+{
+    struct bytes key;
+
+    if (!table_cursor_next(cursor)) {
+        return false;
+    }
+    key = cursor->key;
+    (void)key_take_name(&key);
+    name_take(key, &out->name);
+    value_unpack(cursor->value, out);
+    return true;
+}
+
+size_t catalog_objects_due(struct catalog_txn *txn, uint64_t now_ms, size_t skip,
+                           struct object_record *out, size_t max)
+{
+    struct bucket_record bucket;
+    size_t n = 0;
+
+    if (!catalog_writes_bucket(txn) || !catalog_bucket(txn, &bucket)) {
+        return 0;
+    }
+    for (int was_stored = 0; was_stored <= 1; was_stored++) {
+        ROW_FOR_EACH (
+            row, table_cursor_under(txn, TABLE_OBJECTS, was_stored ? DUE_STORED : DUE_UNUSED)) {
+            struct bytes key = row.key;
+            struct object_name name;
+            uint64_t since_ms;
+
+            (void)key_take_name(&key);
+            since_ms = key_take_number(&key);
+            if (n == max || (was_stored && since_ms + bucket.keep_deleted_ms > now_ms)) {
+                break;
+            }
+            name_take(key, &name);
+            if (skip > 0) {
+                skip--;
+            } else if (record_get(txn, DEAD, &name, &out[n])) {
+                n++;
+            }
+        }
+    }
+    return n;
+}
+
+static void count_add(struct blobs_count *count, const struct holder_group *group, bool counts)
+{
+    count->blobs += counts ? group->blobs : 0;
+    count->bytes += counts ? group->bytes : 0;
+}
+
+struct blobs_count catalog_count_cache(struct catalog_txn *txn, uint64_t member)
+{
+    struct blobs_count count = {0};
+    struct holder_group group;
+
+    HOLDER_GROUP_FOR_EACH (group, txn) {
+        if (group.slot > 0) {
+            break;
+        }
+        count_add(&count, &group,
+                  holder_group_is_cold(&group) &&
+                      members_contain(group.holders, group.n_holders, member));
+    }
+    return count;
+}
+
+void catalog_count_objects(struct catalog_txn *txn, struct objects_count *out)
+{
+    struct replication_setting setting;
+    struct placement placement;
+    struct holder_group group;
+
+    *out = (struct objects_count){.dead = {number_get(txn, TABLE_OBJECTS, SUM_NAMES),
+                                           number_get(txn, TABLE_OBJECTS, SUM_BYTES)}};
+    catalog_placement(txn, &placement);
+    catalog_setting(txn, BYTES_NONE, &setting);
+    HOLDER_GROUP_FOR_EACH (group, txn) {
+        unsigned copies = group.copies > 0 ? group.copies : setting.copies;
+        bool is_wanted = group.store != STORE_DISK;
+        struct placement_state state;
+
+        /* Two disks are what a push promises. */
+        placement_evaluate(&placement, group.slot, copies < 2 ? copies : 2, group.holders,
+                           group.n_holders, &state);
+        count_add(&out->stored, &group, group.has_object);
+        count_add(&out->cold, &group, holder_group_is_cold(&group));
+        count_add(&out->needed, &group, group.has_object && state.live < state.wanted);
+        count_add(&out->waiting, &group, is_wanted && !group.has_object && state.live > 0);
+        count_add(&out->missing, &group, group.is_object_lost && (is_wanted || state.live == 0));
+    }
+}
+
+/* --- commands on names: [member, [digest, number, ...]] --------------------------------------- */
+
+static void names_command(struct buffer *out, enum command_kind kind, const struct command_id *id,
+                          uint64_t member, const struct object_name *names, size_t n)
+{
+    char actor[32];
+
+    PRE(n <= OBJECTS_BATCH_MAX);
+    snprintf(actor, sizeof actor, "node/%llu", (unsigned long long)member);
+    command_begin(out, kind, id, bytes_of_string(actor));
+    pack_array(out, 2);
+    pack_uint(out, member);
+    pack_array(out, 2 * n);
+    for (size_t i = 0; i < n; i++) {
+        pack_digest(out, &names[i].digest);
+        pack_uint(out, names[i].number);
+    }
+}
+
+/* One name of such a command, and what the catalog has about it. */
+struct step {
+    struct catalog_txn *txn;
+    uint64_t time_ms, member;
+    struct object_name name;
+    enum object_state state;
+    struct blob_record blob; /* All zero if the content has no record. */
+};
+
+static void names_apply(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome, void (*take)(const struct step *step))
+{
+    struct step step = {context->txn, context->time_ms};
+    size_t n;
+
+    unpack_array_of(body, 2);
+    step.member = unpack_uint(body);
+    n = unpack_array(body) / 2;
+    for (size_t i = 0; i < n && i < OBJECTS_BATCH_MAX; i++) {
+        unpack_digest(body, &step.name.digest);
+        step.name.number = unpack_uint(body);
+        if (unpack_status(body) != OK || step.name.digest.algorithm == 0 || step.name.number == 0 ||
+            !catalog_has_bucket(step.txn)) {
+            continue;
+        }
+        step.state = catalog_object_state(step.txn, &step.name);
+        if (catalog_blob(step.txn, &step.name.digest, &step.blob) != OK) {
+            step.blob = (struct blob_record){0};
+        }
+        take(&step);
+    }
+    (void)body_check(body, outcome);
+}
+
+static bool wants_object(const struct blob_record *blob)
+{
+    return blob->store != STORE_DISK && !blob->has_object;
+}
+
+static void take_begin(const struct step *step)
+{
+    if (step->state == OBJECT_UNKNOWN && step->name.number != OBJECT_ADOPTED &&
+        wants_object(&step->blob)) {
+        record_put(
+            step->txn, BEGUN,
+            &(struct object_record){step->name, step->blob.size, step->time_ms, step->member});
+    }
+}
+
+static void take_abandon(const struct step *step)
+{
+    struct object_record begun;
+
+    if (record_get(step->txn, BEGUN, &step->name, &begun)) {
+        key_delete(step->txn, name_key(BEGUN, &step->name));
+        bury(step->txn, &step->name, begun.size, false, step->time_ms);
+    }
+}
+
+static void take_stored(const struct step *step)
+{
+    if (step->state == OBJECT_BEGUN && wants_object(&step->blob) &&
+        catalog_writes_bucket(step->txn)) {
+        key_delete(step->txn, name_key(BEGUN, &step->name));
+        object_retire(step->txn, &step->name.digest, &step->blob, step->time_ms);
+        blob_set_object(step->txn, &step->name.digest, step->name.number, true);
+    } else if (step->state == OBJECT_UNKNOWN && step->name.number != OBJECT_ADOPTED) {
+        /* It was abandoned and deleted while its writer went on. */
+        bury(step->txn, &step->name, step->blob.size, false, step->time_ms);
+    } else {
+        take_abandon(step);
+    }
+}
+
+static void take_lost(const struct step *step)
+{
+    if (step->state == OBJECT_STORED) {
+        blob_set_object(step->txn, &step->name.digest, step->name.number, false);
+    }
+}
+
+static void take_found(const struct step *step)
+{
+    if (step->state == OBJECT_LOST) {
+        blob_set_object(step->txn, &step->name.digest, step->name.number, true);
+    }
+}
+
+static void take_gone(const struct step *step)
+{
+    struct object_record dead;
+
+    if (record_get(step->txn, DEAD, &step->name, &dead)) {
+        key_delete(step->txn, name_key(DEAD, &step->name));
+        key_delete(step->txn, due_key(&dead));
+        sum_change(step->txn, SUM_NAMES, 1, -1);
+        sum_change(step->txn, SUM_BYTES, dead.size, -1);
+    }
+}
+
+void command_bucket_begin(struct buffer *out, const struct command_id *id, uint64_t member,
+                          const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_BEGIN, id, member, names, n);
+}
+
+void apply_bucket_begin(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    if (!catalog_writes_bucket(context->txn)) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "the cluster has no bucket that it may write to");
+        return;
+    }
+    names_apply(context, body, outcome, take_begin);
+}
+
+void command_bucket_stored(struct buffer *out, const struct command_id *id, uint64_t member,
+                           const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_STORED, id, member, names, n);
+}
+
+void apply_bucket_stored(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    names_apply(context, body, outcome, take_stored);
+}
+
+void command_bucket_abandon(struct buffer *out, const struct command_id *id, uint64_t member,
+                            const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_ABANDON, id, member, names, n);
+}
+
+void apply_bucket_abandon(const struct command_context *context, struct unpacker *body,
+                          struct outcome *outcome)
+{
+    names_apply(context, body, outcome, take_abandon);
+}
+
+void command_bucket_lost(struct buffer *out, const struct command_id *id, uint64_t member,
+                         const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_LOST, id, member, names, n);
+}
+
+void apply_bucket_lost(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    names_apply(context, body, outcome, take_lost);
+}
+
+void command_bucket_found(struct buffer *out, const struct command_id *id, uint64_t member,
+                          const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_FOUND, id, member, names, n);
+}
+
+void apply_bucket_found(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    names_apply(context, body, outcome, take_found);
+}
+
+void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64_t member,
+                         const struct object_name *names, size_t n)
+{
+    names_command(out, COMMAND_BUCKET_GONE, id, member, names, n);
+}
+
+void apply_bucket_gone(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    names_apply(context, body, outcome, take_gone);
+}
+
+/* --- bucket.adopt: [repository, digest, size] ------------------------------------------------- */
+
+void command_bucket_adopt(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes repository, const struct digest *digest, uint64_t size)
+{
+    command_begin(out, COMMAND_BUCKET_ADOPT, id, actor);
+    pack_array(out, 3);
+    pack_string(out, repository);
+    pack_digest(out, digest);
+    pack_uint(out, size);
+}
+
+void apply_bucket_adopt(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    const struct claim no_claim = {.n_holders = 0};
+    struct catalog_txn *txn = context->txn;
+    struct bucket_record bucket;
+    struct blob_record blob;
+    struct bytes repository;
+    struct digest digest;
+    uint64_t size;
+
+    unpack_array_of(body, 3);
+    repository = unpack_string(body, NAME_MAX_SIZE);
+    unpack_digest(body, &digest);
+    size = unpack_uint(body);
+    if (!body_check(body, outcome) || !repository_check_push(txn, repository, outcome)) {
+        return;
+    }
+    if (!catalog_bucket(txn, &bucket) || bucket.deletes_adopted) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "adopting needs a bucket on which delete_adopted was never set");
+        return;
+    }
+    if (digest.algorithm == 0 || size > ADOPTED_SIZE_MAX) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "no object has that digest and size");
+        return;
+    }
+    if (catalog_blob(txn, &digest, &blob) != OK) {
+        blob = (struct blob_record){.size = size};
+        blob_register(txn, &digest, size, placement_slot_of_digest(&digest), &no_claim,
+                      context->time_ms);
+    }
+    if (blob.size != size) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "the content has %llu bytes, not %llu",
+                           (unsigned long long)blob.size, (unsigned long long)size);
+        return;
+    }
+    if (catalog_blob_is_lost(txn, &blob)) {
+        object_retire(txn, &digest, &blob, context->time_ms);
+        blob_set_object(txn, &digest, OBJECT_ADOPTED, true);
+        bucket_note_adoption(txn);
+    }
+    if (write_quorum_check(txn, repository, &digest, &no_claim, outcome)) {
+        link_make(txn, repository, &digest, context->time_ms);
+    }
+}

@@ -1,0 +1,142 @@
+#ifndef STORE_CATALOG_BUCKET_OBJECTS_H
+#define STORE_CATALOG_BUCKET_OBJECTS_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "store/catalog/content/replication.h"
+#include "store/catalog/table.h"
+
+/* Objects: the copies of content in the bucket (store/catalog/bucket/bucket.h).
+ *
+ * An object's name is a digest and a random number, and the log knows it before its first byte is
+ * sent. A name is first begun, then perhaps in the record of its content (struct blob_record), then
+ * dead, and at last gone. It never goes back, so a late DELETE hits nothing alive, and a late PUT
+ * only makes an orphan. */
+
+struct bucket_record;
+struct command_id;
+
+#define OBJECT_SMALL_MAX  (64u * 1024) /* Content up to this size stays on the disks. */
+#define OBJECTS_BATCH_MAX 256u         /* Names in one command. */
+/* The leader abandons names that have been begun for longer. */
+#define OBJECT_BEGUN_MAX_MS (UINT64_C(24) * 3600 * 1000)
+/* The number of objects that another registry wrote. They have no sums. */
+#define OBJECT_ADOPTED 1u
+
+struct object_name {
+    struct digest digest;
+    uint64_t number; /* Of a new object: random, and above OBJECT_ADOPTED. */
+};
+
+/* --- keys ------------------------------------------------------------------------------------- */
+
+#define OBJECT_KEY_MAX     512 /* With the NUL, and with room for OBJECT_SUMS_SUFFIX. */
+#define OBJECT_SUMS_SUFFIX ".sums"
+
+/* "PREFIX/blobs/sha256/ab/HEX.NUMBER", with 16 hex digits for the number; if it is adopted,
+ * "ADOPT_PREFIX/docker/registry/v2/blobs/sha256/ab/HEX/data". */
+void object_key(const struct bucket_record *bucket, const struct object_name *name,
+                char out[OBJECT_KEY_MAX]);
+/* The name in a key of the first form, which may end in OBJECT_SUMS_SUFFIX. False: it is not
+ * exactly such a key. */
+bool object_key_parse(const struct bucket_record *bucket, struct bytes key, struct object_name *out,
+                      bool *is_sums);
+
+/* --- names ------------------------------------------------------------------------------------ */
+
+enum object_state {
+    OBJECT_UNKNOWN, /* Gone, or never of this log. */
+    OBJECT_BEGUN,
+    OBJECT_STORED, /* The record of its content has it. */
+    OBJECT_LOST,   /* The same, but the bucket did not: it may be found again. */
+    OBJECT_DEAD,
+};
+enum object_state catalog_object_state(struct catalog_txn *txn, const struct object_name *name);
+
+/* A name that is begun or dead. */
+struct object_record {
+    struct object_name name;
+    uint64_t size;
+    uint64_t since_ms; /* In the log's time. */
+    uint64_t writer;   /* Begun: the member. */
+    bool was_stored;   /* Dead: a record had it, so it stays for keep_deleted_ms. */
+};
+
+/* All names that are begun: a few batches for each member. */
+#define OBJECT_BEGUN_FOR_EACH(object, txn)                                                         \
+    RECORD_FOR_EACH (object, object_begun_cursor(txn), object_begun_next)
+struct table_cursor object_begun_cursor(struct catalog_txn *txn);
+bool object_begun_next(struct table_cursor *cursor, struct object_record *out);
+
+/* Up to max dead names that may be deleted at now_ms, after the first skip of them: first those
+ * that no record had, the oldest first. None unless catalog_writes_bucket(). Returns their number.
+ */
+size_t catalog_objects_due(struct catalog_txn *txn, uint64_t now_ms, size_t skip,
+                           struct object_record *out, size_t max);
+
+/* --- content ------------------------------------------------------------------------------------
+ * Each of these takes one step per group of holders (store/catalog/content/replication.h). place is
+ * as for BLOB_DUE_FOR_EACH. */
+
+/* The content that wants an object and has none, and that the member should write: it is the first
+ * holder in the slot's order, apart from the members in away, which must outlive the loop. Includes
+ * content for which a name is begun. */
+#define OBJECT_WANTED_FOR_EACH(digest, txn, member, away, n_away, place)                           \
+    WALK_FOR_EACH (digest, group_walk, group_walk_unwritten(txn, member, away, n_away, place))
+/* The member's cache: its copies of cold content (blob_is_cold()), which command_blob_release()
+ * releases. */
+#define BLOB_CACHED_FOR_EACH(digest, txn, member, place)                                           \
+    WALK_FOR_EACH (digest, group_walk, group_walk_cached(txn, member, place))
+/* The size of that cache. Takes only the few groups of cold content. */
+struct blobs_count catalog_count_cache(struct catalog_txn *txn, uint64_t member);
+
+struct objects_count {
+    struct blobs_count stored;  /* Has an object. */
+    struct blobs_count cold;    /* Of that: may leave the disks. */
+    struct blobs_count needed;  /* Of that: on too few disks to do without its object. */
+    struct blobs_count waiting; /* Wants an object, has none, and is on a disk. */
+    struct blobs_count missing; /* Its object is lost, and it wants one or is on no disk. */
+    struct blobs_count dead;    /* Names that wait to be deleted. */
+};
+void catalog_count_objects(struct catalog_txn *txn, struct objects_count *out);
+
+/* --- commands -----------------------------------------------------------------------------------
+ * Those with names take at most OBJECTS_BATCH_MAX, and skip the ones that they do not apply to:
+ * catalog_object_state() tells what became of each. All may be repeated. member is the proposer. */
+
+/* Unknown -> begun, if the content wants an object and has none. Send nothing for a name that is
+ * not OBJECT_BEGUN afterwards. ERROR_DENIED unless catalog_writes_bucket(). */
+void command_bucket_begin(struct buffer *out, const struct command_id *id, uint64_t member,
+                          const struct object_name *names, size_t n);
+/* The objects and their sums are complete. Begun -> stored, if the content still wants an object
+ * and has none; otherwise begun or unknown -> dead. */
+void command_bucket_stored(struct buffer *out, const struct command_id *id, uint64_t member,
+                           const struct object_name *names, size_t n);
+/* Begun -> dead. Safe even if a bucket.stored for the name is under way. */
+void command_bucket_abandon(struct buffer *out, const struct command_id *id, uint64_t member,
+                            const struct object_name *names, size_t n);
+/* Stored -> lost: copies on disks count as before, and a holder writes a new object. */
+void command_bucket_lost(struct buffer *out, const struct command_id *id, uint64_t member,
+                         const struct object_name *names, size_t n);
+/* Lost -> stored. Copies on disks may then be released: read the object and check its digest first.
+ */
+void command_bucket_found(struct buffer *out, const struct command_id *id, uint64_t member,
+                          const struct object_name *names, size_t n);
+/* The objects, their sums and their multipart uploads are deleted. Dead -> unknown. */
+void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64_t member,
+                         const struct object_name *names, size_t n);
+/* Link a blob that is below adopt_prefix to the repository, with the checks of a push. If disks or
+ * an object have the content already, it is only linked: nobody has checked the adopted bytes.
+ * ERROR_DENIED: there is no bucket, or deletes_adopted is set. */
+void command_bucket_adopt(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes repository, const struct digest *digest, uint64_t size);
+
+/* --- for the catalog's own files -------------------------------------------------------------- */
+
+/* The record of the content gives up its object, stored or lost, if it has one: the name dies. */
+void object_retire(struct catalog_txn *txn, const struct digest *digest,
+                   const struct blob_record *blob, uint64_t time_ms);
+/* If the bucket was deleted, forget some of its begun and dead names. True: there may be more. */
+bool objects_forget(struct catalog_txn *txn);
+
+#endif
