@@ -363,7 +363,7 @@ paths:
                 required: [copies, write_quorum, members, repositories]
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Set copies and write_quorum for the cluster or a repository pattern
+      summary: Set copies, write_quorum and store for the cluster or a repository pattern
       operationId: putSettings
       tags: [Storage]
       x-caisson-right: admin
@@ -376,6 +376,7 @@ paths:
               properties:
                 copies: {type: integer, description: Number of nodes that store each blob}
                 write_quorum: {type: integer, description: Durable copies that a push waits for}
+                store: {type: string, enum: [disk, both, bucket], description: 'Where content is kept; answers omit disk'}
                 repositories: {type: string, description: 'A pattern such as scratch/**; default: the whole cluster'}
                 force: {type: boolean, description: Accept a write quorum above the number of nodes that are up}
       responses:
@@ -4910,7 +4911,7 @@ components:
         remotes: {type: array, items: {type: object}, description: 'As PUT /api/v1/remotes/{remote}'}
         virtuals: {type: array, items: {type: object}, description: 'As PUT /api/v1/virtuals/{virtual}'}
         pipelines: {type: array, items: {type: object}, description: 'Documents'}
-        copies: {type: array, items: {type: object}, description: 'repositories, copies, write_quorum; without repositories for the cluster'}
+        copies: {type: array, items: {type: object}, description: 'repositories, copies, write_quorum, store; without repositories for the cluster'}
         quotas: {type: array, items: {type: object}, description: 'repositories, max_bytes, max_tags'}
         leases: {type: array, items: {type: object}, description: 'One entry, with lease'}
         untagged: {type: array, items: {type: object}, description: 'repositories, kept'}

@@ -16,7 +16,7 @@
 #define PATH "/api/v1/settings"
 
 static struct {
-    const char *glob, *copies, *quorum;
+    const char *glob, *copies, *quorum, *store;
     bool is_forced;
 } given;
 
@@ -27,6 +27,7 @@ static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories", .blank = "(all others)"},
     {"COPIES", "copies", cli_cell_number},
     {"WRITE QUORUM", "write_quorum", cli_cell_number},
+    {"STORE", "store", .blank = "disk"},
     {0},
 };
 
@@ -106,8 +107,9 @@ static void print_set(const json_t *body)
 /* The server keeps what a request leaves out. */
 static int prepare(struct setting_call *call)
 {
-    static const struct edit_member members[] = {
-        {"copies", "copies", &given.copies, EDIT_NUMBER, .is_needed = true},
+    const struct edit_member members[] = {
+        {"copies", "copies", &given.copies, EDIT_NUMBER, .is_needed = given.store == NULL},
+        {"store", "store", &given.store, EDIT_TEXT},
         {"write-quorum", "write_quorum", &given.quorum, EDIT_NUMBER},
         {0},
     };
@@ -131,17 +133,19 @@ static const struct cli_setting replication = {"replication", PATH, .find = find
 
 static int run_set(const struct cli_args *args)
 {
-    return given.copies == NULL && given.quorum == NULL
+    return given.copies == NULL && given.quorum == NULL && given.store == NULL
                ? cli_usage(args)
                : cli_setting_change(args, SETTING_PUT, given.glob != NULL ? given.glob : "", NULL);
 }
 
 #define OPTIONS                                                                                    \
     CLI_OPTION("--copies", given.copies), CLI_OPTION("--write-quorum", given.quorum),              \
-        CLI_OPTION("--force", given.is_forced)
+        CLI_OPTION("--store", given.store), CLI_OPTION("--force", given.is_forced)
 #define OPTIONS_HELP                                                                               \
     "  --copies N         nodes that hold the content\n"                                           \
     "  --write-quorum N   durable copies before a push is answered\n"                              \
+    "  --store WHERE      disk; both: also in the bucket; bucket: there, with the\n"               \
+    "                     disks as a cache (see `caisson bucket create`)\n"                        \
     "  --force            accept a write quorum above the number of nodes that are up\n"
 #define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'scratch/**'"}
 #define ONE_OR_NONE {0, 1, "name one pattern of repositories, or none for the cluster"}
@@ -179,7 +183,7 @@ const struct cli_command cli_replication_commands[] = {
      CLI_SETTING(delete, replication, ONE_PATTERN)},
     CLI_OLD_SPELLING("settings show", "replication list", "", CLI_ACTION(run_list)),
     CLI_OLD_SPELLING("settings set", "replication update", "",
-                     CLI_ACTION(run_set, {0, 0, "say --copies, --write-quorum or both"},
+                     CLI_ACTION(run_set, {0, 0, "say --copies, --write-quorum or --store"},
                                 set_options, .changes = true, .setting = &replication)),
     CLI_OLD_SPELLING("settings reset", "replication delete", "",
                      CLI_SETTING(delete, replication, ONE_PATTERN)),

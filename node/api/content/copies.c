@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/content/settings.h"
 #include "node/api/json_body.h"
@@ -13,6 +14,7 @@
 #include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
@@ -41,12 +43,21 @@ static json_t *notice(const struct replication_setting *setting, const struct pl
                         n_members, n_members == 1 ? "" : "s", now.copies, now.write_quorum);
 }
 
+/* Content on disks alone has no such member, as before there were buckets. */
+static void add_store(json_t *object, const struct replication_setting *setting)
+{
+    if (setting->store != STORE_DISK) {
+        json_object_set_new(object, "store", json_string(content_store_name(setting->store)));
+    }
+}
+
 static json_t *copies_json(struct bytes glob, const struct replication_setting *setting)
 {
     json_t *entry = repositories_entry(glob);
 
     json_object_set_new(entry, "copies", json_integer((json_int_t)setting->copies));
     json_object_set_new(entry, "write_quorum", json_integer((json_int_t)setting->write_quorum));
+    add_store(entry, setting);
     return entry;
 }
 
@@ -68,6 +79,7 @@ static enum error copies_list(struct api_call *call)
                              "write_quorum", (int)setting.write_quorum, "members",
                              (json_int_t)members.n, "notice", notice(&setting, &members),
                              "repositories", list);
+    add_store(call->answer, &setting);
     return OK;
 }
 
@@ -119,6 +131,21 @@ static void find_warning(struct worker *worker, const struct replication_setting
     }
 }
 
+static enum error read_store(struct api_call *call, enum content_store *store)
+{
+    bool is_given = json_object_get(call->body, "store") != NULL;
+
+    if (is_given && !content_store_parse(json_member_bytes(call->body, "store"), store)) {
+        return fail(call->why, ERROR_INVALID, "store is disk, both or bucket");
+    }
+    /* Members of earlier levels cannot read such a command. */
+    if (*store != STORE_DISK && catalog_level(call->txn) < LEVEL_GUARANTEES) {
+        return fail(call->why, ERROR_INVALID,
+                    "the cluster has no bucket: see `caisson bucket create`");
+    }
+    return OK;
+}
+
 /* Members that a request omits stay as they were before. In a file, they have their defaults. */
 static enum error read_setting(struct api_call *call, const struct replication_setting *before,
                                struct replication_setting *out)
@@ -133,13 +160,14 @@ static enum error read_setting(struct api_call *call, const struct replication_s
     error = error != OK ? error
                         : document_int(call->body, PLACE, "write_quorum", 1, COPIES_MAX, &quorum,
                                        call->why);
-    *out = (struct replication_setting){(unsigned)copies, (unsigned)quorum};
-    return error;
+    *out = (struct replication_setting){(unsigned)copies, (unsigned)quorum,
+                                        is_file ? STORE_DISK : before->store};
+    return error != OK ? error : read_store(call, &out->store);
 }
 
 enum error copies_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"copies", "write_quorum", "repositories", NULL};
+    static const char *const allowed[] = {"copies", "write_quorum", "store", "repositories", NULL};
     struct placement members;
     struct replication_setting before, setting;
     struct reason warning = {""};
@@ -164,6 +192,7 @@ enum error copies_put(struct api_call *call)
                                  glob.size > 0 ? view_text(glob) : json_null(), "copies",
                                  (int)setting.copies, "write_quorum", (int)setting.write_quorum,
                                  "notice", notice(&setting, &members));
+        add_store(call->answer, &setting);
     }
     return error;
 }

@@ -166,6 +166,7 @@ static const struct form_field replication[] = {
     PATTERN,
     {"copies", FORM_NUMBER, "How many nodes store each blob", .usual = "3"},
     {"write_quorum", FORM_NUMBER, "How many copies a push waits for", .usual = "2"},
+    {"store", FORM_TEXT, "Where content is kept", .usual = "\"disk\"", .words = "disk both bucket"},
     {0},
 };
 

@@ -1,8 +1,5 @@
-/* TABLE_BUCKET: BUCKET_KEY -> [settings, owner, has adopted]. */
-
 #include "store/catalog/bucket/bucket.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
@@ -11,124 +8,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
-
-#define BUCKET_KEY BYTES_LITERAL("bucket")
-#define RECORD_MAX 8192u
-
-static void settings_pack(struct buffer *out, const struct bucket_record *bucket)
-{
-    pack_array(out, 12);
-    pack_string(out, bucket->name);
-    pack_string(out, bucket->prefix);
-    pack_string(out, bucket->endpoint);
-    pack_string(out, bucket->region);
-    pack_bool(out, bucket->is_path_style);
-    pack_string(out, bucket->storage_class);
-    pack_uint(out, bucket->keep_deleted_ms);
-    pack_bool(out, bucket->is_read_only);
-    pack_string(out, bucket->redirect_networks);
-    pack_string(out, bucket->public_endpoint);
-    pack_string(out, bucket->adopt_prefix);
-    pack_bool(out, bucket->deletes_adopted);
-}
-
-static void settings_unpack(struct unpacker *in, struct bucket_record *out)
-{
-    *out = (struct bucket_record){.has_adopted = false};
-    unpack_array_of(in, 12);
-    out->name = unpack_string(in, BUCKET_NAME_MAX);
-    out->prefix = unpack_string(in, BUCKET_PREFIX_MAX);
-    out->endpoint = unpack_string(in, BUCKET_ENDPOINT_MAX);
-    out->region = unpack_string(in, BUCKET_WORD_MAX);
-    out->is_path_style = unpack_bool(in);
-    out->storage_class = unpack_string(in, BUCKET_WORD_MAX);
-    out->keep_deleted_ms = unpack_uint(in);
-    out->is_read_only = unpack_bool(in);
-    out->redirect_networks = unpack_string(in, BUCKET_NETWORKS_MAX);
-    out->public_endpoint = unpack_string(in, BUCKET_ENDPOINT_MAX);
-    out->adopt_prefix = unpack_string(in, BUCKET_PREFIX_MAX);
-    out->deletes_adopted = unpack_bool(in);
-}
-
-void bucket_record_unpack(struct bytes value, struct bucket_record *out)
-{
-    struct unpacker in;
-
-    unpack_start(&in, value);
-    unpack_array_of(&in, 3);
-    settings_unpack(&in, out);
-    out->owner = unpack_string(&in, RECORD_MAX);
-    out->has_adopted = unpack_bool(&in);
-    record_check(&in, TABLE_BUCKET);
-}
-
-static void record_put(struct catalog_txn *txn, const struct bucket_record *bucket)
-{
-    struct buffer value;
-
-    buffer_init(&value, RECORD_MAX);
-    pack_array(&value, 3);
-    settings_pack(&value, bucket);
-    pack_string(&value, bucket->owner);
-    pack_bool(&value, bucket->has_adopted);
-    CHECK(buffer_status(&value) == OK);
-    table_put(txn, TABLE_BUCKET, BUCKET_KEY, buffer_view(&value));
-    buffer_release(&value);
-}
-
-bool catalog_bucket(struct catalog_txn *txn, struct bucket_record *out)
-{
-    struct bytes value;
-
-    if (table_get(txn, TABLE_BUCKET, BUCKET_KEY, &value) != OK) {
-        return false;
-    }
-    bucket_record_unpack(value, out);
-    return true;
-}
-
-bool catalog_has_bucket(struct catalog_txn *txn)
-{
-    return table_count(txn, TABLE_BUCKET) > 0;
-}
-
-static struct bytes cluster_id(struct catalog_txn *txn)
-{
-    struct cluster_record cluster;
-
-    return catalog_cluster(txn, &cluster) == OK ? cluster.id : BYTES_NONE;
-}
-
-bool catalog_owns_bucket(struct catalog_txn *txn)
-{
-    struct bucket_record bucket;
-
-    return catalog_bucket(txn, &bucket) && bytes_equal(bucket.owner, cluster_id(txn));
-}
-
-bool catalog_writes_bucket(struct catalog_txn *txn)
-{
-    struct bucket_record bucket;
-
-    return catalog_bucket(txn, &bucket) && !bucket.is_read_only &&
-           bytes_equal(bucket.owner, cluster_id(txn));
-}
-
-void bucket_note_adoption(struct catalog_txn *txn)
-{
-    struct bucket_record bucket;
-    bool exists = catalog_bucket(txn, &bucket);
-
-    PRE(exists);
-    if (!bucket.has_adopted) {
-        bucket.has_adopted = true;
-        record_put(txn, &bucket);
-    }
-}
 
 /* --- checking settings ------------------------------------------------------------------------ */
 
@@ -208,7 +90,7 @@ void command_bucket_put(struct buffer *out, const struct command_id *id, struct 
 {
     command_begin(out, COMMAND_BUCKET_PUT, id, actor);
     pack_array(out, 2);
-    settings_pack(out, bucket);
+    bucket_settings_pack(out, bucket);
     pack_bool(out, takes_over);
 }
 
@@ -250,7 +132,7 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
     bool takes_over;
 
     unpack_array_of(body, 2);
-    settings_unpack(body, &new);
+    bucket_settings_unpack(body, &new);
     takes_over = unpack_bool(body);
     if (!body_check(body, outcome)) {
         return;
@@ -259,10 +141,9 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
     if (outcome->error != OK) {
         return;
     }
-    new.owner = cluster_id(txn);
     if (catalog_bucket(txn, &old)) {
         outcome->error = change_check(txn, &old, &new, &outcome->why);
-        new.owner = takes_over ? new.owner : old.owner;
+        new.owner = old.owner;
         new.has_adopted = old.has_adopted;
     } else if (has_objects(txn)) {
         (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
@@ -270,7 +151,7 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
                            "deleted: try again in a moment");
     }
     if (outcome->error == OK) {
-        record_put(txn, &new);
+        bucket_record_put(txn, &new, takes_over || !catalog_has_bucket(txn));
     }
 }
 
@@ -290,7 +171,7 @@ static enum error unneeded_check(struct catalog_txn *txn, struct reason *why)
     if (catalog_settings_name_bucket(txn)) {
         return fail(why, ERROR_DENIED,
                     "settings still keep content in the bucket: change them with `caisson "
-                    "settings set --store disk`");
+                    "replication update --store disk`");
     }
     catalog_count_objects(txn, &count);
     if (count.needed.blobs > 0) {
@@ -309,10 +190,11 @@ void apply_bucket_delete(const struct command_context *context, struct unpacker 
     if (!body_check(body, outcome)) {
         return;
     }
-    if (table_delete(context->txn, TABLE_BUCKET, BUCKET_KEY) != OK) {
+    if (!catalog_has_bucket(context->txn)) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the cluster has no bucket");
         return;
     }
+    table_delete_under(context->txn, TABLE_BUCKET, BYTES_NONE);
     outcome->error = is_forced ? OK : unneeded_check(context->txn, &outcome->why);
     copies_recount(context->txn);
 }

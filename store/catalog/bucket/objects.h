@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "store/catalog/content/object_names.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/table.h"
 
@@ -16,18 +17,9 @@
 struct bucket_record;
 struct command_id;
 
-#define OBJECT_SMALL_MAX  (64u * 1024) /* Content up to this size stays on the disks. */
-#define OBJECTS_BATCH_MAX 256u         /* Names in one command. */
+#define OBJECTS_BATCH_MAX 256u /* Names in one command. */
 /* The leader abandons names that have been begun for longer. */
 #define OBJECT_BEGUN_MAX_MS (UINT64_C(24) * 3600 * 1000)
-/* The number of objects that another registry wrote. They have no sums. */
-#define OBJECT_ADOPTED 1u
-
-struct object_name {
-    struct digest digest;
-    uint64_t number; /* Of a new object: random, and above OBJECT_ADOPTED. */
-};
-
 /* --- keys ------------------------------------------------------------------------------------- */
 
 #define OBJECT_KEY_MAX     512 /* With the NUL, and with room for OBJECT_SUMS_SUFFIX. */
@@ -41,38 +33,6 @@ void object_key(const struct bucket_record *bucket, const struct object_name *na
  * exactly such a key. */
 bool object_key_parse(const struct bucket_record *bucket, struct bytes key, struct object_name *out,
                       bool *is_sums);
-
-/* --- names ------------------------------------------------------------------------------------ */
-
-enum object_state {
-    OBJECT_UNKNOWN, /* Gone, or never of this log. */
-    OBJECT_BEGUN,
-    OBJECT_STORED, /* The record of its content has it. */
-    OBJECT_LOST,   /* The same, but the bucket did not: it may be found again. */
-    OBJECT_DEAD,
-};
-enum object_state catalog_object_state(struct catalog_txn *txn, const struct object_name *name);
-
-/* A name that is begun or dead. */
-struct object_record {
-    struct object_name name;
-    uint64_t size;
-    uint64_t since_ms; /* In the log's time. */
-    uint64_t writer;   /* Begun: the member. */
-    bool was_stored;   /* Dead: a record had it, so it stays for keep_deleted_ms. */
-};
-
-/* All names that are begun: a few batches for each member. */
-#define OBJECT_BEGUN_FOR_EACH(object, txn)                                                         \
-    RECORD_FOR_EACH (object, object_begun_cursor(txn), object_begun_next)
-struct table_cursor object_begun_cursor(struct catalog_txn *txn);
-bool object_begun_next(struct table_cursor *cursor, struct object_record *out);
-
-/* Up to max dead names that may be deleted at now_ms, after the first skip of them: first those
- * that no record had, the oldest first. None unless catalog_writes_bucket(). Returns their number.
- */
-size_t catalog_objects_due(struct catalog_txn *txn, uint64_t now_ms, size_t skip,
-                           struct object_record *out, size_t max);
 
 /* --- content ------------------------------------------------------------------------------------
  * Each of these takes one step per group of holders (store/catalog/content/replication.h). place is
@@ -130,13 +90,5 @@ void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64
  * ERROR_DENIED: there is no bucket, or deletes_adopted is set. */
 void command_bucket_adopt(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes repository, const struct digest *digest, uint64_t size);
-
-/* --- for the catalog's own files -------------------------------------------------------------- */
-
-/* The record of the content gives up its object, stored or lost, if it has one: the name dies. */
-void object_retire(struct catalog_txn *txn, const struct digest *digest,
-                   const struct blob_record *blob, uint64_t time_ms);
-/* If the bucket was deleted, forget some of its begun and dead names. True: there may be more. */
-bool objects_forget(struct catalog_txn *txn);
 
 #endif

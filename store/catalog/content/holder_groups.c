@@ -5,8 +5,6 @@
  * lists its blobs (group, digest; no value). At rest there is one group for each slot in use, so at
  * most PLACEMENT_SLOTS, however many blobs there are. */
 
-#include "store/catalog/content/holder_groups.h"
-
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"

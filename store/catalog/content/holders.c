@@ -7,16 +7,15 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "store/catalog/bucket/bucket.h"
-#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
-#include "store/catalog/content/holder_groups.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/object_names.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/keys.h"
@@ -253,11 +252,14 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     if (catalog_blob(txn, digest, &blob) != OK) {
         blob = (struct blob_record){0};
     }
+    if (is_in_bucket(txn, &blob)) {
+        return true;
+    }
     claim_add(txn, &blob, claim);
     n = catalog_live_holders(txn, &blob, live);
     catalog_setting(txn, repository, &setting);
     setting = setting_for_members(setting, table_count(txn, TABLE_MEMBERS));
-    if (n >= setting.write_quorum || is_in_bucket(txn, &blob)) {
+    if (n >= setting.write_quorum) {
         return true;
     }
     (void)outcome_fail(

@@ -130,4 +130,13 @@ void blob_drop(struct catalog_txn *txn, const struct digest *digest, uint64_t ti
 size_t holders_unpack(struct unpacker *in, uint64_t holders[HOLDERS_MAX]);
 void holders_pack(struct buffer *out, const uint64_t *holders, size_t n);
 
+/* --- between holders.c and holder_groups.c ---------------------------------------------------- */
+
+/* The byte that records and keys have for copies, is_replaceable, store and has_object. */
+unsigned blob_traits(const struct blob_record *blob);
+void blob_traits_read(unsigned traits, struct blob_record *out);
+/* Add the blob to its group (change 1), or remove it (-1). */
+void holder_group_change(struct catalog_txn *txn, const struct digest *digest,
+                         const struct blob_record *blob, int change);
+
 #endif

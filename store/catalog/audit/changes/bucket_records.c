@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/text/duration.h"
 #include "store/catalog/audit/changes/records.h"
-#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/content/bucket_record.h"
 
 void show_bucket(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
 {

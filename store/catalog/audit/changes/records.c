@@ -412,11 +412,9 @@ static void show_copies(struct shown *out, struct bytes key, struct bytes value,
     (void)other;
     setting_unpack(value, &setting);
     name_setting(out, key, "copies");
-    out->fields = json_pack("{s:i, s:i}", "copies", (int)setting.copies, "write_quorum",
-                            (int)setting.write_quorum);
-    if (setting.store != STORE_DISK) {
-        json_object_set_new(out->fields, "store", json_string(content_store_name(setting.store)));
-    }
+    out->fields = json_pack("{s:i, s:i, s:s*}", "copies", (int)setting.copies, "write_quorum",
+                            (int)setting.write_quorum, "store",
+                            setting.store != STORE_DISK ? content_store_name(setting.store) : NULL);
 }
 
 /* The lease is [ms]; the time for untagged manifests is a plain number. The last collection is a
