@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "cli/backup/contents.h"
 #include "node/http/exchange.h"
+#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
@@ -206,6 +207,18 @@ static void close_stream(struct source_stream *stream)
     free(self);
 }
 
+static enum error lacks(const struct backup_source *source, const char *path, struct reason *why)
+{
+    struct catalog_txn txn;
+    bool has_bucket;
+
+    catalog_read(source->catalog, &txn);
+    has_bucket = catalog_has_bucket(&txn);
+    catalog_read_end(&txn);
+    return fail(why, ERROR_NOT_FOUND, "the backup lacks %s%s", path,
+                has_bucket ? ": if it was made with --without-bucket, take a complete one" : "");
+}
+
 static enum error open_content(struct backup_source *source, const struct digest *digest,
                                uint64_t offset, struct backup_stream **out, struct reason *why)
 {
@@ -226,7 +239,7 @@ static enum error open_content(struct backup_source *source, const struct digest
     if (error == OK) {
         stream->fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
         if (stream->fd < 0) {
-            error = errno == ENOENT ? fail(why, ERROR_NOT_FOUND, "the backup lacks %s", paths[0])
+            error = errno == ENOENT ? lacks(source, paths[0], why)
                                     : fail_errno(why, errno, "%s", path);
         }
     }

@@ -21,7 +21,7 @@
 
 /* --- the list --------------------------------------------------------------------------------- */
 
-void contents_of(struct catalog *catalog, struct contents *out)
+void contents_of(struct catalog *catalog, enum contents_scope scope, struct contents *out)
 {
     const struct digest start = {0};
     struct blob_record blob;
@@ -32,6 +32,12 @@ void contents_of(struct catalog *catalog, struct contents *out)
     *out = (struct contents){0};
     catalog_read(catalog, &txn);
     BLOB_FOR_EACH (digest, blob, &txn, &start) {
+        if ((scope == CONTENTS_FOR_DISKS && blob_is_cold(&blob)) ||
+            (scope == CONTENTS_WITHOUT_BUCKET && blob.has_object)) {
+            out->n_in_bucket++;
+            out->bytes_in_bucket += blob.size;
+            continue;
+        }
         if (out->n == capacity) {
             capacity = out->n == 0 ? 1024 : 2 * out->n;
             out->items = memory_resize(out->items, capacity * sizeof *out->items);

@@ -24,9 +24,18 @@ struct contents {
     struct content_item *items; /* Sorted by digest. */
     size_t n;
     uint64_t bytes;
+    /* What the scope leaves to the cluster's bucket. */
+    size_t n_in_bucket;
+    uint64_t bytes_in_bucket;
 };
 
-void contents_of(struct catalog *catalog, struct contents *out);
+enum contents_scope {
+    CONTENTS_ALL,
+    CONTENTS_FOR_DISKS,     /* Without what has an object in the bucket and may leave the disks. */
+    CONTENTS_WITHOUT_BUCKET /* Without all that has an object. */
+};
+
+void contents_of(struct catalog *catalog, enum contents_scope scope, struct contents *out);
 void contents_release(struct contents *contents);
 /* NULL: no such item. */
 const struct content_item *contents_find(const struct contents *contents,

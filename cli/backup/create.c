@@ -27,6 +27,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/transfer/source.h"
+#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
@@ -46,14 +47,17 @@
 
 static struct {
     const char *to, *keep, *rate_text;
+    bool is_without_bucket;
 } given;
 
 static const char *const create_usage =
     "Usage: caisson backup create PLACE [OPTIONS]\n"
     "\n"
-    "  --keep N     afterwards, remove all but the newest N backups, and the content\n"
-    "               that only those had\n"
-    "  --rate RATE  limit in bytes a second, such as 50MB\n"
+    "  --keep N          afterwards, remove all but the newest N backups of this kind\n"
+    "                    (with or without bucket), and content that only those had\n"
+    "  --rate RATE       limit in bytes a second, such as 50MB\n"
+    "  --without-bucket  leave out what is in the cluster's bucket; such a backup\n"
+    "                    needs the bucket, and is only good for its --keep-deleted\n"
     "\n"
     "Copies a running cluster as of one moment: users, rights, settings, promotions,\n"
     "history, and every image. Copies only content that PLACE does not have yet. If\n"
@@ -63,8 +67,8 @@ static const char *const create_usage =
     "It must be empty, or have earlier backups. Protect it like a password: it holds\n"
     "the hashes of all passwords, and the cluster's keys.\n"
     "\n"
-    "Exit codes: 0, or 1 if the cluster has lost some content, or only nodes that do\n"
-    "not answer have it; the backup then has everything else.\n"
+    "Exit codes: 0, or 1 if the cluster has lost some content, or only nodes or a\n"
+    "bucket that do not answer have it; the backup then has everything else.\n"
     "\n"
     "Examples:\n"
     "  caisson backup create /mnt/backup\n"
@@ -78,6 +82,8 @@ struct creation {
     char name[RESTORE_POINT_NAME_MAX];
     uint64_t taken_ms;
     char cluster[33]; /* Its id. */
+    bool has_bucket;
+    uint64_t good_until_ms; /* Until then, the bucket keeps all objects that the state names. */
     struct server *server;
     struct backup_store *store;
     struct note note;
@@ -102,11 +108,16 @@ struct creation {
 static void read_cluster(struct creation *creation, struct catalog *catalog)
 {
     struct cluster_record cluster;
+    struct bucket_record bucket;
     struct catalog_txn txn;
 
     catalog_read(catalog, &txn);
     if (catalog_cluster(&txn, &cluster) == OK) {
         snprintf(creation->cluster, sizeof creation->cluster, BYTES_FMT, BYTES_ARG(cluster.id));
+    }
+    creation->has_bucket = catalog_bucket(&txn, &bucket);
+    if (creation->has_bucket) {
+        creation->good_until_ms = creation->taken_ms + bucket.keep_deleted_ms;
     }
     catalog_read_end(&txn);
 }
@@ -140,7 +151,11 @@ static enum error take_state(struct creation *creation, struct reason *why)
     }
     if (error == OK) {
         read_cluster(creation, state.catalog);
-        contents_of(state.catalog, &creation->contents);
+        contents_of(state.catalog, given.is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
+                    &creation->contents);
+    }
+    if (error == OK && given.is_without_bucket && !creation->has_bucket) {
+        error = fail(why, ERROR_NOT_FOUND, "the cluster has no bucket: leave out --without-bucket");
     }
     restore_point_state_close(&state);
     return error;
@@ -344,6 +359,21 @@ static enum error copy_all(struct creation *creation, struct reason *why)
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
+/* Add to a description what the backup leaves to the bucket. */
+static void describe_bucket(const struct creation *creation, json_t *about)
+{
+    char until[CLOCK_TEXT_MAX];
+
+    if (given.is_without_bucket) {
+        clock_format(creation->good_until_ms, until);
+        json_object_set_new(about, ABOUT_WITHOUT_BUCKET,
+                            json_pack("{s:I, s:I, s:s}", "blobs",
+                                      (json_int_t)creation->contents.n_in_bucket, "bytes",
+                                      (json_int_t)creation->contents.bytes_in_bucket, "good_until",
+                                      until));
+    }
+}
+
 static enum error write_about(struct creation *creation, struct reason *why)
 {
     char taken[CLOCK_TEXT_MAX], path[BACKUP_STORE_PATH_MAX];
@@ -360,6 +390,7 @@ static enum error write_about(struct creation *creation, struct reason *why)
                       "cluster", creation->cluster, "program", CAISSON_VERSION, "blobs",
                       (json_int_t)creation->contents.n, "bytes",
                       (json_int_t)creation->contents.bytes, "missing", creation->missing);
+    describe_bucket(creation, about);
     buffer_init(&text, (size_t)16 << 20);
     json_write(&text, about);
     json_decref(about);
@@ -377,10 +408,12 @@ static enum error write_about(struct creation *creation, struct reason *why)
 
 static enum error remove_old(struct creation *creation, struct reason *why)
 {
+    struct prune_order order = {.n_kept = creation->n_kept,
+                                .is_without_bucket = given.is_without_bucket};
     enum error error;
 
     note_take_back(creation->store, &creation->note);
-    error = prune(creation->store, &(struct prune_order){.n_kept = creation->n_kept}, why);
+    error = prune(creation->store, &order, why);
     if (error == ERROR_BUSY) { /* The next run will remove them. */
         cli_note("older backups stay this time: %s", why->text);
         return OK;
@@ -433,6 +466,7 @@ static int report(const struct creation *creation)
                       "copied_bytes", (json_int_t)creation->progress.done, "missing",
                       creation->missing, "unreachable", (json_int_t)creation->n_away);
 
+        describe_bucket(creation, body);
         cli_print_data(body);
         json_decref(body);
     } else if (cli_is_quiet()) {
@@ -441,6 +475,11 @@ static int report(const struct creation *creation)
         cli_line("Backup %s: %zu blob%s and manifests, %s, of which %s were copied", creation->name,
                  creation->contents.n, cli_plural((int64_t)creation->contents.n),
                  CLI_SIZE(creation->contents.bytes), CLI_SIZE(creation->progress.done));
+        if (given.is_without_bucket) {
+            cli_line("It leaves %s to the bucket, and is good until %s",
+                     CLI_SIZE(creation->contents.bytes_in_bucket),
+                     CLI_TIME(creation->good_until_ms));
+        }
         if (creation->n_cached > 0) {
             cli_line("%zu cached ones of other registries were left out: they have been evicted",
                      creation->n_cached);
@@ -454,10 +493,9 @@ static int report(const struct creation *creation)
     }
     if (creation->n_away > 0) {
         (void)cli_fail(CLI_FAILED,
-                       "%zu of them are only at nodes that do not answer: run this command again "
-                       "when `caisson status` shows these nodes. No older backup was "
-                       "removed",
-                       creation->n_away);
+                       "%zu of them are only at nodes%s that do not answer: run this command "
+                       "again when `caisson status` shows these nodes. No older backup was removed",
+                       creation->n_away, creation->has_bucket ? " or in a bucket" : "");
     }
     return n_missing == 0
                ? CLI_FAILED
@@ -490,6 +528,7 @@ static const struct cli_option options[] = {
     CLI_OLD_OPTION("--to", given.to),
     CLI_OPTION("--keep", given.keep),
     CLI_OPTION("--rate", given.rate_text),
+    CLI_OPTION("--without-bucket", given.is_without_bucket),
     {0},
 };
 
@@ -510,7 +549,7 @@ static int run_create(const struct cli_args *args)
     }
     (void)signal(SIGPIPE, SIG_IGN);
     if (args->is_dry_run) {
-        return backup_preview(args->client, given.to, creation.n_kept);
+        return backup_preview(args->client, given.to, creation.n_kept, given.is_without_bucket);
     }
     CHECK(uv_mutex_init(&creation.lock) == 0);
     creation.missing = json_array();

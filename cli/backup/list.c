@@ -64,16 +64,24 @@ static enum error gather(struct backup_store *store, json_t *list, int *code, st
 
 static void print_list(const json_t *list)
 {
-    static const struct cli_column columns[] = {
+    struct cli_column columns[] = {
         {"BACKUP", "backup"},
         {"TAKEN", "taken", cli_cell_time, .absent = "?"},
         {"BLOBS", "blobs", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},
         {"AGE", "taken", cli_cell_age},
+        {"WITHOUT BUCKET, UNTIL", "good_until", cli_cell_time, ABOUT_WITHOUT_BUCKET, "-"},
         {0},
     };
+    bool has_bucket = false;
 
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        has_bucket |= json_object_get(json_array_get(list, i), ABOUT_WITHOUT_BUCKET) != NULL;
+    }
+    if (!has_bucket) {
+        columns[sizeof columns / sizeof columns[0] - 2] = (struct cli_column){0};
+    }
     cli_table_list(columns, list);
 }
 
@@ -170,6 +178,8 @@ static void print_backup(const json_t *about)
         {"Blobs", "blobs", cli_cell_number},
         {"Size", "bytes", cli_cell_size},
         {"Missing", "missing", cli_cell_count},
+        {"Left to the bucket", "bytes", cli_cell_size, ABOUT_WITHOUT_BUCKET, ""},
+        {"Good until", "good_until", cli_cell_time, ABOUT_WITHOUT_BUCKET, ""},
         {0},
     };
     static const struct cli_column columns[] = {

@@ -18,13 +18,15 @@
 #include <unistd.h>
 
 struct preview {
+    bool is_without_bucket;
     struct contents contents;
     size_t n_lacking;
     uint64_t lacking_bytes;
     struct restore_points points;
+    size_t n_staying; /* The first ones of the points. */
 };
 
-static enum error read_state(struct server *server, struct contents *out, struct reason *why)
+static enum error read_state(struct server *server, struct preview *preview, struct reason *why)
 {
     struct restore_point_state state = {.catalog = NULL};
     char path[PATH_MAX];
@@ -40,7 +42,9 @@ static enum error read_state(struct server *server, struct contents *out, struct
     error = server_save_state(server, fd, why); /* It leaves the file's position at the start. */
     error = error != OK ? error : restore_point_state_open(fd, &state, why);
     if (error == OK) {
-        contents_of(state.catalog, out);
+        contents_of(state.catalog,
+                    preview->is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
+                    &preview->contents);
     }
     restore_point_state_close(&state);
     close(fd);
@@ -48,7 +52,7 @@ static enum error read_state(struct server *server, struct contents *out, struct
 }
 
 /* A node hands out its state only to a registered backup, so one begins and is given up. */
-static enum error read_cluster(const struct cli_client *client, struct contents *out,
+static enum error read_cluster(const struct cli_client *client, struct preview *preview,
                                struct reason *why)
 {
     char name[RESTORE_POINT_NAME_MAX];
@@ -57,13 +61,13 @@ static enum error read_cluster(const struct cli_client *client, struct contents 
 
     restore_point_name(clock_wall_ms(), name);
     error = server_open(client, name, &server, why);
-    error = error != OK ? error : read_state(server, out, why);
+    error = error != OK ? error : read_state(server, preview, why);
     server_close(server, false);
     return error;
 }
 
 static enum error compare(struct preview *preview, const struct cli_client *client,
-                          const char *place, struct reason *why)
+                          const char *place, uint64_t n_kept, struct reason *why)
 {
     struct backup_store *store = NULL;
     enum error error = backup_store_open(place, &store, why);
@@ -73,7 +77,11 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
     } else if (error == ERROR_NOT_FOUND) { /* The first backup creates the directory. */
         error = OK;
     }
-    error = error != OK ? error : read_cluster(client, &preview->contents, why);
+    if (error == OK) { /* The new backup is one of those that are kept. */
+        error = restore_points_keep(store, &preview->points, preview->is_without_bucket,
+                                    n_kept > 0 ? n_kept - 1 : UINT64_MAX, &preview->n_staying, why);
+    }
+    error = error != OK ? error : read_cluster(client, preview, why);
     if (error == OK) {
         size_t *numbers = memory_alloc((preview->contents.n + 1) * sizeof *numbers);
 
@@ -85,16 +93,13 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
     return error;
 }
 
-static void print(const struct preview *preview, uint64_t n_kept)
+static void print(const struct preview *preview)
 {
     const struct contents *contents = &preview->contents;
     json_t *removed = json_array();
 
-    /* The new backup is one of those that are kept. */
-    for (size_t i = 0; n_kept > 0 && i < preview->points.n; i++) {
-        if (i + 1 >= n_kept) {
-            json_array_append_new(removed, json_string(preview->points.names[i]));
-        }
+    for (size_t i = preview->n_staying; i < preview->points.n; i++) {
+        json_array_append_new(removed, json_string(preview->points.names[i]));
     }
     if (cli_wants_data()) {
         json_t *body = json_pack("{s:b, s:I, s:I, s:I, s:I, s:O}", "dry_run", true, "blobs",
@@ -115,14 +120,15 @@ static void print(const struct preview *preview, uint64_t n_kept)
     json_decref(removed);
 }
 
-int backup_preview(const struct cli_client *client, const char *place, uint64_t n_kept)
+int backup_preview(const struct cli_client *client, const char *place, uint64_t n_kept,
+                   bool is_without_bucket)
 {
-    struct preview preview = {.n_lacking = 0};
+    struct preview preview = {.is_without_bucket = is_without_bucket};
     struct reason why = {""};
-    enum error error = compare(&preview, client, place, &why);
+    enum error error = compare(&preview, client, place, n_kept, &why);
 
     if (error == OK) {
-        print(&preview, n_kept);
+        print(&preview);
     }
     contents_release(&preview.contents);
     restore_points_release(&preview.points);

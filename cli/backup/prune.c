@@ -83,7 +83,7 @@ static enum error take_state(struct backup_store *store, const char *name,
     enum error error = restore_point_state_open_named(store, name, &state, why);
 
     if (error == OK) {
-        contents_of(state.catalog, &contents);
+        contents_of(state.catalog, CONTENTS_ALL, &contents);
         for (size_t i = 0; i < contents.n; i++) {
             digest_set_add(needed, &contents.items[i].digest);
         }
@@ -167,14 +167,14 @@ static enum error remove_all(struct backup_store *store, struct pruning *pruning
 }
 
 /* Put the backups that stay first. */
-static enum error choose(struct pruning *pruning, struct reason *why)
+static enum error choose(struct backup_store *store, struct pruning *pruning, struct reason *why)
 {
     const struct prune_order *order = pruning->order;
     struct restore_points *points = &pruning->points;
 
     if (order->name == NULL) {
-        pruning->n_kept = points->n < order->n_kept ? points->n : (size_t)order->n_kept;
-        return OK;
+        return restore_points_keep(store, points, order->is_without_bucket, order->n_kept,
+                                   &pruning->n_kept, why);
     }
     for (size_t i = 0; i < points->n; i++) {
         if (strcmp(points->names[i], order->name) == 0) {
@@ -197,7 +197,7 @@ enum error prune(struct backup_store *store, struct prune_order *order, struct r
         return error;
     }
     error = restore_points_list(store, &pruning.points, why);
-    error = error != OK ? error : choose(&pruning, why);
+    error = error != OK ? error : choose(store, &pruning, why);
     order->n_left = pruning.n_kept;
     if (error == OK && pruning.n_kept < pruning.points.n) {
         error = gather_needed(store, &pruning, why);

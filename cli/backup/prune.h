@@ -12,7 +12,8 @@ struct backup_store;
 struct prune_order {
     const char *name; /* The one backup to remove; NULL: all but the newest n_kept. */
     uint64_t n_kept;
-    bool is_dry_run; /* Only count. The backup store need not be open for writing. */
+    bool is_without_bucket; /* The kind of backups that n_kept is for; the others all stay. */
+    bool is_dry_run;        /* Only count. The backup store need not be open for writing. */
     /* Results. */
     size_t n_left, n_blobs; /* Backups that stay; blobs and manifests that go. */
     uint64_t bytes;         /* Of all files that go. */

@@ -198,7 +198,7 @@ static enum error make_cluster(struct restoring *restoring, uint64_t *n_missing,
                               why);
 
     if (error == OK) {
-        contents_of(restoring->cluster.catalog, &contents);
+        contents_of(restoring->cluster.catalog, CONTENTS_FOR_DISKS, &contents);
         error = check_room(restoring, &contents, why);
     }
     if (error == OK) {
@@ -206,6 +206,17 @@ static enum error make_cluster(struct restoring *restoring, uint64_t *n_missing,
     }
     contents_release(&contents);
     return error == OK ? cluster_restore_finish(&restoring->cluster, n_missing, why) : error;
+}
+
+static void print_bucket(const struct cluster_restore *cluster)
+{
+    if (cluster->has_bucket) {
+        cli_line(
+            "%s are only in the bucket. With bucket_credentials or bucket_role, this cluster "
+            "reads them; it writes and deletes nothing there until `caisson bucket take-over`. "
+            "`caisson bucket verify` tells whether all of it is still there.",
+            CLI_SIZE(cluster->bytes_in_bucket));
+    }
 }
 
 static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
@@ -219,6 +230,10 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
                                  (json_int_t)n_missing, "paused_webhooks",
                                  (json_int_t)restoring->cluster.paused_webhooks);
 
+        if (restoring->cluster.has_bucket) {
+            json_object_set_new(made, "bytes_in_bucket",
+                                json_integer((json_int_t)restoring->cluster.bytes_in_bucket));
+        }
         cli_print_data(made);
         json_decref(made);
         return;
@@ -235,6 +250,7 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
     cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
              "with --dry-run, it shows what they would remove.");
     cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
+    print_bucket(&restoring->cluster);
 }
 
 static int show_dry_run(const struct restoring *restoring)

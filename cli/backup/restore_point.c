@@ -193,6 +193,48 @@ enum error restore_point_about(struct backup_store *store, const char *name, jso
     return error;
 }
 
+/* One whose description cannot be read counts as complete. */
+static bool lacks_bucket(const struct backup_store_loan *loan, const char *name)
+{
+    struct reason ignored;
+    json_t *about = NULL;
+    bool lacks = restore_point_about_lent(loan, name, &about, &ignored) == OK &&
+                 json_object_get(about, ABOUT_WITHOUT_BUCKET) != NULL;
+
+    json_decref(about);
+    return lacks;
+}
+
+enum error restore_points_keep(struct backup_store *store, struct restore_points *points,
+                               bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
+                               struct reason *why)
+{
+    char name[RESTORE_POINT_NAME_MAX];
+    struct backup_store_loan loan;
+    uint64_t n_of_kind = 0;
+    enum error error;
+    size_t n = 0;
+
+    *n_staying = points->n;
+    if (points->n <= n_kept) {
+        return OK;
+    }
+    error = restore_points_lend(store, points, 0, points->n, RESTORE_POINT_ABOUT, &loan, why);
+    if (error != OK) {
+        return error;
+    }
+    for (size_t i = 0; i < points->n; i++) {
+        if (lacks_bucket(&loan, points->names[i]) != is_without_bucket || ++n_of_kind <= n_kept) {
+            memcpy(name, points->names[i], sizeof name);
+            memmove(points->names + n + 1, points->names + n, (i - n) * sizeof name);
+            memcpy(points->names[n++], name, sizeof name);
+        }
+    }
+    backup_store_return(&loan);
+    *n_staying = n;
+    return OK;
+}
+
 enum error restore_point_with_lent(const struct backup_store_loan *loan, const char *name,
                                    const char *ending,
                                    enum error (*use)(void *data, int fd, struct reason *why),

@@ -16,7 +16,8 @@
  * moments/<name>.blobs   the digests of its content (cli/backup/blob_list.h)
  * moments/<name>.json    a description. It is written last, and makes the backup valid:
  * {"version": 1, "taken", "cluster", "program", "blobs", "bytes",
- * "missing": [digest, ...]}
+ * "missing": [digest, ...]}, and if it leaves content to the cluster's bucket:
+ * "without_bucket": {"blobs", "bytes", "good_until"}
  *
  * Names are times, so they sort by age: "20261224T180000123Z". */
 
@@ -28,6 +29,7 @@ struct command_row;
 #define RESTORE_POINT_STATE    ".state"
 #define RESTORE_POINT_BLOBS    ".blobs"
 #define RESTORE_POINT_ABOUT    ".json"
+#define ABOUT_WITHOUT_BUCKET   "without_bucket"
 
 struct restore_points {
     char (*names)[RESTORE_POINT_NAME_MAX]; /* Newest first. */
@@ -38,6 +40,12 @@ struct restore_points {
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why) MUST_USE;
 void restore_points_release(struct restore_points *points);
+/* Of the backups of one kind, made with --without-bucket or not, all but the newest n_kept may go.
+ * Put the others first, and tell how many these are. The kinds count apart, so that frequent quick
+ * backups never displace the only copy outside the bucket. */
+enum error restore_points_keep(struct backup_store *store, struct restore_points *points,
+                               bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
+                               struct reason *why) MUST_USE;
 /* The backup whose name begins like this, or the newest (NULL). ERROR_NOT_FOUND; ERROR_INVALID:
  * there are several. */
 enum error restore_point_find(struct backup_store *store, const char *wanted,

@@ -46,7 +46,8 @@ struct verification {
     struct backup_store *store;
     char name[RESTORE_POINT_NAME_MAX];
     struct contents contents;
-    json_t *known; /* Digests that the cluster had already lost. */
+    json_t *known;    /* Digests that the cluster had already lost. */
+    json_t *left_out; /* What it leaves to the bucket; NULL: it is complete. */
     uv_mutex_t lock;
     json_t *damaged, *missing; /* Guarded by the lock. */
 };
@@ -133,11 +134,14 @@ static enum error verify(struct verification *verification, const char *at, stru
     }
     if (error == OK) {
         verification->known = json_incref(json_object_get(about, "missing"));
+        verification->left_out = json_incref(json_object_get(about, ABOUT_WITHOUT_BUCKET));
         error =
             restore_point_state_open_named(verification->store, verification->name, &state, why);
     }
     if (error == OK) {
-        contents_of(state.catalog, &verification->contents);
+        contents_of(state.catalog,
+                    verification->left_out != NULL ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
+                    &verification->contents);
     }
     restore_point_state_close(&state);
     json_decref(about);
@@ -167,6 +171,9 @@ static int report(const struct verification *verification, bool is_json)
                                  (json_int_t)verification->contents.bytes, "damaged",
                                  verification->damaged, "missing", verification->missing);
 
+        if (verification->left_out != NULL) {
+            json_object_set(body, ABOUT_WITHOUT_BUCKET, verification->left_out);
+        }
         cli_print_data(body);
         json_decref(body);
     } else if (cli_is_quiet()) {
@@ -177,6 +184,11 @@ static int report(const struct verification *verification, bool is_json)
         if (n_bad == 0) {
             cli_line("Backup %s is good: %zu blobs and manifests, %s", verification->name,
                      verification->contents.n, CLI_SIZE(verification->contents.bytes));
+        }
+        if (verification->left_out != NULL) {
+            cli_line("Not checked: %s that it leaves to the bucket, which keeps them until %s",
+                     CLI_SIZE(verification->contents.bytes_in_bucket),
+                     CLI_TIME(cli_time_of(json_object_get(verification->left_out, "good_until"))));
         }
     }
     return n_bad == 0
@@ -211,6 +223,7 @@ static int run_verify(const struct cli_args *args)
     backup_store_close(verification.store);
     contents_release(&verification.contents);
     json_decref(verification.known);
+    json_decref(verification.left_out);
     json_decref(verification.damaged);
     json_decref(verification.missing);
     uv_mutex_destroy(&verification.lock);

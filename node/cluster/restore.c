@@ -13,6 +13,7 @@
 #include "store/blobs/blob_store.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/read.h"
+#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
@@ -205,7 +206,8 @@ static enum error adopt(struct cluster_restore *restore, struct reason *why)
 
 struct batch {
     struct digest digests[BATCH];
-    bool is_replaceable[BATCH];
+    bool is_replaceable[BATCH], has_object[BATCH];
+    uint64_t sizes[BATCH];
     size_t n;
 };
 
@@ -217,6 +219,8 @@ static void batch_fill(struct batch *batch, struct catalog_txn *txn, const struc
     batch->n = 0;
     BLOB_FOR_EACH (digest, blob, txn, after) {
         batch->is_replaceable[batch->n] = blob.is_replaceable;
+        batch->has_object[batch->n] = blob.has_object;
+        batch->sizes[batch->n] = blob.size;
         batch->digests[batch->n++] = digest;
         if (batch->n == BATCH) {
             return;
@@ -225,14 +229,16 @@ static void batch_fill(struct batch *batch, struct catalog_txn *txn, const struc
 }
 
 /* Keep blobs that are here; returns the number of missing ones, except those that another registry
- * has. */
-static size_t keep_present(const struct cluster_restore *restore, struct batch *batch)
+ * or the bucket has. */
+static size_t keep_present(struct cluster_restore *restore, struct batch *batch)
 {
     size_t kept = 0, missing = 0, n = batch->n;
 
     for (size_t i = 0; i < n; i++) {
         if (blob_exists(restore->blobs, &batch->digests[i])) {
             batch->digests[kept++] = batch->digests[i];
+        } else if (batch->has_object[i]) {
+            restore->bytes_in_bucket += batch->sizes[i];
         } else {
             missing += !batch->is_replaceable[i];
         }
@@ -326,6 +332,7 @@ enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_m
 
         catalog_read(restore->catalog, &txn);
         restore->paused_webhooks = webhooks_count_recovered(&txn);
+        restore->has_bucket = catalog_has_bucket(&txn);
         catalog_read_end(&txn);
         error = claim_content(restore, n_missing, why);
     }

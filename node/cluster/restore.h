@@ -6,6 +6,7 @@
 #include "node/cluster/join_token.h"
 #include "node/core/control/command_tables.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,6 +28,8 @@ struct cluster_restore {
     uint64_t token_ttl_ms;      /* 0: it does not expire. */
     char token[JOIN_TOKEN_MAX]; /* Out: for more nodes. */
     size_t paused_webhooks;     /* Out: those that the restore has paused. */
+    bool has_bucket;            /* Out. */
+    uint64_t bytes_in_bucket;   /* Out: of the content that blobs lacks, and that has an object. */
     /* Valid between begin and finish. */
     struct catalog *catalog;  /* The state, which lists the content. */
     struct blob_store *blobs; /* Of the new node. */
@@ -50,8 +53,8 @@ enum error cluster_restore_check_directory(const char *directory, struct reason 
  * ERROR_UNSUPPORTED: a newer program wrote it. */
 enum error cluster_restore_begin(struct cluster_restore *restore, const struct restore_state *state,
                                  struct reason *why) MUST_USE;
-/* *n_missing: content in the state that blobs lacks, except content that was only cached. files is
- * open and locked afterwards. */
+/* *n_missing: content in the state that blobs lacks, except content that was only cached or has an
+ * object in the bucket. files is open and locked afterwards. */
 enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_missing,
                                   struct reason *why) MUST_USE;
 /* Call in any case, at any point. */

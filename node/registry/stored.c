@@ -29,13 +29,6 @@ bool stored_refuses_remote(struct exchange *exchange)
     return true;
 }
 
-static bool has_holder(struct catalog_txn *txn, const struct blob_record *blob)
-{
-    uint64_t live[HOLDERS_MAX];
-
-    return catalog_live_holders(txn, blob, live) > 0;
-}
-
 /* *left: the number of parts that may still be looked at. */
 static bool is_whole(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                      unsigned depth, unsigned *left)
@@ -45,7 +38,7 @@ static bool is_whole(struct catalog_txn *txn, struct bytes repository, const str
     struct blob_record blob;
 
     if (depth > DEPTH_MAX || catalog_manifest(txn, repository, digest, &manifest) != OK ||
-        catalog_blob(txn, digest, &blob) != OK || !has_holder(txn, &blob)) {
+        catalog_blob(txn, digest, &blob) != OK || catalog_blob_is_lost(txn, &blob)) {
         return false;
     }
     REFERENCE_FOR_EACH (reference, &manifest) {
@@ -56,7 +49,7 @@ static bool is_whole(struct catalog_txn *txn, struct bytes repository, const str
         if (reference.kind == REFERENCE_MANIFEST
                 ? !is_whole(txn, repository, &reference.digest, depth + 1, left)
                 : catalog_linked_blob(txn, repository, &reference.digest, &blob) != OK ||
-                      !has_holder(txn, &blob)) {
+                      catalog_blob_is_lost(txn, &blob)) {
             return false;
         }
     }
