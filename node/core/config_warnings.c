@@ -24,6 +24,7 @@ static void check_ca_files(const struct config *config,
                            void (*tell)(void *data, const char *sentence), void *data)
 {
     const char *const files[][2] = {{"remote_ca", config->remote_ca},
+                                    {"bucket_ca", config->bucket_ca},
                                     {"webhook_ca", config->webhook_ca},
                                     {"outbound_proxy_ca", config->outbound_proxy_ca}};
     struct reason why;

@@ -64,6 +64,7 @@ struct node {
     struct uploads *uploads;
     struct repair *repair;
     struct remotes *remotes; /* node/remotes/remotes.h */
+    struct bucket *bucket;   /* node/bucket/bucket.h */
     struct upkeep upkeep;
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;

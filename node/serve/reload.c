@@ -7,6 +7,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "base/tls/tls_context.h"
+#include "node/bucket/bucket.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/scrub.h"
 #include "node/core/config.h"
@@ -80,6 +81,7 @@ static void rates_run(struct task *task)
     struct node *node = reload->node;
 
     repair_set_rates(node->repair, reload->running->repair_rate, reload->running->rebalance_rate);
+    bucket_set_rate(node->bucket, reload->running->bucket_rate);
     scrub_set_rate(node->upkeep.scrub, reload->running->scrub_rate);
     task->run = reload_done;
     mailbox_post(&node->mailbox, task);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/mailbox.h"
+#include "node/bucket/bucket.h"
 #include "node/content/content.h"
 #include "node/core/config.h"
 #include "node/core/peers/outbound.h"
@@ -83,6 +84,9 @@ static void fail_requests(struct worker *worker)
     outbound_fail_all(worker->outbound);
     if (worker->upstream != NULL) {
         upstream_fail_all(worker->upstream);
+    }
+    if (worker->number == 0 && worker->bucket != NULL) {
+        bucket_fail_all(worker->bucket);
     }
 }
 

@@ -12,6 +12,7 @@
 #include "node/access/directory_login.h"
 #include "node/access/issuers/keys.h"
 #include "node/access/logins.h"
+#include "node/bucket/bucket.h"
 #include "node/cluster/acme/acme.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -53,8 +54,8 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   remotes --> recheck --> releaser --> prover --> sweep --> retainer --> collector --> scrub -->
- * repair --> mirrors --> promoter --> acme --> uploads */
+ *   remotes --> bucket --> recheck --> releaser --> prover --> sweep --> retainer --> collector -->
+ *   scrub --> repair --> mirrors --> promoter --> acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -140,8 +141,10 @@ static void open_tasks(struct node *node)
     node->upkeep.recheck = recheck_open(&node->workers[0], node->directories);
     node->upkeep.releaser = releaser_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
+    node->bucket = bucket_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
         node->contents[i].repair = node->repair;
+        node->workers[i].bucket = node->bucket;
         node->workers[i].upkeep = &node->upkeep;
         node->workers[i].log_time = &node->log_time;
         node->workers[i].drain_ms = (uint64_t)node->config->drain_seconds * 1000;
@@ -382,11 +385,18 @@ static void sender_closed_cb(void *data)
     scan_queue_close(worker->node->upkeep.scans, scans_closed_cb, worker);
 }
 
-static void remotes_closed_cb(void *data)
+static void bucket_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     event_sender_close(worker->node->upkeep.sender, sender_closed_cb, worker);
+}
+
+static void remotes_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    bucket_close(worker->node->bucket, bucket_closed_cb, worker);
 }
 
 static void tasks_close_run(struct task *task)
@@ -416,6 +426,9 @@ void node_workers_close(struct node *node)
     }
     if (node->remotes != NULL) { /* NULL if the start failed earlier. */
         remotes_release(node->remotes);
+    }
+    if (node->bucket != NULL) {
+        bucket_release(node->bucket);
     }
     if (node->upkeep.scans != NULL) {
         scan_queue_release(node->upkeep.scans);

@@ -1,5 +1,6 @@
 """Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a run share and must leave unchanged
 (all nodes up), and `fresh_cluster`, a factory for tests that need their own."""
+import os
 import subprocess
 import sys
 
@@ -68,6 +69,17 @@ def hub():
     with caches.Upstream() as made:
         made.push(caches.APP, "1.0", [b"a layer"])
         yield made
+
+
+@pytest.fixture
+def short_times(monkeypatch, tmp_path):
+    """For nodes that start after this, the bucket's minutes last two seconds. That takes a build with failpoints."""
+    program = os.environ.get("CAISSON_DEBUG", str(caisson.ROOT / "build" / "debug" / "caisson"))
+    if not os.path.exists(program):
+        pytest.skip(f"{program} is missing: scripts/test --long builds it")
+    (tmp_path / "short-times").write_text("bucket.short_times errors\n")
+    monkeypatch.setenv("CAISSON", program)
+    monkeypatch.setenv("CAISSON_FAILPOINTS", str(tmp_path / "short-times"))
 
 
 @pytest.fixture(scope="module")

@@ -129,6 +129,18 @@ void outbound_rules_remotes(const struct config *config, struct catalog *catalog
     out->ca_setting = "remote_ca";
 }
 
+void outbound_rules_bucket(const struct config *config, struct catalog *catalog,
+                           struct outbound_rules *out)
+{
+    outbound_rules_common(config, catalog, out);
+    out->networks = config->bucket_networks.items;
+    out->n_networks = config->bucket_networks.n;
+    out->setting = "bucket_networks";
+    out->bars_link_local = true;
+    out->ca_file = given(config->bucket_ca);
+    out->ca_setting = "bucket_ca";
+}
+
 void outbound_rules_webhooks(const struct config *config, struct catalog *catalog,
                              struct outbound_rules *out)
 {

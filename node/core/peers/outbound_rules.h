@@ -18,6 +18,9 @@ void outbound_rules_access(const struct config *config, struct catalog *catalog,
 /* All rules for the registries of remotes. */
 void outbound_rules_remotes(const struct config *config, struct catalog *catalog,
                             struct outbound_rules *out);
+/* All rules for the bucket's endpoint. */
+void outbound_rules_bucket(const struct config *config, struct catalog *catalog,
+                           struct outbound_rules *out);
 /* All rules for webhooks: those of gates, and the receivers of events. */
 void outbound_rules_webhooks(const struct config *config, struct catalog *catalog,
                              struct outbound_rules *out);

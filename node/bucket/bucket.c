@@ -1,0 +1,370 @@
+#include "node/bucket/bucket.h"
+
+#include "base/assert.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "node/bucket/owner.h"
+#include "node/bucket/private.h"
+#include "node/bucket/remover.h"
+#include "node/core/config.h"
+#include "node/core/peers/outbound.h"
+#include "node/core/peers/outbound_rules.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/machine/catalog.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define TICK_MS        1000u
+#define FAILURES_DOWN  3u
+#define SETBACK_MIN_MS 1000u
+#define SETBACK_MAX_MS 60000u
+
+uint64_t bucket_time_ms(uint64_t ms)
+{
+    return FAILPOINT_FAILS("bucket.short_times") ? ms / 30 : ms;
+}
+
+/* --- following the record --------------------------------------------------------------------- */
+
+static const char *copy_text(char *out, size_t size, struct bytes text)
+{
+    snprintf(out, size, BYTES_FMT, (int)text.size, text.size > 0 ? (const char *)text.data : "");
+    return out;
+}
+
+static void keep_record(struct bucket *bucket, const struct bucket_record *record)
+{
+    struct bucket_record *kept = &bucket->record;
+    struct bytes *texts[BUCKET_TEXTS] = {
+        &kept->name,          &kept->prefix,       &kept->endpoint,        &kept->region,
+        &kept->storage_class, &kept->adopt_prefix, &kept->public_endpoint, &kept->redirect_networks,
+        &kept->owner};
+
+    *kept = *record;
+    for (size_t i = 0; i < BUCKET_TEXTS; i++) {
+        *texts[i] =
+            bytes_of_string(copy_text(bucket->texts[i], sizeof bucket->texts[i], *texts[i]));
+    }
+}
+
+/* A record's place, with texts that end with a NUL. */
+struct place_texts {
+    char endpoint[BUCKET_ENDPOINT_MAX + 1], name[BUCKET_NAME_MAX + 1];
+    char region[BUCKET_WORD_MAX + 1], storage_class[BUCKET_WORD_MAX + 1];
+};
+
+static struct s3_place place_of(const struct bucket_record *record, struct place_texts *texts)
+{
+    return (struct s3_place){
+        .endpoint = copy_text(texts->endpoint, sizeof texts->endpoint, record->endpoint),
+        .region = copy_text(texts->region, sizeof texts->region, record->region),
+        .name = copy_text(texts->name, sizeof texts->name, record->name),
+        .storage_class =
+            copy_text(texts->storage_class, sizeof texts->storage_class, record->storage_class),
+        .is_path_style = record->is_path_style};
+}
+
+struct s3 *bucket_client_open(struct worker *worker, const struct bucket_record *record)
+{
+    const struct config *config = worker->self->config;
+    struct outbound_rules rules;
+    struct place_texts texts;
+
+    outbound_rules_bucket(config, worker->catalog, &rules);
+    return s3_open(&(struct s3_options){.loop = &worker->loop,
+                                        .rules = &rules,
+                                        .place = place_of(record, &texts),
+                                        .credentials = config->bucket_credentials,
+                                        .role = config->bucket_role,
+                                        .counts = bucket_counts(worker->bucket)});
+}
+
+static void point_client(struct bucket *bucket)
+{
+    struct place_texts texts;
+    const struct s3_place place = place_of(&bucket->record, &texts);
+
+    if (bucket->s3 != NULL) {
+        s3_move(bucket->s3, &place);
+    } else {
+        bucket->s3 = bucket_client_open(bucket->home, &bucket->record);
+    }
+}
+
+static bool is_same_place(const struct bucket_record *a, const struct bucket_record *b)
+{
+    return bytes_equal(a->name, b->name) && bytes_equal(a->prefix, b->prefix) &&
+           bytes_equal(a->endpoint, b->endpoint);
+}
+
+static bool is_same_use(const struct bucket_record *a, const struct bucket_record *b)
+{
+    return bytes_equal(a->region, b->region) && a->is_path_style == b->is_path_style &&
+           bytes_equal(a->storage_class, b->storage_class) && bytes_equal(a->owner, b->owner) &&
+           a->is_read_only == b->is_read_only;
+}
+
+/* record NULL: there is none. */
+static void follow(struct bucket *bucket, const struct bucket_record *record)
+{
+    bool has_moved = record == NULL || !bucket->exists || !is_same_place(record, &bucket->record);
+    bool has_changed = has_moved || !is_same_use(record, &bucket->record);
+
+    bucket->exists = record != NULL;
+    if (record != NULL) {
+        keep_record(bucket, record);
+    }
+    if (record != NULL && has_changed) {
+        point_client(bucket);
+    }
+    if (has_moved) {
+        bucket->moves++;
+        bucket->failures = 0;
+        owner_forget(bucket);
+    }
+    if (has_changed) {
+        bucket->writes = bucket->deletes = (struct setback){0};
+        owner_soon(bucket, 0);
+    }
+}
+
+const struct bucket_record *bucket_current(struct bucket *bucket)
+{
+    struct bucket_record record;
+    struct catalog_txn txn;
+
+    if (periodic_is_closing(&bucket->job)) {
+        return NULL;
+    }
+    if (bucket->index != catalog_applied_index(bucket->home->catalog)) {
+        catalog_read(bucket->home->catalog, &txn);
+        bucket->index = catalog_txn_index(&txn);
+        if (catalog_bucket(&txn, &record)) {
+            follow(bucket, &record);
+        } else if (bucket->exists) {
+            follow(bucket, NULL);
+        }
+        catalog_read_end(&txn);
+    }
+    return bucket->exists ? &bucket->record : NULL;
+}
+
+struct s3 *bucket_s3(struct bucket *bucket)
+{
+    return bucket_current(bucket) != NULL ? bucket->s3 : NULL;
+}
+
+struct s3_counts *bucket_counts(struct bucket *bucket)
+{
+    return &bucket->counts;
+}
+
+/* --- up or down ------------------------------------------------------------------------------- */
+
+enum error bucket_check_up(struct bucket *bucket, struct reason *why)
+{
+    if (bucket_current(bucket) == NULL) {
+        return fail(why, ERROR_UNAVAILABLE, "%s",
+                    periodic_is_closing(&bucket->job) ? "the node is stopping"
+                                                      : "the cluster has no bucket");
+    }
+    return bucket->failures < FAILURES_DOWN
+               ? OK
+               : fail(why, ERROR_UNAVAILABLE, "the bucket is down: %s", bucket->why_failed.text);
+}
+
+void bucket_note_answer(struct bucket *bucket)
+{
+    if (bucket->failures >= FAILURES_DOWN) {
+        LOG_INFO("the bucket answers again");
+    }
+    bucket->failures = 0;
+}
+
+void bucket_note_failure(struct bucket *bucket, const struct reason *why)
+{
+    bucket->why_failed = *why;
+    if (bucket->failures < FAILURES_DOWN && ++bucket->failures == FAILURES_DOWN) {
+        LOG_WARN("the bucket is down: %s", why->text);
+        owner_soon(bucket, TICK_MS);
+    }
+}
+
+void setback_note(struct bucket *bucket, struct setback *setback, const char *what,
+                  const struct reason *why)
+{
+    uint64_t most_ms = bucket_time_ms(SETBACK_MAX_MS);
+
+    setback->why = *why;
+    if (!setback_is_over(bucket, setback)) {
+        return; /* Requests that ran side by side count once. */
+    }
+    LOG_WARN("%s the bucket failed, and is tried again: %s", what, why->text);
+    setback->wait_ms = setback->wait_ms == 0 ? SETBACK_MIN_MS : setback->wait_ms * 2;
+    setback->wait_ms = setback->wait_ms < most_ms ? setback->wait_ms : most_ms;
+    setback->until_ms = uv_now(&bucket->home->loop) + setback->wait_ms -
+                        random_u64() % (setback->wait_ms / 2);
+    owner_soon(bucket, 0);
+}
+
+bool setback_is_over(const struct bucket *bucket, const struct setback *setback)
+{
+    return uv_now(&bucket->home->loop) >= setback->until_ms;
+}
+
+/* --- whose it is ------------------------------------------------------------------------------ */
+
+static enum error check_owned(struct bucket *bucket, struct reason *why)
+{
+    const struct bucket_record *record = bucket_current(bucket);
+
+    if (record == NULL) {
+        return bucket_check_up(bucket, why);
+    }
+    if (!bytes_equal_string(record->owner, bucket->home->self->cluster)) {
+        return fail(why, ERROR_FOREIGN,
+                    "the bucket belongs to cluster " BYTES_FMT ", from which this one was restored "
+                    "or recovered: if that one is gone, run `caisson bucket take-over`",
+                    BYTES_ARG(record->owner));
+    }
+    return bucket->watch.owner == BUCKET_OWNER_SELF
+               ? OK
+               : fail(why, ERROR_FOREIGN, "%s", bucket->watch.why.text);
+}
+
+bool bucket_may_evict(struct bucket *bucket, struct reason *why)
+{
+    return check_owned(bucket, why) == OK;
+}
+
+static enum error check_writable(struct bucket *bucket, struct reason *why)
+{
+    enum error error = bucket_check_up(bucket, why);
+
+    if (error == OK) {
+        error = check_owned(bucket, why);
+    }
+    if (error == OK && bucket->record.is_read_only) {
+        return fail(why, ERROR_DENIED, "the bucket is set to read-only");
+    }
+    if (error == OK &&
+        uv_now(&bucket->home->loop) - bucket->watch.known_ms > bucket_time_ms(OWNER_TRUST_MS)) {
+        return fail(why, ERROR_UNAVAILABLE, OWNER_FILE " could not be read lately");
+    }
+    return error;
+}
+
+bool bucket_may_write(struct bucket *bucket, struct reason *why)
+{
+    return check_writable(bucket, why) == OK;
+}
+
+/* --- status ----------------------------------------------------------------------------------- */
+
+static void publish(struct bucket *bucket)
+{
+    struct bucket_status status = {.exists = bucket->exists,
+                                   .owner = bucket->watch.owner,
+                                   .write_failure = bucket->writes.why,
+                                   .delete_failure = bucket->deletes.why};
+
+    status.is_up = bucket_check_up(bucket, &status.why_down) == OK;
+    status.may_write = bucket_may_write(bucket, &status.why_no_writes);
+    uv_mutex_lock(&bucket->lock);
+    bucket->status = status;
+    uv_mutex_unlock(&bucket->lock);
+}
+
+void bucket_status(struct bucket *bucket, struct bucket_status *out)
+{
+    uv_mutex_lock(&bucket->lock);
+    *out = bucket->status;
+    uv_mutex_unlock(&bucket->lock);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+static void tick(struct periodic *job)
+{
+    struct bucket *bucket = container_of(job, struct bucket, job);
+
+    periodic_after(job, TICK_MS);
+    owner_tick(bucket);
+    if (bucket->exists) {
+        remover_tick(bucket->remover);
+    }
+    if (bucket->exists || bucket->status.exists) {
+        publish(bucket);
+    }
+}
+
+struct bucket *bucket_open(struct worker *home)
+{
+    struct bucket *bucket = memory_zero(sizeof *bucket);
+
+    PRE(home->number == 0);
+    bucket->home = home;
+    CHECK(uv_mutex_init(&bucket->lock) == 0);
+    periodic_init(&bucket->job, &home->loop, tick, NULL);
+    periodic_after(&bucket->job, 0);
+    owner_open(bucket);
+    bucket->remover = remover_open(bucket);
+    bucket_set_rate(bucket, home->self->config->bucket_rate);
+    return bucket;
+}
+
+void bucket_set_rate(struct bucket *bucket, uint64_t bytes_per_second)
+{
+    (void)bucket;
+    (void)bytes_per_second;
+}
+
+void bucket_fail_all(struct bucket *bucket)
+{
+    if (bucket->s3 != NULL && !periodic_is_closing(&bucket->job)) {
+        s3_fail_all(bucket->s3);
+    }
+}
+
+/* The client closes after the last job. */
+static void job_closed_cb(void *data)
+{
+    struct bucket *bucket = data;
+
+    if (--bucket->n_closing > 0) {
+        return;
+    }
+    if (bucket->s3 != NULL) {
+        s3_close(bucket->s3, bucket->closed_cb, bucket->closed_data);
+    } else {
+        bucket->closed_cb(bucket->closed_data);
+    }
+}
+
+/* The data for one more call of job_closed_cb(). */
+static void *one_more(struct bucket *bucket)
+{
+    bucket->n_closing++;
+    return bucket;
+}
+
+void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *data)
+{
+    bucket->closed_cb = closed_cb;
+    bucket->closed_data = data;
+    periodic_close(&bucket->job, job_closed_cb, one_more(bucket));
+    remover_close(bucket->remover, job_closed_cb, one_more(bucket));
+    owner_close(bucket);
+}
+
+void bucket_release(struct bucket *bucket)
+{
+    buffer_release(&bucket->watch.file);
+    uv_mutex_destroy(&bucket->lock);
+    free(bucket);
+}
