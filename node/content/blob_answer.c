@@ -5,6 +5,9 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "node/content/blob_parts.h"
+#include "node/content/cold.h"
+#include "node/content/content.h"
+#include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 
@@ -74,6 +77,12 @@ void blob_answer_content(struct blob_answer *answer, struct bytes content)
     blob_answer_over(answer);
 }
 
+bool blob_answer_has_object(const struct blob_answer *answer)
+{
+    return answer->record.has_object && !answer->local_only &&
+           answer->worker->content->cold != NULL;
+}
+
 void blob_answer_fail(struct blob_answer *answer, enum error error, const struct reason *why)
 {
     struct blob_resort *resort = answer->resort;
@@ -81,6 +90,8 @@ void blob_answer_fail(struct blob_answer *answer, enum error error, const struct
     if (resort != NULL && !exchange_is_gone(answer->exchange)) {
         answer->resort = NULL;
         resort->end(resort, true);
+    } else if (blob_answer_has_object(answer) && !exchange_is_gone(answer->exchange)) {
+        answer->worker->content->cold->serve(answer);
     } else {
         exchange_fail(answer->exchange, error, why);
     }

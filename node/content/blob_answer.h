@@ -32,6 +32,7 @@ struct blob_answer {
     struct blob_range range;
     struct blob_parts *parts; /* Several ranges; NULL: one, or the whole. */
     bool local_only;
+    bool is_uncached;           /* What comes from the bucket is not kept. */
     struct blob_resort *resort; /* NULL: none. */
     void *work;                 /* The fetch in progress. */
 };
@@ -42,8 +43,10 @@ void blob_answer_headers(struct exchange *exchange, const struct digest *digest)
 void blob_answer_begin(struct blob_answer *answer, const char *type);
 /* Answer from the whole (checked) content in memory, then free answer. */
 void blob_answer_content(struct blob_answer *answer, struct bytes content);
-/* No holder has the content, and nothing was answered yet: use the last resort, or answer with the
- * error; then free answer. */
+/* Could the bucket give the content? */
+bool blob_answer_has_object(const struct blob_answer *answer);
+/* No holder has the content, and nothing was answered yet: use the last resort or the bucket, or
+ * answer with the error; then free answer. */
 void blob_answer_fail(struct blob_answer *answer, enum error error, const struct reason *why);
 /* Free answer and release its exchange. */
 void blob_answer_over(struct blob_answer *answer);

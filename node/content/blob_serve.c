@@ -3,6 +3,7 @@
  *   conditions, ranges -> local copy -> exchange_send_file()
  *                             |
  *                             +-- none, or damaged --> a holder's (node/content/blob_fetch.c)
+ *                                                          or the bucket's (node/content/cold.h)
  *
  * The local copy is opened in the pool, and also checked there if it is small, unless it is already
  * open and was checked a moment ago. A damaged copy is reported to the repair. The exchange is held
@@ -20,6 +21,7 @@
 #include "node/content/blob_fetch.h"
 #include "node/content/blob_parts.h"
 #include "node/content/blob_range.h"
+#include "node/content/cold.h"
 #include "node/content/content.h"
 #include "node/content/open_blobs.h"
 #include "node/content/repair.h"
@@ -29,6 +31,7 @@
 #include "node/http/file.h"
 #include "node/http/response.h"
 #include "store/blobs/chunk_sums.h"
+#include "store/catalog/content/holders.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -124,6 +127,14 @@ static void serve_file(struct blob_answer *answer, struct open_blob *blob)
                              .next = check->parts != NULL ? serve_check_next : NULL});
 }
 
+/* The whole of cold content enters this node's cache, by a download that also asks the holders. */
+static bool is_for_cache(const struct blob_answer *answer)
+{
+    return blob_answer_has_object(answer) && blob_is_cold(&answer->record) &&
+           answer->resort == NULL && answer->parts == NULL &&
+           answer->range.length == answer->record.size;
+}
+
 /* There is no good copy here: ask the other holders. */
 static void serve_elsewhere(struct blob_answer *answer, enum error error, const struct reason *why)
 {
@@ -133,9 +144,12 @@ static void serve_elsewhere(struct blob_answer *answer, enum error error, const 
     }
     if (answer->local_only) {
         blob_answer_fail(answer, error == ERROR_NOT_FOUND ? ERROR_BLOB_UNKNOWN : error, why);
-        return;
+    } else if (is_for_cache(answer)) {
+        answer->worker->content->cold->serve(answer);
+        blob_answer_over(answer);
+    } else {
+        blob_fetch_start(answer);
     }
-    blob_fetch_start(answer);
 }
 
 /* Runs in the pool. Small content is checked before its first byte is sent, while another holder
@@ -232,10 +246,13 @@ static enum error serve_range(struct exchange *exchange, const char *text, uint6
                                        : blob_parts_read(header, size, range, parts);
 }
 
+enum reach { REACH_LOCAL, REACH_ALL, REACH_UNCACHED };
+
 /* False: the request was answered at once, and the caller keeps resort. */
 static bool serve(struct exchange *exchange, const struct digest *digest,
-                  const struct blob_record *record, bool local_only, struct blob_resort *resort)
+                  const struct blob_record *record, enum reach reach, struct blob_resort *resort)
 {
+    bool local_only = reach == REACH_LOCAL;
     struct bytes none_match = exchange_header(exchange, "If-None-Match");
     struct blob_answer *answer;
     struct blob_parts *parts;
@@ -258,7 +275,8 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
                          "the range is outside of the blob's %" PRIu64 " bytes", record->size);
         return false;
     }
-    if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 && !local_only) {
+    if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 && !record->has_object &&
+        !local_only) {
         /* After this answer, clients push the blob again, which repairs it. */
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
                       &(struct reason){"no node has a good copy of this blob: push it again"});
@@ -278,6 +296,7 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
     answer->range = range;
     answer->parts = parts;
     answer->local_only = local_only;
+    answer->is_uncached = reach == REACH_UNCACHED;
     answer->resort = resort;
     exchange_hold(exchange);
     serve_local(answer);
@@ -287,13 +306,19 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
 void blob_serve(struct exchange *exchange, const struct digest *digest,
                 const struct blob_record *record, bool local_only)
 {
-    (void)serve(exchange, digest, record, local_only, NULL);
+    (void)serve(exchange, digest, record, local_only ? REACH_LOCAL : REACH_ALL, NULL);
+}
+
+void blob_serve_uncached(struct exchange *exchange, const struct digest *digest,
+                         const struct blob_record *record)
+{
+    (void)serve(exchange, digest, record, REACH_UNCACHED, NULL);
 }
 
 void blob_serve_or(struct exchange *exchange, const struct digest *digest,
                    const struct blob_record *record, struct blob_resort *resort)
 {
-    if (!serve(exchange, digest, record, false, resort)) {
+    if (!serve(exchange, digest, record, REACH_ALL, resort)) {
         resort->end(resort, false);
     }
 }

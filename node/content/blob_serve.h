@@ -20,6 +20,9 @@ bool if_match_refuses(struct exchange *exchange, const char *digest);
  * local_only: answer 404 in that case. */
 void blob_serve(struct exchange *exchange, const struct digest *digest,
                 const struct blob_record *record, bool local_only);
+/* The same without local_only, for backups: what comes from the bucket does not enter the cache. */
+void blob_serve_uncached(struct exchange *exchange, const struct digest *digest,
+                         const struct blob_record *record);
 /* The same, but if no node has a good copy, resort answers (node/content/blob_answer.h). Its end()
  * is called in any case, perhaps before this returns. */
 void blob_serve_or(struct exchange *exchange, const struct digest *digest,

@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "base/pool.h"
+#include "node/content/cold.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/core/peers/peers.h"
@@ -22,9 +23,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A load tries three sources, and its owner keeps struct manifest_load until the callback:
+/* A load tries four sources, and its owner keeps struct manifest_load until the callback:
  *
- *   the cache --miss--> queue --> this disk --missing or damaged--> each holder in turn
+ *   the cache --miss--> queue --> this disk --missing or damaged--> each holder --> the bucket
  *
  * The cache belongs to one worker, so it needs no lock. Its keys are digests, so entries never
  * become stale; the least recently used go when it has MANIFEST_CACHE_BYTES. It knows nothing of
@@ -132,6 +133,28 @@ static void load_over(struct manifest_load *load, enum error error)
     buffer_release(&content);
 }
 
+/* --- from the bucket --- */
+
+static void cold_cb(struct cold_fetch *fetch, enum error error)
+{
+    load_over(container_of(fetch, struct manifest_load, cold),
+              error == OK ? OK : ERROR_UNAVAILABLE);
+}
+
+static void cold_start(struct manifest_load *load)
+{
+    const struct cold *cold = load->worker->content->cold;
+
+    if (cold == NULL || load->cold.size == 0 || load->cold.size > load->limit) {
+        load_over(load, ERROR_UNAVAILABLE);
+        return;
+    }
+    load->cold.digest = load->digest;
+    load->cold.content = &load->content;
+    load->cold.cb = cold_cb;
+    cold->fetch(load->worker, &load->cold);
+}
+
 /* --- from a peer --- */
 
 static void fetch_next(struct manifest_load *load);
@@ -182,7 +205,7 @@ static void fetch_next(struct manifest_load *load)
             return;
         }
     }
-    load_over(load, ERROR_UNAVAILABLE);
+    cold_start(load);
 }
 
 static void fetch_start(struct manifest_load *load)
@@ -195,6 +218,7 @@ static void fetch_start(struct manifest_load *load)
     catalog_read(worker->catalog, &txn);
     if (catalog_blob(&txn, &load->digest, &blob) == OK) {
         load->n_holders = catalog_live_holders(&txn, &blob, load->holders);
+        load->cold.size = blob.has_object ? blob.size : 0;
         if (worker->content->repair != NULL) {
             repair_request(worker->content->repair, &load->digest);
         }
@@ -257,6 +281,7 @@ void pullable_load_start(struct worker *worker, struct manifest_load *load,
     load->limit = limit;
     load->cb = cb;
     load->n_holders = load->next_holder = 0;
+    load->cold.size = 0;
     if (entry != NULL) {
         cb(load, OK, bytes_of(entry->content, entry->size));
         return;

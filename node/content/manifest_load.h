@@ -6,15 +6,16 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/pool.h"
+#include "node/content/cold.h"
 #include "node/core/peers/peers.h"
 #include "node/http/handler/pull_rule.h"
 #include "store/catalog/content/holders.h"
 
 #include <uv.h>
 
-/* Loads the bytes of a manifest or a small blob from the worker's cache, this node's disk, or
- * another holder, and always checks them against their digest. Only what pullable_find() finds can
- * be loaded. The caller must have checked the right to the repository. */
+/* Loads the bytes of a manifest or a small blob from the worker's cache, this node's disk,
+ * another holder or the bucket, and always checks them against their digest. Only what
+ * pullable_find() finds can be loaded. The caller must have checked the right to the repository. */
 
 struct manifest_load;
 struct worker;
@@ -42,6 +43,7 @@ struct manifest_load {
     struct peer_request request;
     uint64_t holders[HOLDERS_MAX];
     size_t n_holders, next_holder;
+    struct cold_fetch cold; /* size 0: the bucket does not have it. */
     manifest_load_cb cb;
 };
 

@@ -317,10 +317,10 @@ static bool is_due(struct repair *repair, struct catalog_txn *txn, const struct 
     return duty == DUTY_REPAIR || duty == DUTY_MOVE;
 }
 
-/* The other current holders in the order of members_beside(), but those that seem down last. 0:
- * nothing to do. */
+/* The other current holders in the order of members_beside(), but those that seem down last.
+ * Content that is not due has neither holders nor an object. */
 static size_t want_holders(struct repair *repair, const struct want *want,
-                           uint64_t out[HOLDERS_MAX], uint64_t *size, bool *is_replaceable)
+                           uint64_t out[HOLDERS_MAX], struct blob_record *blob)
 {
     unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
     uint64_t live[HOLDERS_MAX], others[MEMBERS_MAX];
@@ -331,10 +331,11 @@ static size_t want_holders(struct repair *repair, const struct want *want,
     catalog_read(repair->worker->catalog, &txn);
     if (catalog_blob(&txn, &want->digest, &record) == OK && is_due(repair, &txn, want, &record)) {
         n_live = catalog_live_holders(&txn, &record, live);
+    } else {
+        record.has_object = false;
     }
     catalog_read_end(&txn);
-    *size = record.size;
-    *is_replaceable = record.is_replaceable;
+    *blob = record;
     n_others =
         members_beside(repair->worker, record.slot, blob_copies(&record, copies), -1, others);
     for (int down = 0; down <= 1; down++) {
@@ -382,14 +383,15 @@ static struct transfer_limit *limit_of(struct repair *repair, const struct want 
 /* Start one fetch, unless it is no longer needed. */
 static void repair_begin(struct repair *repair, const struct want *want)
 {
-    uint64_t holders[HOLDERS_MAX], size;
-    bool is_replaceable;
-    size_t n = want_holders(repair, want, holders, &size, &is_replaceable), i = 0;
+    uint64_t holders[HOLDERS_MAX];
+    struct blob_record blob;
+    size_t n = want_holders(repair, want, holders, &blob), i = 0;
+    bool has_object = blob.has_object && repair->worker->content->cold != NULL;
 
-    if (n == 0) {
+    if (n == 0 && !has_object) {
         return;
     }
-    if (!has_room(repair, size, is_replaceable)) {
+    if (!has_room(repair, blob.size, blob.is_replaceable)) {
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
         return;
     }
@@ -398,7 +400,8 @@ static void repair_begin(struct repair *repair, const struct want *want)
     }
     CHECK(i < repair->concurrency);
     repair->slots[i].is_busy = true;
-    repair->slots[i].fetch.size = size;
+    repair->slots[i].fetch.size = blob.size;
+    repair->slots[i].fetch.has_object = has_object;
     repair->slots[i].fetch.limit = limit_of(repair, want);
     repair->n_busy++;
     periodic_begin(&repair->job);

@@ -8,7 +8,7 @@
  * node yet. A full or broken disk ends the fetch at once. The fetch also ends if no holder sends
  * any more data; as long as transfers make progress, interruptions by slow machines and bad lines
  * do not end it. The request and one append may be in progress at the same time; fetch_next()
- * checks both. */
+ * checks both. After the holders, a download from the bucket makes the local copy. */
 
 #include "node/content/repair_fetch.h"
 
@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/piece.h"
+#include "node/content/cold.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
 #include "node/content/transfer_rate.h"
@@ -43,6 +44,7 @@ struct verify_work {
 };
 
 static void fetch_ask(struct repair_fetch *fetch);
+static void fetch_verify(struct repair_fetch *fetch);
 
 static void fetch_drop_pending(struct repair_fetch *fetch)
 {
@@ -214,13 +216,40 @@ static void fetch_done(struct peer_request *request, enum error error, const str
     fetch_next(fetch);
 }
 
+static void cold_cb(struct cold_fetch *cold, enum error error)
+{
+    struct repair_fetch *fetch = container_of(cold, struct repair_fetch, cold);
+
+    if (error == OK) {
+        fetch->received = fetch->size;
+        transfer_limit_take(fetch->limit, clock_monotonic_ms(), fetch->size);
+        fetch_verify(fetch);
+    } else {
+        fetch_over(fetch, error, 0);
+    }
+}
+
+/* Others share the download, so it is not slowed down: later fetches wait for the limit instead. */
+static void fetch_from_bucket(struct repair_fetch *fetch)
+{
+    fetch_discard(fetch);
+    fetch->has_object = false;
+    fetch->cold = (struct cold_fetch){.digest = fetch->digest, .size = fetch->size, .cb = cold_cb};
+    fetch->worker->content->cold->fetch(fetch->worker, &fetch->cold);
+}
+
 static void fetch_ask(struct repair_fetch *fetch)
 {
     static const struct peer_events events = {.piece = fetch_piece, .done = fetch_done};
+    bool has_asked_all = fetch->n_fruitless + fetch->n_wrong >= fetch->n;
     char target[40 + DIGEST_TEXT_MAX], text[DIGEST_TEXT_MAX];
 
     PRE(!fetch->is_asking && !fetch->is_appending);
-    if (fetch->n_fruitless + fetch->n_wrong >= fetch->n || fetch->is_canceled) {
+    if (has_asked_all && fetch->has_object && !fetch->is_canceled) {
+        fetch_from_bucket(fetch);
+        return;
+    }
+    if (has_asked_all || fetch->is_canceled) {
         fetch_over(fetch, fetch->outcome != OK ? fetch->outcome : ERROR_UNAVAILABLE, 0);
         return;
     }
@@ -261,27 +290,36 @@ static void verify_work_cb(uv_work_t *work, int result)
     CHECK(result == 0);
     free(verify);
     if (error == OK) {
-        fetch_over(fetch, OK, 0);
+        fetch_over(fetch, OK, fetch->received);
     } else {
         fetch_ask(fetch);
     }
+}
+
+static void fetch_verify(struct repair_fetch *fetch)
+{
+    struct verify_work *verify = memory_zero(sizeof *verify);
+
+    verify->fetch = fetch;
+    CHECK(uv_queue_work(&fetch->worker->loop, &verify->work, verify_work, verify_work_cb) == 0);
 }
 
 void repair_fetch_start(struct repair_fetch *fetch, struct worker *worker,
                         const struct digest *digest, const uint64_t *holders, size_t n,
                         repair_fetch_cb cb)
 {
-    struct verify_work *verify = memory_zero(sizeof *verify);
-
     PRE(n <= HOLDERS_MAX && fetch->limit != NULL);
-    *fetch = (struct repair_fetch){
-        .limit = fetch->limit, .size = fetch->size, .digest = *digest, .worker = worker, .cb = cb};
+    *fetch = (struct repair_fetch){.limit = fetch->limit,
+                                   .size = fetch->size,
+                                   .has_object = fetch->has_object,
+                                   .digest = *digest,
+                                   .worker = worker,
+                                   .cb = cb};
     fetch->n = n;
     fetch->as_of_ms = copy_time_begin(worker);
     memcpy(fetch->holders, holders, n * sizeof holders[0]);
     piece_queue_init(&fetch->pending);
-    verify->fetch = fetch;
-    CHECK(uv_queue_work(&worker->loop, &verify->work, verify_work, verify_work_cb) == 0);
+    fetch_verify(fetch);
 }
 
 void repair_fetch_cancel(struct repair_fetch *fetch)

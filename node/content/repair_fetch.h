@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/piece.h"
+#include "node/content/cold.h"
 #include "node/core/peers/peers.h"
 #include "store/catalog/content/holders.h"
 
@@ -19,6 +20,7 @@ typedef void (*repair_fetch_cb)(struct repair_fetch *fetch, enum error error, ui
 struct repair_fetch {
     struct transfer_limit *limit; /* Set by the owner before the start. */
     uint64_t size;                /* Of the content; also set by the owner. */
+    bool has_object;              /* The same: if no holder gives it, the bucket may. */
     struct digest digest;
     uint64_t received; /* Bytes received so far. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */
@@ -30,6 +32,7 @@ struct repair_fetch {
     size_t n_wrong;     /* Complete contents with a wrong digest. */
     uint64_t begun_at;  /* Bytes received before the request. */
     struct peer_request request;
+    struct cold_fetch cold;
     struct upload *upload;
     struct piece_queue pending;
     struct piece *filling; /* NULL: none. */

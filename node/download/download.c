@@ -347,8 +347,11 @@ static void source_done(struct source *source, enum error error, const struct re
 static void begin(struct download *download)
 {
     static const struct source_events events = {.piece = source_piece, .done = source_done};
-    struct source_blob blob = {
-        .repository = download->repository, .digest = download->digest, .size = download->size};
+    struct source_blob blob = {.repository = download->repository,
+                               .digest = download->digest,
+                               .size = download->size,
+                               .is_unshared = download->is_passing &&
+                                              download->downloads->origin->is_tried_by_each};
 
     if (download->upload == NULL) {
         download->upload = download->is_passing

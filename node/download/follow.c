@@ -21,11 +21,9 @@
 #include "node/http/file.h"
 #include "node/http/response.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 /* Memory used by a client that does not read. Data that the kernel accepts at once needs none. */
 #define READ_SIZE (128u * 1024)
@@ -43,7 +41,6 @@ struct follow {
     struct follower *follower; /* NULL: none yet. */
     struct growing_file_reader reader;
     struct pool_work work; /* While it runs, the following fields belong to the pool. */
-    int fd;
     uint8_t *piece;
     size_t piece_size;
     int failure; /* errno; 0: none. */
@@ -117,19 +114,9 @@ static bool begin(struct follow *follow)
 static void read_work(struct pool_work *work)
 {
     struct follow *follow = container_of(work, struct follow, work);
-    size_t done = 0;
 
-    follow->failure = 0;
-    while (done < follow->piece_size && follow->failure == 0) {
-        ssize_t n = pread(follow->fd, follow->piece + done, follow->piece_size - done,
-                          (off_t)(follow->offset + done));
-
-        if (n > 0) {
-            done += (size_t)n;
-        } else if (n == 0 || errno != EINTR) {
-            follow->failure = n == 0 ? EIO : errno;
-        }
-    }
+    follow->failure = growing_file_read(follow->follower->growing, follow->offset, follow->piece,
+                                        follow->piece_size);
 }
 
 static void read_cb(struct pool_work *work)
@@ -158,7 +145,6 @@ static void read_more(struct follow *follow, uint64_t readable)
 {
     uint64_t end = readable < follow->end ? readable : follow->end;
 
-    follow->fd = growing_file_fd(follow->follower->growing);
     follow->piece_size = end - follow->offset < READ_SIZE ? (size_t)(end - follow->offset)
                                                           : READ_SIZE;
     follow->piece = memory_alloc(follow->piece_size);

@@ -6,6 +6,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <uv.h>
@@ -61,6 +62,21 @@ void growing_file_release(struct growing_file *growing)
 int growing_file_fd(const struct growing_file *growing)
 {
     return growing->fd;
+}
+
+int growing_file_read(const struct growing_file *growing, uint64_t offset, uint8_t *out,
+                      size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        ssize_t n = pread(growing->fd, out + done, size - done, (off_t)(offset + done));
+
+        if (n > 0) {
+            done += (size_t)n;
+        } else if (n == 0 || errno != EINTR) {
+            return n == 0 ? EIO : errno;
+        }
+    }
+    return 0;
 }
 
 enum error growing_file_poll(struct growing_file *growing, uint64_t *readable, struct reason *why)

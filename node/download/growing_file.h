@@ -6,6 +6,7 @@
 #include "base/mailbox.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Content that is written to a file while others read it. One thread writes; readers on any thread
@@ -34,6 +35,9 @@ void growing_file_release(struct growing_file *growing);
 
 /* The file; valid once something is readable. */
 int growing_file_fd(const struct growing_file *growing);
+/* Read bytes that are readable; blocks. Returns errno, or 0. */
+int growing_file_read(const struct growing_file *growing, uint64_t offset, uint8_t *out,
+                      size_t size);
 /* The number of readable bytes. An error means that no more will follow: nothing is readable
  * then. */
 enum error growing_file_poll(struct growing_file *growing, uint64_t *readable, struct reason *why);

@@ -19,7 +19,8 @@ typedef void (*origin_record_cb)(void *data, enum error error, const struct reas
 struct origin {
     const char *noun;      /* For messages: "its registry sent other content". */
     const char *peer_path; /* Where members serve its blobs to each other, before the digest. */
-    /* A member's refusal says nothing about what the next one gets. Otherwise it is final. */
+    /* Each member may ask it: after another member's refusal, which is otherwise final, and for
+     * content that only passes through. */
     bool is_tried_by_each;
 
     /* Get the bytes from source->offset on: source_take() for each piece, then source_end(). */

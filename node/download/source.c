@@ -289,6 +289,8 @@ void source_start(struct source *source, struct downloads *downloads,
     buffer_init(&source->error_body, ERROR_BODY_MAX);
     if (!is_direct) {
         add_holders(source);
+    }
+    if (!is_direct && !blob->is_unshared) {
         add_fetch_owners(source);
     }
     add_self(source);

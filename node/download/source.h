@@ -55,6 +55,7 @@ struct source_blob {
     const char *repository; /* Must stay valid until done(). */
     struct digest digest;
     uint64_t size, offset; /* offset: the first byte to get, below size. */
+    bool is_unshared;      /* Use copies of members, but let none download it. */
 };
 
 /* is_direct: ask the origin. Only a node that started recently asks other members before, for

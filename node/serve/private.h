@@ -65,6 +65,7 @@ struct node {
     struct repair *repair;
     struct remotes *remotes; /* node/remotes/remotes.h */
     struct bucket *bucket;   /* node/bucket/bucket.h */
+    struct cold *cold;       /* node/bucket/cold.h */
     struct upkeep upkeep;
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;

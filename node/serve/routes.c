@@ -37,6 +37,7 @@
 #include "node/api/service/service.h"
 #include "node/api/statistics/statistics.h"
 #include "node/api/virtuals/virtuals.h"
+#include "node/bucket/cold.h"
 #include "node/core/control/command_tables.h"
 #include "node/registry/registry.h"
 #include "node/remotes/internal.h"
@@ -118,6 +119,7 @@ const struct route *const routes_of_authorities[] = {routes_challenge, NULL};
 
 const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_remote_of_peers,
+                                               routes_cold_of_peers,
                                                routes_uploads_of_peers,
                                                routes_health_of_peers,
                                                routes_failures_of_peers,

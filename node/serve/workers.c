@@ -13,6 +13,7 @@
 #include "node/access/issuers/keys.h"
 #include "node/access/logins.h"
 #include "node/bucket/bucket.h"
+#include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -54,8 +55,8 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   remotes --> bucket --> recheck --> releaser --> prover --> sweep --> retainer --> collector -->
- *   scrub --> repair --> mirrors --> promoter --> acme --> uploads */
+ *   remotes --> cold --> bucket --> recheck --> releaser --> prover --> sweep --> retainer -->
+ *   collector --> scrub --> repair --> mirrors --> promoter --> acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -142,8 +143,10 @@ static void open_tasks(struct node *node)
     node->upkeep.releaser = releaser_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
     node->bucket = bucket_open(&node->workers[0]);
+    node->cold = cold_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
         node->contents[i].repair = node->repair;
+        node->contents[i].cold = node->cold;
         node->workers[i].bucket = node->bucket;
         node->workers[i].upkeep = &node->upkeep;
         node->workers[i].log_time = &node->log_time;
@@ -392,11 +395,18 @@ static void bucket_closed_cb(void *data)
     event_sender_close(worker->node->upkeep.sender, sender_closed_cb, worker);
 }
 
-static void remotes_closed_cb(void *data)
+static void cold_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     bucket_close(worker->node->bucket, bucket_closed_cb, worker);
+}
+
+static void remotes_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    cold_close(worker->node->cold, cold_closed_cb, worker);
 }
 
 static void tasks_close_run(struct task *task)
@@ -428,6 +438,7 @@ void node_workers_close(struct node *node)
         remotes_release(node->remotes);
     }
     if (node->bucket != NULL) {
+        cold_release(node->cold);
         bucket_release(node->bucket);
     }
     if (node->upkeep.scans != NULL) {

@@ -229,12 +229,12 @@ static bool serve(struct exchange *exchange, const struct digest *digest)
     if (error != OK) {
         return false;
     }
-    if (record.n_holders == 0) {
+    if (record.n_holders == 0 && !record.has_object) {
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
                       &(struct reason){"no node has a good copy of this content any more"});
     } else {
         forget_down(exchange_worker(exchange), &record);
-        blob_serve(exchange, digest, &record, false);
+        blob_serve_uncached(exchange, digest, &record);
     }
     return true;
 }

@@ -1,0 +1,199 @@
+#include "node/bucket/origin.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/piece.h"
+#include "node/bucket/bucket.h"
+#include "node/bucket/loss.h"
+#include "node/bucket/reads.h"
+#include "node/core/control/control.h"
+#include "node/core/peers/peers.h"
+#include "node/core/worker.h"
+#include "node/download/download.h"
+#include "node/download/private.h"
+#include "node/download/source.h"
+#include "node/s3/s3.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/command.h"
+#include "store/catalog/repositories/blob_commands.h"
+
+#include <stdlib.h>
+
+struct object_get {
+    struct source *source;
+    struct reads *reads;
+    struct object_name name;
+    uint64_t begun_at;
+    struct s3_request request;
+};
+
+struct copy_note {
+    struct control_propose propose;
+    struct download *download;
+    origin_record_cb cb;
+};
+
+/* --- the bytes -------------------------------------------------------------------------------- */
+
+static void ask(struct source *source);
+
+static void get_over(struct object_get *get, enum error error, const struct reason *why)
+{
+    struct source *source = get->source;
+
+    s3_cancel(&get->request);
+    free(get);
+    source_end(source, error, why);
+}
+
+static void refuse_size(struct object_get *get)
+{
+    loss_note_wrong(get->reads, &get->name);
+    get_over(get, ERROR_UNAVAILABLE,
+             &(struct reason){"the bucket's object for this blob has another size"});
+}
+
+static void get_begin(struct s3_request *request)
+{
+    struct object_get *get = container_of(request, struct object_get, request);
+
+    if (request->size != get->source->size) {
+        refuse_size(get);
+    }
+}
+
+static void get_piece(struct s3_request *request, struct bytes piece)
+{
+    struct object_get *get = container_of(request, struct object_get, request);
+
+    if (piece.size > get->source->size - get->source->offset) {
+        refuse_size(get);
+    } else {
+        source_take(get->source, piece);
+    }
+}
+
+static void get_done(struct s3_request *request, enum error error, const struct reason *why)
+{
+    struct object_get *get = container_of(request, struct object_get, request);
+    struct source *source = get->source;
+    struct reason refusal;
+
+    if (request->result == S3_UNAVAILABLE && source->offset - get->begun_at >= PIECE_SIZE &&
+        source->offset <
+            source->size) { /* A large object may be cut more often than it is tried. */
+        free(get);
+        ask(source);
+        return;
+    }
+    reads_note(get->reads, request, why, &refusal);
+    if (source->offset == source->size) {
+        get_over(get, OK, NULL);
+    } else if (error == OK || request->result == S3_WRONG_RANGE) {
+        refuse_size(get);
+    } else {
+        if (request->result == S3_NO_KEY) {
+            loss_note_missing(get->reads, &get->name);
+        }
+        get_over(get, ERROR_UNAVAILABLE, &refusal);
+    }
+}
+
+static void pause_get(struct source *source, bool is_paused)
+{
+    struct object_get *get = source->request;
+
+    if (is_paused) {
+        s3_pause(&get->request);
+    } else {
+        s3_resume(&get->request);
+    }
+}
+
+static void ask(struct source *source)
+{
+    static const struct s3_events events = {
+        .begin = get_begin, .piece = get_piece, .done = get_done};
+    struct object_get *get = memory_zero(sizeof *get);
+    char key[OBJECT_KEY_MAX];
+    struct reason why;
+
+    source->request = get;
+    get->source = source;
+    get->reads = source->downloads->data;
+    get->begun_at = source->offset;
+    if (reads_find(get->reads, &source->digest, &get->name, key, &why) != OK) {
+        get_over(get, ERROR_UNAVAILABLE, &why);
+        return;
+    }
+    s3_send(bucket_s3(get->reads->home->bucket), &get->request,
+            &(struct s3_ask){.operation = S3_GET, .key = key, .offset = source->offset}, &events);
+    if (source->is_paused) {
+        s3_pause(&get->request);
+    }
+}
+
+static void cancel(struct source *source)
+{
+    struct object_get *get = source->request;
+
+    s3_cancel(&get->request);
+    free(get);
+}
+
+static void sent_wrong(const struct download *download)
+{
+    struct object_name name;
+
+    if (reads_name(download->downloads->data, &download->digest, &name)) {
+        loss_note_wrong(download->downloads->data, &name);
+    }
+}
+
+/* --- the copy --------------------------------------------------------------------------------- */
+
+static bool is_kept(const struct download *download)
+{
+    return reads_may_keep(download->downloads->data, download->size);
+}
+
+static void noted_cb(struct control_propose *propose, enum error error,
+                     const struct command_result *result)
+{
+    struct copy_note *note = container_of(propose, struct copy_note, propose);
+
+    if (error == OK) {
+        note->cb(note->download, result->error, &result->why);
+    } else {
+        note->cb(note->download, error, &(struct reason){"the log takes no entries"});
+    }
+    free(note);
+}
+
+static void record(struct download *download, origin_record_cb cb)
+{
+    struct copy_note *note = memory_zero(sizeof *note);
+    struct worker *home = download->downloads->home;
+    struct command_id id;
+
+    note->download = download;
+    note->cb = cb;
+    command_id_make(&id);
+    buffer_init(&note->propose.bytes, COMMAND_SIZE_MAX);
+    command_blob_holders(&note->propose.bytes, &id, peers_self(home->peers), &download->digest, 1,
+                         true, download->as_of_ms);
+    control_propose(home, &note->propose, noted_cb);
+}
+
+const struct origin bucket_origin = {.noun = "server",
+                                     .peer_path = READS_PEER_PATH,
+                                     .is_tried_by_each = true,
+                                     .ask = ask,
+                                     .pause = pause_get,
+                                     .cancel = cancel,
+                                     .is_kept = is_kept,
+                                     .record = record,
+                                     .sent_wrong = sent_wrong};

@@ -1,0 +1,107 @@
+#include "node/bucket/reads.h"
+
+#include "base/error.h"
+#include "node/bucket/bucket.h"
+#include "node/content/blob_answer.h"
+#include "node/content/content.h"
+#include "node/content/wanted_copies.h"
+#include "node/core/config.h"
+#include "node/core/peers/peers.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "node/download/follow.h"
+#include "node/s3/s3.h"
+#include "store/blobs/blob_store.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/table.h"
+
+#include <string.h>
+
+bool reads_name(struct reads *reads, const struct digest *digest, struct object_name *name)
+{
+    struct blob_record blob = {0};
+    struct catalog_txn txn;
+    enum error error;
+
+    catalog_read(reads->home->catalog, &txn);
+    error = catalog_blob(&txn, digest, &blob);
+    catalog_read_end(&txn);
+    *name = (struct object_name){.digest = *digest, .number = blob.object};
+    return error == OK && blob.has_object;
+}
+
+enum error reads_find(struct reads *reads, const struct digest *digest, struct object_name *name,
+                      char key[OBJECT_KEY_MAX], struct reason *why)
+{
+    struct bucket *bucket = reads->home->bucket;
+    enum error error = bucket_check_up(bucket, why);
+
+    if (error != OK) {
+        return error;
+    }
+    if (!reads_name(reads, digest, name)) {
+        return fail(why, ERROR_UNAVAILABLE, "the bucket no longer has this blob");
+    }
+    object_key(bucket_current(bucket), name, key);
+    return OK;
+}
+
+void reads_note(struct reads *reads, const struct s3_request *request, const struct reason *why,
+                struct reason *out)
+{
+    enum s3_result result = request->result;
+
+    if (result != S3_OK) {
+        fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s", why->text);
+    }
+    /* An archived object says nothing about the others. */
+    if (result == S3_OK || result == S3_NO_KEY || result == S3_WRONG_RANGE ||
+        strstr(why->text, "InvalidObjectState") != NULL) {
+        bucket_note_answer(reads->home->bucket);
+    } else {
+        bucket_note_failure(reads->home->bucket, why);
+    }
+}
+
+/* A witness has no cache. */
+static bool cache_fits(struct worker *worker, uint64_t size)
+{
+    uint64_t limit = worker->self->config->bucket_cache;
+    struct blob_store_space space;
+    struct placement placement;
+
+    if (limit == 0) {
+        blob_store_space(worker->content->blobs, &space);
+        limit = space.total_bytes / 2;
+    }
+    placement_now(worker, &placement);
+    return size <= limit / 4 && !placement_is_witness(&placement, peers_self(worker->peers));
+}
+
+bool reads_may_keep(struct reads *reads, uint64_t size)
+{
+    return cache_fits(reads->home, size) && bucket_may_evict(reads->home->bucket, NULL);
+}
+
+enum follow_need reads_need(struct worker *worker, uint64_t size)
+{
+    return cache_fits(worker, size) ? FOLLOW_BYTES : FOLLOW_PASSING;
+}
+
+void reads_follow(struct reads *reads, const struct blob_answer *answer)
+{
+    struct follow_options options = {.repository = READS_NAME,
+                                     .digest = answer->digest,
+                                     .size = answer->record.size,
+                                     .range = answer->range,
+                                     .need = FOLLOW_FILE};
+
+    if (answer->range.length == options.size) {
+        options.need = answer->is_uncached ? FOLLOW_PASSING
+                                           : reads_need(answer->worker, options.size);
+    }
+    follow_start(reads->downloads, answer->exchange, &options);
+}

@@ -1,0 +1,55 @@
+#ifndef NODE_BUCKET_READS_H
+#define NODE_BUCKET_READS_H
+
+#include "base/error.h"
+#include "base/list.h"
+#include "node/content/cold.h"
+#include "node/download/downloads.h"
+#include "store/catalog/bucket/objects.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* What the files that read objects share: cold.c, origin.c, loss.c and ranges.c. */
+
+struct blob_answer;
+struct s3_request;
+struct worker;
+
+/* Takes the place of a repository in downloads and their messages. */
+#define READS_NAME      "the bucket"
+#define READS_PEER_PATH "/internal/v1/bucket/blobs/"
+#define SUSPECTS_MAX    64u
+
+struct reads {
+    struct cold cold;
+    struct worker *home;
+    struct downloads *downloads;
+    /* Of loss.c. */
+    struct list losses;
+    struct object_name suspects[SUSPECTS_MAX]; /* Were read with wrong content once. */
+    unsigned next_suspect;
+};
+
+/* --- on the home worker --- */
+
+/* The name of the content's object. False: it has none. */
+bool reads_name(struct reads *reads, const struct digest *digest, struct object_name *name);
+/* The name and key of the content's object. ERROR_UNAVAILABLE: it has none, or the bucket is down.
+ */
+enum error reads_find(struct reads *reads, const struct digest *digest, struct object_name *name,
+                      char key[OBJECT_KEY_MAX], struct reason *why) MUST_USE;
+/* Tell the bucket how a GET ended. If it failed, out gets a sentence for the client. */
+void reads_note(struct reads *reads, const struct s3_request *request, const struct reason *why,
+                struct reason *out);
+/* Does a blob of this size fit into this node's cache, and could it be evicted again? */
+bool reads_may_keep(struct reads *reads, uint64_t size);
+
+/* --- on any worker --- */
+
+/* What a pull of a whole blob needs: one above a quarter of the cache only passes through. */
+enum follow_need reads_need(struct worker *worker, uint64_t size);
+/* Answer from a download. A range waits until the digest of the whole was checked. */
+void reads_follow(struct reads *reads, const struct blob_answer *answer);
+
+#endif

@@ -1,0 +1,252 @@
+"""Content that only the bucket has: pulls, ranges and repair, also when the bucket or the way to it is faulty."""
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import random
+import subprocess
+import threading
+
+import pytest
+
+import buckets
+import caisson
+
+pytestmark = pytest.mark.long
+
+MIB = 1024 * 1024
+NODES = (1, 2, 3)
+
+
+class Site:
+    """A cluster whose content is in a bucket."""
+
+    def __init__(self, cluster, bucket):
+        self.cluster, self.bucket, self.proxy = cluster, bucket, bucket.proxy
+        self.nodes = range(1, cluster.nodes + 1)
+        bucket.give_to(cluster, store="bucket")
+
+    def record(self, blob, node=1):
+        return self.cluster.call(node, f"/api/v1/blobs/{blob.digest}").json()
+
+    def files(self, blob):
+        return list(self.cluster.dir.glob(f"node-*/**/blobs/sha256/{blob.digest[7:9]}/{blob.digest[7:]}"))
+
+    def push(self, seed, size, repository="cold"):
+        """Returns a Blob that has an object."""
+        blob = Blob(self, repository, random.Random(seed).randbytes(size))
+        self.cluster.push_blob(1, repository, blob.data)
+        caisson.wait_until(lambda: all(self.has_object(blob, node) for node in self.nodes), 60, "it has an object")
+        blob.key, = self.bucket.objects(blob.digest)
+        return blob
+
+    def has_object(self, blob, node=1):
+        return (self.record(blob, node).get("object") or {}).get("state") == "stored"
+
+    def chill(self, blob):
+        """Takes it off all disks. Nodes notice that by a pull, which the bucket refuses meanwhile."""
+        def is_cold():
+            for file in self.files(blob):
+                file.unlink(missing_ok=True)
+            statuses = {blob.get(node, "0-0").status for node in self.nodes}
+            if statuses != {503}:
+                caisson.let_pass(1.2)  # A file that is read stays open for a moment.
+            return statuses == {503} and not any(self.record(blob, node)["holders"] for node in self.nodes)
+
+        with self.answering(blob, lambda _: buckets.error(403, "InvalidObjectState")):
+            caisson.wait_until(is_cold, 60, "no disk has it")
+        self.proxy.seen.clear()
+        return blob
+
+    def cold(self, seed, size):
+        return self.chill(self.push(seed, size))
+
+    @contextlib.contextmanager
+    def answering(self, blob, rule):
+        """The rule answers GETs of the blob's object and sums; with None, all requests."""
+        self.proxy.rule = lambda request: (
+            rule(request) if blob is None or (request.method == "GET" and blob.digest[7:] in request.key) else None)
+        try:
+            yield
+        finally:
+            self.proxy.rule = None
+
+
+class Blob:
+    def __init__(self, site, repository, data):
+        self.site, self.data, self.digest, self.key = site, data, caisson.digest_of(data), None
+        self.path = f"/v2/{repository}/blobs/{self.digest}"
+
+    def get(self, node=1, span=None):
+        return self.site.cluster.call(node, self.path, headers={"Range": f"bytes={span}"} if span else None)
+
+    def head(self, node=1):
+        return self.site.cluster.call(node, self.path, "HEAD").status
+
+    def pulls(self, node=1, first=None, last=None):
+        """Returns whether a pull succeeds. One that does must have the right bytes."""
+        try:
+            answer = self.get(node, None if first is None else f"{first}-{last}")
+        except (OSError, http.client.HTTPException):
+            return False
+        assert answer.status != 404, answer
+        if answer.status < 300:
+            is_right = answer.body == (self.data if first is None else self.data[first:last + 1])
+            assert is_right
+        return answer.status < 300
+
+    def gets(self):
+        return self.site.proxy.count("GET", self.digest[7:])
+
+
+def flipped(data, at):
+    return data[:at] + bytes([data[at] ^ 1]) + data[at + 1:]
+
+
+def has_port(pid, port):
+    """Returns whether the process has a connection from this port."""
+    listed = subprocess.run(["ss", "-Htnp", f"sport = :{port}"], capture_output=True, text=True, check=True)
+    return f"pid={pid}," in listed.stdout
+
+
+@pytest.fixture(scope="module", name="site")
+def site_fixture(binary, garage):
+    with buckets.Bucket(garage) as bucket, contextlib.closing(caisson.Cluster(extra=bucket.node_keys)) as cluster:
+        yield Site(cluster, bucket)
+
+
+def test_fifty_clients_cost_one_get_and_each_node_keeps_a_copy(site):
+    blob = site.cold("fifty", 2 * MIB)
+    assert [blob.head(node) for node in NODES] == [200] * 3 and blob.gets() == 0
+    with concurrent.futures.ThreadPoolExecutor(50) as pool:
+        assert all(pool.map(lambda i: blob.pulls(1 + i % 3), range(50)))
+    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 30, "all have a copy")
+    with site.answering(blob, lambda _: buckets.error(503, "SlowDown")):
+        assert all(blob.pulls(node) for node in NODES)
+    assert blob.gets() == 1
+
+
+def test_a_body_that_is_cut_again_and_again_is_resumed(site):
+    def cut(request):
+        answer = request.forward()
+        answer.pieces = [answer.body[:400_000]]
+        return answer
+
+    blob = site.cold("cut", 2 * MIB)
+    with site.answering(blob, cut):
+        assert blob.pulls()
+
+
+def test_a_byte_flipped_on_the_way_is_neither_served_nor_kept(site):
+    def flip_once(request):
+        answer = request.forward()
+        if blob.gets() == 1:
+            answer.body = flipped(answer.body, 1000)
+        return answer
+
+    blob = site.cold("way", MIB)
+    with site.answering(blob, flip_once):
+        caisson.wait_until(lambda: blob.pulls(1, 900, 1100), 30, "the range is served")
+    assert blob.gets() > 1 and site.has_object(blob)
+    assert all(file.read_bytes() == blob.data for file in site.files(blob))
+
+
+@pytest.mark.parametrize("damage", ["flipped", "shorter", "deleted"])
+def test_a_damaged_object_is_lost_and_a_push_repairs_it(site, damage):
+    blob = site.cold(damage, MIB)
+    if damage == "deleted":
+        site.bucket.delete(blob.key)
+    else:
+        site.bucket.put(blob.key, flipped(blob.data, 1000) if damage == "flipped" else blob.data[:-1])
+
+    def is_lost():
+        assert not blob.pulls(2) and not blob.pulls(2, 900, 1100)
+        return blob.head() == 404
+
+    caisson.wait_until(is_lost, 60, "the blob counts as lost")
+    assert site.files(blob) == []
+    assert site.cluster.push_blob(1, "cold", blob.data) and blob.pulls()
+    caisson.wait_until(lambda: site.has_object(blob), 60, "it is written again")
+
+
+@pytest.mark.parametrize("status, code", [(404, "NoSuchKey"), (404, "NoSuchBucket"), (403, "AccessDenied")])
+def test_a_bucket_that_gives_nothing_makes_nothing_lost(site, status, code):
+    blob = site.cold(code, 100_000)
+    with site.answering(None, lambda _: buckets.error(status, code)):
+        for node in NODES:
+            answer = blob.get(node)
+            assert answer.status == 503 and code in answer.error()[1] and answer.headers["Retry-After"], answer
+            assert blob.head(node) == 200
+        caisson.wait_until(lambda: site.proxy.count("GET", "owner.json") >= 3, 30, "all have looked")
+    caisson.wait_until(lambda: all(blob.pulls(node) for node in NODES), 60, "it is served again")
+    assert site.has_object(blob)
+
+
+def test_ranges_of_a_large_object_are_checked_by_its_sums(bucket, fresh_cluster):
+    site = Site(fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 100MiB\n"), bucket)
+    blob = site.cold("large", 64 * MIB + 1000)
+    assert blob.pulls(1, 60 * MIB + 5, 60 * MIB + 50) and blob.gets() == 2
+    assert blob.pulls(1, 57 * MIB - 1, len(blob.data) - 1)
+    assert blob.pulls() and site.files(blob) == []  # It is too large for the cache.
+
+    def flip_windows(request):
+        answer = request.forward()
+        if not request.key.endswith(".sums") and not request.headers["Range"].startswith("bytes=0-"):
+            answer.body = flipped(answer.body, 5)
+        return answer
+
+    with site.answering(blob, flip_windows):
+        assert not blob.pulls(1, 10, 3 * MIB)
+    bucket.put(blob.key + ".sums", flipped(bucket.get(blob.key + ".sums"), 100))
+    assert blob.pulls(1, 60 * MIB + 5, 60 * MIB + 50) and site.has_object(blob)
+    assert site.files(blob) == []
+
+
+def test_a_cold_manifest_is_loaded(site):
+    config, layer, manifest = site.cluster.image("loaded")
+    for data in config, layer:
+        site.cluster.push_blob(1, "cold", data)
+    blob = Blob(site, "cold", json.dumps(json.loads(manifest) | {"annotations": {"a": "b" * 600_000}}).encode())
+    site.cluster.push_blob(1, "cold", blob.data)  # For chill(), which must not load it into memory.
+    caisson.expect(site.cluster.put_manifest(1, "cold", "loaded", blob.data), 201)
+    caisson.wait_until(lambda: all(site.has_object(blob, node) for node in NODES), 60, "it has an object")
+    site.chill(blob)
+    for node in NODES:
+        assert site.cluster.call(node, "/v2/cold/manifests/loaded").body == blob.data
+    assert blob.gets() == 1
+
+
+def test_repair_fetches_from_the_bucket(site):
+    blob = site.chill(site.push("repair", MIB, "back"))
+    buckets.must(site.cluster, "settings", "set", "--store", "both", "--repositories", "back")
+    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 60, "it is on all disks")
+    assert [file.read_bytes() == blob.data for file in site.files(blob)] == [True] * 3
+
+
+def test_others_go_on_from_their_offset_when_the_downloading_node_dies(site):
+    blob = site.cold("dies", 4 * MIB)
+    over, ranges, ports = threading.Event(), [], []
+
+    def stall_the_first(request):
+        ports.append(request.client_address[1])
+        ranges.append(request.headers["Range"])
+        answer = request.forward()
+        if len(ranges) == 1:
+            answer.pieces = (piece or over.wait(120) and b"" for piece in (answer.body[:2 * MIB], b""))
+        return answer
+
+    def received(node):
+        return sum(file.stat().st_size for file in site.cluster.data_dir(node).glob("**/staging/*"))
+
+    with site.answering(blob, stall_the_first), concurrent.futures.ThreadPoolExecutor(3) as pool:
+        pulls = {node: pool.submit(blob.pulls, node) for node in NODES}
+        try:
+            caisson.wait_until(lambda: all(received(node) >= MIB for node in NODES), 30, "all are receiving")
+            victim, = (node for node in NODES if has_port(site.cluster.pid(node), ports[0]))
+            site.cluster.kill(victim)
+            assert all(pulls[node].result() for node in NODES if node != victim)
+        finally:
+            over.set()
+    assert all(span and not span.startswith("bytes=0-") for span in ranges[1:])
+    site.cluster.restart(victim)
+    site.cluster.wait_ready()
