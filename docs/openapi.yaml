@@ -317,6 +317,13 @@ paths:
                         belongs: {type: boolean, description: The node should have a copy; otherwise its copy is removed later}
                         proven: {type: string, nullable: true, description: Time of the node's last proof of its copy}
                   missing: {type: array, items: {type: object}, description: Nodes that lack their copy}
+                  object:
+                    type: object
+                    description: Its copy in the bucket; absent if it has none and wants none
+                    required: [state]
+                    properties:
+                      state: {type: string, enum: [waiting, stored, lost]}
+                      key: {type: string}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/lost:
     get:
@@ -5090,6 +5097,21 @@ components:
           properties: {'yes': {type: boolean}, why: {type: string}}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
         last_backup: {type: string, format: date-time, nullable: true, description: When a backup was last completed}
+        bucket:
+          type: object
+          description: The bucket as this node sees it; absent if there is none
+          required: [condition, stored_bytes, waiting_bytes, dead_bytes, missing_objects, cache_bytes, cache_limit_bytes]
+          properties:
+            condition:
+              type: string
+              enum: [up, down, foreign, unowned, read-only, failing]
+              description: 'foreign: another cluster owns it; unowned: owner.json is missing; failing: writes or deletes fail'
+            stored_bytes: {type: integer}
+            waiting_bytes: {type: integer, description: Content that waits to be written}
+            dead_bytes: {type: integer, description: Objects that wait to be deleted}
+            missing_objects: {type: integer, description: 'Objects that are lost, and not written again yet'}
+            cache_bytes: {type: integer, description: This node's copies that may leave its disk}
+            cache_limit_bytes: {type: integer}
         collection:
           type: object
           required: [state, why, due_leases, lag_seconds, starts_in_seconds]

@@ -153,6 +153,18 @@ static void print_collection(const json_t *collection)
     printf("\n");
 }
 
+static void print_bucket(const json_t *bucket)
+{
+    if (bucket != NULL) {
+        cli_line("bucket: %s; %s stored, %s to write; this node caches %s of %s",
+                 cli_text(bucket, "condition"),
+                 CLI_SIZE((uint64_t)json_member_int(bucket, "stored_bytes", 0)),
+                 CLI_SIZE((uint64_t)json_member_int(bucket, "waiting_bytes", 0)),
+                 CLI_SIZE((uint64_t)json_member_int(bucket, "cache_bytes", 0)),
+                 CLI_SIZE((uint64_t)json_member_int(bucket, "cache_limit_bytes", 0)));
+    }
+}
+
 static bool is_bad(const struct findings *found)
 {
     const struct finding *worst = findings_worst(found);
@@ -196,6 +208,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         }
     }
     print_collection(json_object_get(cluster, "collection"));
+    print_bucket(json_object_get(cluster, "bucket"));
     json_array_foreach(json_object_get(cluster, "warnings"), i, member)
     {
         cli_line("WARNING: %s", json_string_value(member));

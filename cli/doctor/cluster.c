@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "cli/doctor/bucket.h"
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -278,6 +279,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
         findings_add(out, FINDING_SOON, "members", "the cluster cannot lose a node now: %s",
                      why != NULL ? why : "see caisson cluster status");
     }
+    bucket_find(cluster, out);
 }
 
 /* A reminder: read-only mode does not end by itself. */

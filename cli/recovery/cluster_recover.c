@@ -8,6 +8,7 @@
 #include "cli/output.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
+#include "cli/quantity.h"
 #include "cli/recovery/lost.h"
 #include "cli/report.h"
 #include "node/cluster/file_modes.h"
@@ -99,9 +100,15 @@ static void print_uncommitted(const json_t *report)
 static void print_lost(const json_t *report)
 {
     int64_t n = json_member_int(report, "lost_blobs", 0);
+    int64_t in_bucket = json_member_int(report, "bytes_in_bucket", -1);
 
+    if (in_bucket >= 0) {
+        cli_line("%s are only in the bucket. The new cluster reads them; it writes and deletes "
+                 "nothing there until `caisson bucket take-over`.",
+                 CLI_SIZE((uint64_t)in_bucket));
+    }
     if (n == 0) {
-        cli_line("The content of all images is here.");
+        cli_line("The content of all images is here%s.", in_bucket > 0 ? " or there" : "");
         return;
     }
     cli_line("LOST: %" PRId64 " blob%s only on other nodes. Push these images again:", n,

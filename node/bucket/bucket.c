@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "node/bucket/evictor.h"
 #include "node/bucket/owner.h"
 #include "node/bucket/private.h"
 #include "node/bucket/remover.h"
@@ -297,6 +298,7 @@ static void tick(struct periodic *job)
     owner_tick(bucket);
     if (bucket->exists) {
         remover_tick(bucket->remover);
+        cache_evictor_wake(bucket->evictor);
     }
     if (bucket->exists || bucket->status.exists) {
         publish(bucket);
@@ -314,6 +316,7 @@ struct bucket *bucket_open(struct worker *home)
     periodic_after(&bucket->job, 0);
     owner_open(bucket);
     bucket->remover = remover_open(bucket);
+    bucket->evictor = cache_evictor_open(home);
     bucket_set_rate(bucket, home->self->config->bucket_rate);
     return bucket;
 }
@@ -359,6 +362,7 @@ void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *da
     bucket->closed_data = data;
     periodic_close(&bucket->job, job_closed_cb, one_more(bucket));
     remover_close(bucket->remover, job_closed_cb, one_more(bucket));
+    cache_evictor_close(bucket->evictor, job_closed_cb, one_more(bucket));
     owner_close(bucket);
 }
 

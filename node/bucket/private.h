@@ -50,6 +50,7 @@ struct bucket {
     /* The jobs. */
     struct writer *writer;
     struct remover *remover;
+    struct cache_evictor *evictor;
     /* For other threads. */
     uv_mutex_t lock;
     struct bucket_status status;

@@ -27,6 +27,8 @@
 #include "promotion/view.h"
 #include "raft/surviving_state.h"
 #include "store/blobs/path.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/events/webhooks.h"
@@ -314,12 +316,16 @@ static json_t *make_report(struct recover *recover)
     const struct surviving_state *surviving = &recover->surviving;
     struct lost_images lost;
     struct catalog_txn txn;
+    struct objects_count objects;
     size_t paused_webhooks;
     json_t *report;
+    bool has_bucket;
 
     catalog_read(recover->catalog, &txn);
     lost_images_find(&txn, UINT64_MAX, SIZE_MAX, &lost);
     paused_webhooks = webhooks_count_recovered(&txn);
+    has_bucket = catalog_has_bucket(&txn);
+    catalog_count_objects(&txn, &objects);
     catalog_read_end(&txn);
     report = json_pack(
         "{s:s, s:s, s:s, s:I, s:I, s:o, s:I, s:s?, s:o, s:O, s:I, s:o, s:I}", "node",
@@ -332,6 +338,10 @@ static json_t *make_report(struct recover *recover)
         (json_int_t)lost.blobs, "images", lost.images, "paused_webhooks",
         (json_int_t)paused_webhooks);
     CHECK(report != NULL);
+    if (has_bucket) {
+        json_object_set_new(report, "bytes_in_bucket",
+                            json_integer((json_int_t)objects.needed.bytes));
+    }
     return report;
 }
 

@@ -27,6 +27,7 @@
  *    "doubtful": [{"index", "time", "actor", "command", "object"}]
  *                                changes that other members may not have confirmed; they stay
  *    "paused_webhooks"           how many the recovery has paused
+ *    "bytes_in_bucket"           content that is only there; absent without a bucket
  *    "lost_blobs", "images"      content that only others had: see node/http/handler/lost.h} */
 
 struct cluster_recovery {

@@ -48,10 +48,12 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
     if (members.n >= n_full + quorum && (error == OK || *member != 0)) {
         return OK;
     }
-    return error != OK
-               ? error
-               : fail(why, ERROR_FULL,
-                      "the disks of %zu of the %zu nodes are full, and a push needs %u copies: "
-                      "make room there (`caisson cluster status` shows which)",
-                      n_full, members.n, quorum);
+    if (error == OK) {
+        error = fail(why, ERROR_FULL,
+                     "the disks of %zu of the %zu nodes are full, and a push needs %u copies: "
+                     "make room there (`caisson cluster status` shows which)",
+                     n_full, members.n, quorum);
+        uploads_add_note(worker->content->uploads, why);
+    }
+    return error;
 }

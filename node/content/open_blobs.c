@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/read.h"
+#include "store/blobs/read_times.h"
 #include "store/blobs/scan.h"
 
 #include <stdatomic.h>
@@ -100,6 +101,7 @@ enum error open_blob_make(struct blob_store *store, const struct digest *digest,
     if (error != OK) {
         return error;
     }
+    blob_note_read(store, fd);
     if (actual != size || fstat(fd, &info) != 0) {
         close(fd);
         return report_wrong_size(store, digest, why);

@@ -26,6 +26,7 @@ struct uploads {
     size_t total_max;
     char name[64];
     uv_mutex_t lock;
+    char note[UPLOADS_NOTE_MAX]; /* uploads_set_note() */
     struct list sessions, accounts;
     struct list finished; /* Sessions with stored content, oldest first; not counted in n. */
     struct list dropped;  /* Unlinked sessions, which the sweep frees with their bytes. */

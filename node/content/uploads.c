@@ -130,14 +130,38 @@ void uploads_close(struct uploads *uploads, void (*closed_cb)(void *data), void 
 
 /* --- space ------------------------------------------------------------------------------------ */
 
+void uploads_set_note(struct uploads *uploads, const char *note)
+{
+    uv_mutex_lock(&uploads->lock);
+    snprintf(uploads->note, sizeof uploads->note, "%s", note);
+    uv_mutex_unlock(&uploads->lock);
+}
+
+bool uploads_add_note(struct uploads *uploads, struct reason *why)
+{
+    bool has_note;
+
+    uv_mutex_lock(&uploads->lock);
+    has_note = uploads->note[0] != '\0';
+    if (has_note && why != NULL) {
+        const struct reason first = *why;
+
+        fail(why, ERROR_FULL, "%.220s; %s", first.text, uploads->note);
+    }
+    uv_mutex_unlock(&uploads->lock);
+    return has_note;
+}
+
 static enum error check_space(struct uploads *uploads, uint64_t kept, struct reason *why)
 {
     struct reason found;
     enum error error = blob_store_has_room(uploads->blobs, kept, 0, &found);
 
-    return error == OK ? OK
-                       : fail(why, error, "%s takes no uploads: %.300s; make room there",
-                              uploads->name, found.text);
+    if (error != OK) {
+        fail(why, error, "%s takes no uploads: %.300s; make room there", uploads->name, found.text);
+        uploads_add_note(uploads, why);
+    }
+    return error;
 }
 
 uint64_t uploads_kept_free(const struct uploads *uploads)
@@ -209,6 +233,10 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
         session_charge(session, session->charged + more);
     }
     uv_mutex_unlock(&uploads->lock);
+    /* That limit shrinks with the free space, so it is the first sign of a full disk. */
+    if (error == ERROR_DENIED && uploads->bytes_per_actor == 0 && uploads_add_note(uploads, why)) {
+        return ERROR_FULL;
+    }
     return error;
 }
 

@@ -27,6 +27,7 @@ struct uploads;
 #define UPLOADS_ABANDONED_MS (60u * 1000)
 #define UPLOADS_FINISHED_MS  (10u * 60 * 1000)
 #define UPLOADS_FREE_MIN     (256u * 1024 * 1024)
+#define UPLOADS_NOTE_MAX     288
 /* Space above free_min that content from other registries must leave for uploads. */
 #define UPLOADS_ROOM(free_min) ((free_min) / 4)
 /* Bytes that may stay in memory: of one upload, and of all uploads on this node. */
@@ -106,6 +107,10 @@ void uploads_close(struct uploads *uploads, void (*closed_cb)(void *data), void 
 
 /* The free space mark: disk space that uploads must leave free. */
 uint64_t uploads_kept_free(const struct uploads *uploads);
+/* Why the disk fills up, for the refusals below; "": for no special reason. */
+void uploads_set_note(struct uploads *uploads, const char *note);
+/* Append that to a sentence about full disks. False: there is none. */
+bool uploads_add_note(struct uploads *uploads, struct reason *why);
 /* ERROR_FULL below the free space mark; the text has this node's name and the free bytes. */
 enum error uploads_check_space(struct uploads *uploads, struct reason *why) MUST_USE;
 /* The same for a manifest, which completes a push: half of the mark is reserved for manifests. */

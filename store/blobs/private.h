@@ -18,6 +18,7 @@ struct blob_store {
     atomic_uint_fast64_t quarantined;
     atomic_uint_fast64_t heard_ms; /* The latest known log time: blob_store_set_log_time(). */
     uint64_t mark_unit_ms;         /* Marks are multiples of it: marks_probe(). */
+    atomic_bool keeps_read_times;  /* store/blobs/read_times.h */
     uv_mutex_t lock; /* Held over each rename, so that a check and its move are atomic. */
     struct blob_finding findings[BLOB_FINDINGS_MAX]; /* Under the lock too. */
     size_t n_findings;

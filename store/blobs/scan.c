@@ -45,11 +45,15 @@ struct blob_scan {
     uint8_t *piece; /* Aligned for O_DIRECT. */
 };
 
-/* Without O_DIRECT (EINVAL), ask the kernel to drop the cached pages and read as usual. */
+/* Without O_DIRECT (EINVAL), ask the kernel to drop the cached pages and read as usual. Such a read
+ * is no use of the blob (store/blobs/read_times.h), but only a file's owner may say so. */
 static void scan_past_cache(struct blob_scan *scan)
 {
     int flags = fcntl(scan->fd, F_GETFL);
 
+    if (flags >= 0 && fcntl(scan->fd, F_SETFL, flags | O_NOATIME) == 0) {
+        flags |= O_NOATIME;
+    }
     if (flags < 0 || fcntl(scan->fd, F_SETFL, flags | O_DIRECT) != 0) {
         (void)posix_fadvise(scan->fd, 0, 0, POSIX_FADV_DONTNEED);
     }

@@ -1,8 +1,9 @@
 """The alert rules and the dashboard: sound to promtool, about metrics that nodes have, and right when something breaks.
 A real Prometheus watches a cluster of its own; both listen on loopback only.
 
-Each alert is also caused by something that breaks: here, in test_tls.py, in test_delivery.py, or in tests/nemesis,
-where nodes can have bad disks and clocks (test_diagnosis.py, test_divergence.py, test_years.py)."""
+Each alert is also caused by something that breaks: here, in test_tls.py, in test_delivery.py,
+in test_bucket_cache.py, or in tests/nemesis, where nodes can have bad disks and clocks
+(test_diagnosis.py, test_divergence.py, test_years.py)."""
 import contextlib
 import json
 import re
@@ -31,6 +32,11 @@ CASES = {
         {REQUESTS + '{kind="push_blob",code="500"}': "0+1x40", REQUESTS + '{kind="push_blob",code="201"}': "0+90x40",
          REQUESTS + '{kind="health",code="503"}': "0+90x40"}),
     "CaissonContentLost": ({"caisson_lost_blobs": "1x40"}, {"caisson_lost_blobs": "0x40"}),
+    "CaissonBucketDown": ({"caisson_bucket_up": "0x40"}, {"caisson_bucket_up": "1x40"}),
+    "CaissonBucketLate": ({"caisson_bucket_waiting_bytes": "5x40", "caisson_bucket_stored_bytes": "9x40"},
+                          {"caisson_bucket_waiting_bytes": "5x40", "caisson_bucket_stored_bytes": "9+1x40"}),
+    "CaissonBucketLostObjects": ({"caisson_bucket_missing_objects": "1x40"},
+                                 {"caisson_bucket_missing_objects": "0x40"}),
     "CaissonStatesDiffer": ({"caisson_raft_states_differ": "1x40"}, {"caisson_raft_states_differ": "0x40"}),
     "CaissonNodeDown": ({'up{job="caisson"}': "0x40"}, {'up{job="caisson"}': "1x40", 'up{job="other"}': "0x40"}),
     "CaissonCannotLoseANode": ({"caisson_can_lose_a_node": "0x40", "caisson_members": "3x40"},

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "node/core/route.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /* The routes about the cluster and its members, and the parts of /metrics. */
@@ -70,6 +71,11 @@ void webhook_metrics(struct worker *worker, struct buffer *out);
 
 /* Metrics of scans, for /metrics. Only the leader has samples, for scanners with a tool. */
 void scan_metrics(struct worker *worker, struct buffer *out);
+
+/* "bucket" of /api/v1/cluster; NULL: there is none. */
+json_t *bucket_view_json(struct worker *worker);
+/* Metrics of the bucket, for /metrics. Without one, there are no samples. */
+void bucket_metrics(struct worker *worker, struct buffer *out);
 
 /* The lines before the samples of a metric. type: "counter" or "gauge". */
 void metric_heading(struct buffer *out, const char *name, const char *type, const char *help);

@@ -42,10 +42,15 @@ void status_answer_ready(struct exchange *exchange)
 
 static void handle_cluster(struct exchange *exchange)
 {
+    json_t *answer, *bucket = bucket_view_json(exchange_worker(exchange));
     struct cluster_view view;
 
     cluster_view_take(exchange_worker(exchange), &view);
-    exchange_answer_json(exchange, 200, cluster_view_json(&view));
+    answer = cluster_view_json(&view);
+    if (bucket != NULL) {
+        json_object_set_new(answer, "bucket", bucket);
+    }
+    exchange_answer_json(exchange, 200, answer);
 }
 
 static void handle_metrics(struct exchange *exchange)
@@ -60,6 +65,7 @@ static void handle_metrics(struct exchange *exchange)
     access_metrics(exchange_worker(exchange), &text);
     remote_metrics(exchange_worker(exchange), &text);
     webhook_metrics(exchange_worker(exchange), &text);
+    bucket_metrics(exchange_worker(exchange), &text);
     scan_metrics(exchange_worker(exchange), &text);
     exchange_answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_view(&text));
     buffer_release(&text);

@@ -18,6 +18,8 @@
 #include "node/http/handler/lost.h"
 #include "node/http/response.h"
 #include "promotion/view.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
@@ -204,12 +206,30 @@ static void add_members(struct catalog_txn *txn, const struct blob_record *recor
 }
 
 /* The blob's state of replication. */
-static const char *blob_state(const struct placement_state *state)
+static const char *blob_state(const struct blob_record *record, const struct placement_state *state)
 {
-    return state->live == 0               ? "lost"
-           : state->live < state->wanted  ? "under-replicated"
-           : state->right < state->wanted ? "moving"
-                                          : "replicated";
+    return state->live == 0 && !record->has_object ? "lost"
+           : state->live < state->wanted           ? "under-replicated"
+           : state->right < state->wanted          ? "moving"
+                                                   : "replicated";
+}
+
+/* Its object in the bucket; NULL: it has none, and wants none. */
+static json_t *object_json(struct catalog_txn *txn, const struct digest *digest,
+                           const struct blob_record *record)
+{
+    const struct object_name name = {.digest = *digest, .number = record->object};
+    struct bucket_record bucket;
+    char key[OBJECT_KEY_MAX];
+
+    if (!catalog_bucket(txn, &bucket) || (record->object == 0 && record->store == STORE_DISK)) {
+        return NULL;
+    }
+    if (record->object == 0) {
+        return json_pack("{s:s}", "state", "waiting");
+    }
+    object_key(&bucket, &name, key);
+    return json_pack("{s:s, s:s}", "state", record->has_object ? "stored" : "lost", "key", key);
 }
 
 static json_t *blob_json(struct catalog_txn *txn, const struct digest *digest,
@@ -229,13 +249,13 @@ static json_t *blob_json(struct catalog_txn *txn, const struct digest *digest,
                        record->holders, record->n_holders, &state);
     (void)placement_rank(&placement, record->slot, rank);
     add_members(txn, record, rank, state.wanted, holders, missing);
-    return json_pack("{s:s, s:o, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b}", "digest", text,
-                     "size", json_number(record->size), "generation",
-                     json_number(record->generation), "created", view_time(record->created_ms),
-                     "state", blob_state(&state), "is_complete", (int)(state.right == state.wanted),
-                     "copies", json_number(state.wanted), "holders", holders, "missing", missing,
-                     "used_by", uses, "used_by_is_complete",
-                     (int)(json_array_size(uses) < USES_MAX));
+    return json_pack(
+        "{s:s, s:o, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:o*}", "digest", text, "size",
+        json_number(record->size), "generation", json_number(record->generation), "created",
+        view_time(record->created_ms), "state", blob_state(record, &state), "is_complete",
+        (int)(state.right == state.wanted), "copies", json_number(state.wanted), "holders", holders,
+        "missing", missing, "used_by", uses, "used_by_is_complete",
+        (int)(json_array_size(uses) < USES_MAX), "object", object_json(txn, digest, record));
 }
 
 static enum error blob_get(struct api_call *call)

@@ -46,7 +46,6 @@
 #include <stdlib.h>
 
 #define RELEASE_POLL_MS  1000
-#define RELEASE_BATCH    256u
 #define RELEASE_SCAN_MAX 4096u /* Records examined in one turn of the loop. */
 
 enum releaser_state { RELEASER_IDLE, RELEASER_TELLING, RELEASER_WAITING, RELEASER_REMOVING };
@@ -139,7 +138,9 @@ static void remove_work_cb(uv_work_t *work, int result)
         LOG_DEBUG("removed %zu blobs, %" PRIu64 " bytes, that other nodes hold now", n_removed,
                   releaser->bytes);
     }
-    periodic_after(&releaser->job, releaser->n == RELEASE_BATCH ? 0 : RELEASE_POLL_MS);
+    /* A tick must come between two offers, or a busy cache would hold up all else. */
+    periodic_after(&releaser->job,
+                   releaser->n == RELEASE_BATCH || n_removed > 0 ? 0 : RELEASE_POLL_MS);
 }
 
 static void remove_start(struct releaser *releaser)
@@ -341,6 +342,25 @@ static void tick(struct periodic *job)
         return; /* The log or the pool continues. */
     }
     periodic_after(&releaser->job, RELEASE_POLL_MS);
+}
+
+bool releaser_is_busy(const struct releaser *releaser)
+{
+    return releaser->state != RELEASER_IDLE;
+}
+
+bool releaser_offer(struct releaser *releaser, const struct digest *digests, size_t n)
+{
+    PRE(n > 0 && n <= RELEASE_BATCH);
+    if (releaser_is_busy(releaser) || releaser->worker->self->is_stopping ||
+        is_due(releaser, catalog_copies_are_due)) {
+        return false;
+    }
+    for (releaser->n = 0; releaser->n < n; releaser->n++) {
+        releaser->batch[releaser->n] = (struct release){.digest = digests[releaser->n]};
+    }
+    batch_tell(releaser);
+    return true;
 }
 
 /* --- life ------------------------------------------------------------------------------------- */

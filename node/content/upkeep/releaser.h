@@ -1,10 +1,16 @@
 #ifndef NODE_CONTENT_UPKEEP_RELEASER_H
 #define NODE_CONTENT_UPKEEP_RELEASER_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 /* Removes copies that this node no longer needs, because the members that should hold the content
  * do (store/catalog/placement.h). They are offered to the log in batches (blob.release), and
  * removed from the disk once the log has released them. One per node, on the loop of worker 0. */
 
+#define RELEASE_BATCH 256u
+
+struct digest;
 struct releaser;
 struct repair;
 struct worker;
@@ -12,5 +18,11 @@ struct worker;
 /* repair: is told about files that turn out to be needed after all. */
 struct releaser *releaser_open(struct worker *worker, struct repair *repair);
 void releaser_close(struct releaser *releaser, void (*closed_cb)(void *data), void *data);
+
+/* Offer up to RELEASE_BATCH copies that a cache gives up; those that the log releases are removed.
+ * False: not now. */
+bool releaser_offer(struct releaser *releaser, const struct digest *digests, size_t n);
+/* Is a batch on its way to the log, or being removed? */
+bool releaser_is_busy(const struct releaser *releaser);
 
 #endif

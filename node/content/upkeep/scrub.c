@@ -140,8 +140,8 @@ static bool is_healed(struct scrub *scrub, struct catalog_txn *txn, const struct
 {
     struct blob_record record;
 
-    if (catalog_blob(txn, digest, &record) != OK) {
-        return true; /* The catalog no longer has the content. */
+    if (catalog_blob(txn, digest, &record) != OK || blob_is_cold(&record)) {
+        return true; /* The catalog no longer has the content, or wants no copy of it. */
     }
     return members_contain(record.holders, record.n_holders, peers_self(scrub->worker->peers)) &&
            blob_exists(scrub->worker->content->blobs, digest);

@@ -8,6 +8,14 @@ import {readOnlyNote} from './repositories.js';
 
 const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
+const BUCKET_CONDITIONS = {
+    up: ['good', 'answers'],
+    down: ['bad', 'down: layers that no disk has cannot be pulled'],
+    unowned: ['bad', 'owner.json is missing: nothing is written'],
+    foreign: ['wait', 'belongs to another cluster: this one only reads'],
+    'read-only': ['wait', 'read-only'],
+    failing: ['wait', 'writes or deletes fail']
+};
 
 /** @type {import('./views.js').View} */
 export const cluster = {
@@ -31,6 +39,7 @@ export const cluster = {
                 state.members.map(memberRow))),
             h('div', {class: 'columns'},
                 section('Content', h('div', {class: 'card'}, contentFacts(state))),
+                state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
                 section('Last failover drill', h('div', {class: 'card'}, drill ? drillFacts(drill)
                     : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.'))))
         ];
@@ -38,7 +47,8 @@ export const cluster = {
 };
 
 /* Values that differ at every load would redraw the view each time. */
-function withoutNoise({members, can_lose_a_node: canLose, warnings, under_replicated: tooFew, repair, collection}) {
+function withoutNoise(state) {
+    const {members, can_lose_a_node: canLose, warnings, under_replicated: tooFew, repair, collection, bucket} = state;
     const newest = Math.max(...members.map((one) => one.applied_index ?? 0));
 
     return {
@@ -58,6 +68,7 @@ function withoutNoise({members, can_lose_a_node: canLose, warnings, under_replic
         warnings: warnings ?? [],
         tooFew,
         repair,
+        bucket,
         collection: {state: collection?.state, why: collection?.why}
     };
 }
@@ -86,6 +97,17 @@ function contentFacts({tooFew, repair, collection}) {
         ['Damaged copies',
             repair.quarantined_blobs > 0 ? mark('wait', String(repair.quarantined_blobs)) : 'none'],
         collection.state && ['Clean-up', `${collection.state}: ${collection.why}`]);
+}
+
+function bucketFacts(bucket) {
+    const [kind, words] = BUCKET_CONDITIONS[bucket.condition] ?? ['wait', bucket.condition];
+
+    return facts(
+        ['State', mark(kind, words)],
+        ['Stored', bytes(bucket.stored_bytes)],
+        ['Not written yet', bucket.waiting_bytes > 0 ? bytes(bucket.waiting_bytes) : 'nothing'],
+        ['Lost objects', bucket.missing_objects > 0 ? mark('bad', String(bucket.missing_objects)) : 'none'],
+        ['Cache of this node', `${bytes(bucket.cache_bytes)} of ${bytes(bucket.cache_limit_bytes)}`]);
 }
 
 /* Reports of other programs may lack the kinds and the longest gap (drill_facts_read()). */

@@ -27,6 +27,13 @@ groups:
         annotations:
           summary: "{{ $value }} blobs have no good copy on any node"
           action: The logs of the nodes say "no good copy" and name the digests. Push these images again.
+      - alert: CaissonBucketDown
+        expr: caisson_bucket_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The bucket does not answer {{ $labels.instance }}; layers that no disk has cannot be pulled"
+          action: caisson bucket test says which node fails at which step.
       - alert: CaissonStatesDiffer
         expr: caisson_raft_states_differ > 0
         labels: {severity: critical}
@@ -102,6 +109,20 @@ groups:
         annotations:
           summary: "A certificate ({{ $labels.kind }}) of {{ $labels.member }} ends in {{ $value | humanizeDuration }}"
           action: "Renew the files of tls.certificate. With acme.directory the leader's log says why that fails, for other kinds the member's."
+      - alert: CaissonBucketLate
+        expr: max(caisson_bucket_waiting_bytes) > 0 and max(changes(caisson_bucket_stored_bytes[10m])) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize1024 }}B wait for the bucket and nothing arrives there, so the disks fill"
+          action: caisson bucket show says why. For one very large blob, it may only be slow.
+      - alert: CaissonBucketLostObjects
+        expr: max(caisson_bucket_missing_objects) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bucket has lost {{ $value }} objects"
+          action: Look for lifecycle rules and for others who delete there. Put the objects back, and run "caisson bucket verify".
       - alert: CaissonRemoteDown
         expr: min by (remote) (caisson_remote_up) == 0
         for: 10m

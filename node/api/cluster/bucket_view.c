@@ -1,0 +1,150 @@
+/* The bucket as this node sees it. /api/v1/cluster and /metrics may be public, so neither has the
+ * bucket's address or its own words, which can name accounts. */
+
+#include "node/api/cluster/cluster.h"
+
+#include "base/bytes.h"
+#include "node/bucket/bucket.h"
+#include "node/bucket/evictor.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "node/s3/s3.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/catalog_read.h"
+
+#include <inttypes.h>
+
+struct bucket_view {
+    struct bucket_status status;
+    struct objects_count objects;
+    struct blobs_count cache;
+    uint64_t cache_limit;
+    bool is_read_only;
+};
+
+/* False: there is no bucket. */
+static bool view_take(struct worker *worker, struct bucket_view *view)
+{
+    struct bucket_record record;
+    struct catalog_txn txn;
+    bool exists;
+
+    *view = (struct bucket_view){0};
+    catalog_read(worker->catalog, &txn);
+    exists = worker->bucket != NULL && catalog_bucket(&txn, &record);
+    if (exists) {
+        bucket_status(worker->bucket, &view->status);
+        catalog_count_objects(&txn, &view->objects);
+        view->cache = catalog_count_cache(&txn, worker->self->id);
+        view->is_read_only = record.is_read_only;
+        if (!view->status.exists) { /* It was created this second: nothing has failed yet. */
+            view->status = (struct bucket_status){.is_up = true};
+        }
+        if (!catalog_owns_bucket(&txn)) {
+            view->status.owner = BUCKET_OWNER_OTHER;
+        }
+    }
+    catalog_read_end(&txn);
+    view->cache_limit = exists ? cache_limit(worker) : 0;
+    return exists;
+}
+
+/* The worst that is true of it. */
+static const char *condition_of(const struct bucket_view *view)
+{
+    const struct bucket_status *status = &view->status;
+
+    if (!status->is_up) {
+        return "down";
+    }
+    if (status->owner == BUCKET_OWNER_OTHER || status->owner == BUCKET_OWNER_MISSING) {
+        return status->owner == BUCKET_OWNER_OTHER ? "foreign" : "unowned";
+    }
+    if (view->is_read_only) {
+        return "read-only";
+    }
+    if ((status->write_failure.text[0] != '\0' && view->objects.waiting.blobs > 0) ||
+        (status->delete_failure.text[0] != '\0' && view->objects.dead.blobs > 0)) {
+        return "failing";
+    }
+    return "up";
+}
+
+json_t *bucket_view_json(struct worker *worker)
+{
+    struct bucket_view view;
+
+    if (!view_take(worker, &view)) {
+        return NULL;
+    }
+    return json_pack(
+        "{s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "condition", condition_of(&view), "stored_bytes",
+        (json_int_t)view.objects.stored.bytes, "waiting_bytes",
+        (json_int_t)view.objects.waiting.bytes, "dead_bytes", (json_int_t)view.objects.dead.bytes,
+        "missing_objects", (json_int_t)view.objects.missing.blobs, "cache_bytes",
+        (json_int_t)view.cache.bytes, "cache_limit_bytes", (json_int_t)view.cache_limit);
+}
+
+/* --- metrics ---------------------------------------------------------------------------------- */
+
+static void gauge_metrics(const struct bucket_view *view, bool exists, struct buffer *out)
+{
+    const struct {
+        const char *name, *help;
+        uint64_t value;
+    } gauges[] = {
+        {"caisson_bucket_up", "1 while the bucket answers this node.", view->status.is_up},
+        {"caisson_bucket_stored_bytes", "Content that has an object.", view->objects.stored.bytes},
+        {"caisson_bucket_waiting_bytes", "Content that waits to be written.",
+         view->objects.waiting.bytes},
+        {"caisson_bucket_dead_bytes", "Objects that wait to be deleted.", view->objects.dead.bytes},
+        {"caisson_bucket_cache_bytes", "This node's copies that may leave its disk.",
+         view->cache.bytes},
+        {"caisson_bucket_missing_objects", "Objects that are lost, and not written again yet.",
+         view->objects.missing.blobs},
+    };
+
+    for (size_t i = 0; i < sizeof gauges / sizeof gauges[0]; i++) {
+        metric_heading(out, gauges[i].name, "gauge", gauges[i].help);
+        if (exists) {
+            buffer_print(out, "%s %" PRIu64 "\n", gauges[i].name, gauges[i].value);
+        }
+    }
+}
+
+/* counts NULL: no samples. */
+static void request_metrics(const struct s3_counts *counts, struct buffer *out)
+{
+    metric_heading(out, "caisson_bucket_requests_total", "counter",
+                   "Requests of this node to the bucket.");
+    for (unsigned i = 0; counts != NULL && i < S3_OPERATIONS; i++) {
+        for (unsigned k = 0; k < S3_RESULTS; k++) {
+            uint64_t n = counts->requests[i][k];
+
+            if (n > 0) {
+                buffer_print(
+                    out,
+                    "caisson_bucket_requests_total{operation=\"%s\",result=\"%s\"} %" PRIu64 "\n",
+                    s3_operation_name((enum s3_operation)i), s3_result_name((enum s3_result)k), n);
+            }
+        }
+    }
+    metric_heading(out, "caisson_bucket_bytes_total", "counter",
+                   "Bytes between this node and the bucket.");
+    if (counts != NULL) {
+        buffer_print(out,
+                     "caisson_bucket_bytes_total{direction=\"sent\"} %" PRIu64 "\n"
+                     "caisson_bucket_bytes_total{direction=\"received\"} %" PRIu64 "\n",
+                     (uint64_t)counts->bytes_sent, (uint64_t)counts->bytes_received);
+    }
+}
+
+void bucket_metrics(struct worker *worker, struct buffer *out)
+{
+    struct bucket_view view;
+    bool exists = view_take(worker, &view);
+
+    gauge_metrics(&view, exists, out);
+    request_metrics(exists ? bucket_counts(worker->bucket) : NULL, out);
+}

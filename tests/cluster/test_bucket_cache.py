@@ -1,0 +1,226 @@
+"""Disks as a cache of the bucket: its bounds and order, full disks, and all that must work on an image which no disk
+has."""
+import contextlib
+import json
+import os
+import random
+import subprocess
+import tarfile
+import time
+
+import pytest
+
+import alerts
+import buckets
+import caisson
+from buckets import must
+from scan_worker import ScanWorker
+from signer import Attacher, Signer
+from test_evidence import TEST_RESULT
+
+pytestmark = pytest.mark.long
+
+KIB, MIB = 1 << 10, 1 << 20
+
+
+def content(seed, size):
+    return random.Random(seed).randbytes(size)
+
+
+def file_of(cluster, node, digest):
+    digits = digest.removeprefix("sha256:")
+    return cluster.data_dir(node) / "blobs" / "sha256" / digits[:2] / digits
+
+
+def state(cluster, node=1):
+    return cluster.status(node)["bucket"]
+
+
+def record(cluster, digest, node=1):
+    answer = cluster.call(node, f"/api/v1/blobs/{digest}")
+    caisson.expect(answer, 200)
+    return answer.json()
+
+
+def wait_written(cluster, node=1):
+    caisson.wait_until(lambda: state(cluster, node)["waiting_bytes"] == 0, 30, "all content is in the bucket")
+
+
+def wait_cold(cluster, digest):
+    caisson.wait_until(lambda: not record(cluster, digest)["holders"], 30, f"no disk has {digest}")
+
+
+def pull(cluster, node, repository, digest):
+    answer = cluster.call(node, f"/v2/{repository}/blobs/{digest}")
+    caisson.expect(answer, 200)
+    assert caisson.digest_of(answer.body) == digest
+    return True
+
+
+def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh_cluster):
+    limit, size = MIB, 200 * KIB
+    cluster = fresh_cluster(extra=bucket.node_keys + f"bucket_cache: {limit}\n")
+    bucket.give_to(cluster, store="bucket")
+    digests = []
+
+    def are_bounded():
+        return all(sum(size for digest in digests if file_of(cluster, node, digest).exists()) <= limit and
+                   state(cluster, node)["cache_bytes"] <= limit for node in (1, 2, 3))
+
+    for i in range(10 * 3 * limit // size):
+        if i == 50:
+            cluster.kill(3)
+        if i == 100:
+            cluster.restart(3)
+        digests.append(caisson.wait_until(lambda: cluster.push_blob(1 + i % 2, "big/app", content(i, size)), 30, "201"))
+    cluster.wait_ready()
+    wait_written(cluster)
+    caisson.wait_until(are_bounded, 30, "the caches are within their bound")
+    for i, digest in enumerate(digests):
+        if i == 70:
+            cluster.kill(1)
+        caisson.wait_until(lambda: pull(cluster, 2 + i % 2, "big/app", digest), 30, "a pull")
+    cluster.restart(1)
+    cluster.wait_ready()
+    caisson.wait_until(are_bounded, 30, "the caches are within their bound again")
+    status = cluster.status(2)
+    assert (status["repair"]["lost_blobs"], status["under_replicated"]) == (0, 0)
+    assert status["bucket"]["stored_bytes"] == size * len(digests)
+    cluster.wait_same_state()
+
+
+def test_what_was_read_last_stays_and_the_scrub_is_no_reader(bucket, fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 450KiB\n")
+    bucket.give_to(cluster, store="bucket")
+    digests = [cluster.push_blob(1, "app", content(i, 100 * KIB)) for i in range(4)]
+    wait_written(cluster)
+    files = [file_of(cluster, 1, digest) for digest in digests]
+    for i, path in enumerate(files):
+        os.utime(path, ns=(time.time_ns() - (10 - i) * 3600 * 10**9, path.stat().st_mtime_ns))
+    before = [(path.stat().st_atime_ns, path.stat().st_mtime_ns) for path in files]
+    began = cluster.call(1, "/api/v1/scrub").json()["pass"]
+    caisson.expect(cluster.call(1, "/api/v1/scrub", "POST"), 202)
+
+    def is_scrubbed():
+        now = cluster.call(1, "/api/v1/scrub").json()["pass"]
+        return now and now != began and now["finished"] and now["blobs"] == 4
+    caisson.wait_until(is_scrubbed, 30, "a pass of the scrub")
+    assert [(path.stat().st_atime_ns, path.stat().st_mtime_ns) for path in files] == before
+
+    pull(cluster, 1, "app", digests[0])
+    assert files[0].stat().st_mtime_ns == before[0][1]
+    cluster.push_blob(1, "app", content("one too many", 100 * KIB))
+    caisson.wait_until(lambda: not files[1].exists(), 30, "the oldest is evicted")
+    assert [path.exists() for path in files] == [True, False, True, True]
+
+
+@contextlib.contextmanager
+def small_disk(cluster, room):
+    """Restarts the only node on a disk with about that many free bytes."""
+    script = ('mount -t tmpfs tmpfs "$1" || exit 99; cp -a "$2/." "$1"; '
+              'mount -o remount,size=$(($(du -sB1 "$1" | cut -f1) + $3)) "$1"; mount --bind "$1" "$2"; '
+              'exec "$4" serve --config "$2.yaml"')
+    cluster.kill(1)
+    (cluster.dir / "small").mkdir()
+    with open(cluster.data_dir(1) / "caisson.log", "ab") as log, subprocess.Popen(
+            ["unshare", "--mount", "sh", "-ec", script, "-", cluster.dir / "small", cluster.data_dir(1), str(room),
+             caisson.BINARY], stderr=log) as node:
+        try:
+            caisson.wait_until(lambda: node.poll() is not None or cluster.is_ready(1), 30, "the node is ready")
+            if node.poll() == 99:
+                pytest.skip("mount namespaces are not allowed here")
+            yield
+        finally:
+            node.kill()
+
+
+def test_the_bucket_is_down_until_the_disk_is_full(bucket, fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra=bucket.node_keys + "free_space_mark: 4MiB\nbucket_cache: 1GiB\n")
+    bucket.give_to(cluster, store="bucket")
+    with small_disk(cluster, 24 * MIB):
+        cached = cluster.push_blob(1, "app", content("cached", MIB))
+        wait_written(cluster)
+        bucket.proxy.rule = lambda _: buckets.error(503, "ServiceUnavailable", "closed for repairs")
+        waiting = [cluster.push_blob(1, "app", content("first", MIB))]
+        caisson.wait_until(lambda: state(cluster)["condition"] == "down", 30, "the bucket counts as down")
+        assert "the bucket is down" in buckets.run(cluster, "status").stdout.splitlines()[0].lower()
+        doctor = buckets.run(cluster, "doctor", "--server", cluster.url(1))
+        assert doctor.returncode == 1 and "caisson bucket show" in doctor.stdout, doctor
+        assert "closed for repairs" not in json.dumps(cluster.status(1)), "this answer is public"
+
+        def push(data):
+            return cluster.call(1, f"/v2/app/blobs/uploads/?digest={caisson.digest_of(data)}", "POST", data)
+
+        def is_refused():
+            data = content(len(waiting), MIB)
+            answer = push(data)
+            if answer.status == 201:
+                waiting.append(caisson.digest_of(data))
+            return answer.status == 507 and not record(cluster, cached)["holders"] and answer
+        message = caisson.wait_until(is_refused, 30, "507, after the cache has made room").error()[1]
+        assert "to the bucket" in message and "closed for repairs" in message, message
+        assert all(record(cluster, one)["object"] == {"state": "waiting"} and pull(cluster, 1, "app", one)
+                   for one in waiting)
+        assert cluster.call(1, f"/v2/app/blobs/{cached}").status == 503
+        now = alerts.metrics(cluster)
+        assert alerts.fires("CaissonBucketDown", now, now) and alerts.fires("CaissonBucketLate", now, now)
+
+        bucket.proxy.rule = None
+        wait_written(cluster)
+        for i in range(30):  # Once more the whole disk.
+            data = content(f"later {i}", MIB)
+            caisson.wait_until(lambda: push(data).status == 201, 30, "there is room again")
+        assert all(pull(cluster, 1, "app", one) for one in [cached, *waiting])
+        assert "bucket: up" in must(cluster, "status")
+
+
+def test_an_image_that_no_disk_has_is_like_any_other(bucket, fresh_cluster, tmp_path):
+    cluster = fresh_cluster(extra=bucket.node_keys + "bucket_cache: 1\n")
+    bucket.give_to(cluster, store="bucket")
+    key = Signer(tmp_path)
+    config, layer, manifest = cluster.image("cold", 300 * KIB)
+    image, cold = caisson.digest_of(manifest), caisson.digest_of(layer)
+    for part in (config, layer):
+        cluster.push_blob(1, "dev/web", part)
+    caisson.expect(cluster.put_manifest(1, "dev/web", "1", manifest), 201)
+    referrer = Attacher(cluster).attest(1, "dev/web", image, key, TEST_RESULT, {"result": "PASSED", "log": "x" * 99999})
+    evidence = cluster.call(1, f"/v2/dev/web/manifests/{referrer}").json()["layers"][0]["digest"]
+    wait_cold(cluster, cold)
+    wait_cold(cluster, evidence)
+    found = record(cluster, cold)
+    assert (found["state"], found["is_complete"], found["missing"]) == ("replicated", True, [])
+    assert found["object"] == {"state": "stored", "key": f"{bucket.prefix}/{bucket.objects(cold)[0]}"}
+
+    caisson.expect(cluster.call(2, f"/v2/other/blobs/uploads/?mount={cold}&from=dev/web", "POST", b""), 201)
+    caisson.expect(cluster.put_manifest(3, "dev/web", "2", manifest), 201)
+    caisson.expect(cluster.call(2, "/api/v1/pipelines/shop", "PUT", {
+        "pipeline": "shop", "keys": {"ci": {"pem": key.pem}},
+        "stages": [{"name": "dev", "repos": "dev/*", "write": "open"},
+                   {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev", "gates": [
+                       {"id": "tests", "type": "attestation", "keys": ["ci"], "predicate_type": TEST_RESULT}]}]}), 200)
+    promoted = cluster.call(3, "/api/v1/promotions", "POST", {
+        "pipeline": "shop", "to": "prod", "wait": 30, "items": [{"repo": "dev/web", "tag": "1"}]})
+    assert promoted.json().get("state") == "committed", promoted.body
+    assert bucket.proxy.count("GET", cold.removeprefix("sha256:")) == 0, "none of these needs the layer"
+
+    must(cluster, "image", "export", "prod/web:1", "--to", tmp_path / "web.tar")
+    with tarfile.open(tmp_path / "web.tar") as bundle:
+        assert bundle.extractfile("blobs/" + cold.replace(":", "/")).read() == layer
+    wait_cold(cluster, cold)
+    with ScanWorker(cluster, "prod/*") as worker:
+        job = worker.job_for(image)
+        assert worker.pull(job, f"blobs/{cold}").body == layer
+        worker.do(job)
+
+    wait_cold(cluster, cold)
+    caisson.wait_until(lambda: cluster.status(1)["can_lose_a_node"]["yes"], 30, "a node may go")
+    must(cluster, "node", "delete", "node-3", "--force", "--yes")
+    assert cluster.call(1, "/api/v1/lost").json()["blobs"] == 0 == cluster.status(1)["repair"]["lost_blobs"]
+    caisson.wait_until(lambda: pull(cluster, 2, "prod/web", cold), 30, "a pull")
+
+    wait_cold(cluster, cold)
+    for node in (1, 2, 3):
+        if cluster.is_running(node):
+            cluster.kill(node)
+    report = json.loads(must(cluster, "cluster", "recover", "--data-dir", cluster.data_dir(1), "-o", "json"))["report"]
+    assert report["lost_blobs"] == 0 and report["bytes_in_bucket"] >= len(layer), report
