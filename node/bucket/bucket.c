@@ -9,6 +9,7 @@
 #include "node/bucket/owner.h"
 #include "node/bucket/private.h"
 #include "node/bucket/remover.h"
+#include "node/bucket/writer.h"
 #include "node/core/config.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/outbound_rules.h"
@@ -190,7 +191,8 @@ void bucket_note_answer(struct bucket *bucket)
 void bucket_note_failure(struct bucket *bucket, const struct reason *why)
 {
     bucket->why_failed = *why;
-    if (bucket->failures < FAILURES_DOWN && ++bucket->failures == FAILURES_DOWN) {
+    bucket->failures += bucket->failures <= FAILURES_DOWN;
+    if (bucket->failures == FAILURES_DOWN) {
         LOG_WARN("the bucket is down: %s", why->text);
         owner_soon(bucket, TICK_MS);
     }
@@ -297,6 +299,7 @@ static void tick(struct periodic *job)
     periodic_after(job, TICK_MS);
     owner_tick(bucket);
     if (bucket->exists) {
+        writer_tick(bucket->writer);
         remover_tick(bucket->remover);
         cache_evictor_wake(bucket->evictor);
     }
@@ -315,6 +318,7 @@ struct bucket *bucket_open(struct worker *home)
     periodic_init(&bucket->job, &home->loop, tick, NULL);
     periodic_after(&bucket->job, 0);
     owner_open(bucket);
+    bucket->writer = writer_open(bucket);
     bucket->remover = remover_open(bucket);
     bucket->evictor = cache_evictor_open(home);
     bucket_set_rate(bucket, home->self->config->bucket_rate);
@@ -323,8 +327,9 @@ struct bucket *bucket_open(struct worker *home)
 
 void bucket_set_rate(struct bucket *bucket, uint64_t bytes_per_second)
 {
-    (void)bucket;
-    (void)bytes_per_second;
+    if (!periodic_is_closing(&bucket->job)) {
+        writer_set_rate(bucket->writer, bytes_per_second);
+    }
 }
 
 void bucket_fail_all(struct bucket *bucket)
@@ -361,6 +366,7 @@ void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *da
     bucket->closed_cb = closed_cb;
     bucket->closed_data = data;
     periodic_close(&bucket->job, job_closed_cb, one_more(bucket));
+    writer_close(bucket->writer, job_closed_cb, one_more(bucket));
     remover_close(bucket->remover, job_closed_cb, one_more(bucket));
     cache_evictor_close(bucket->evictor, job_closed_cb, one_more(bucket));
     owner_close(bucket);
