@@ -450,7 +450,7 @@ static struct payload *open_payload(struct s3_call *call, const struct s3_ask *a
     if (ask->operation == S3_PUT || ask->operation == S3_PART) {
         return payload_open(loop, ask, payload_cb, call);
     }
-    buffer_init(&parts, SIZE_MAX / 2);
+    buffer_init(&parts, (size_t)S3_PARTS_MAX * (5 * S3_ETAG_MAX + 100)); /* Escaped, with tags. */
     if (ask->operation == S3_COMPLETE) {
         s3_question_parts(ask, &parts);
     }
