@@ -1,53 +1,196 @@
 #include "node/s3/credentials.h"
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "node/core/secret_file.h"
+#include "node/core/secret_program.h"
 #include "node/s3/keys.h"
+#include "node/s3/roles.h"
 #include "node/s3/s3.h"
 
 #include <stdlib.h>
 
+/* The life of keys that name no end. A file is read for each request; its last keys only bridge
+ * the moment in which it is rewritten. */
+#define FILE_LIFE_MS UINT64_C(5000)
+#define LIFE_MS      (UINT64_C(20) * 60 * 1000)
+/* A program or service is asked at most this often; and while the old keys last, or the bucket
+ * refuses all, this often. */
+#define SOON_MS  UINT64_C(1000)
+#define LATER_MS UINT64_C(10000)
+
 struct s3_credentials {
     const struct s3_options *options;
-    struct s3_keys keys;
+    void (*ready_cb)(void *data);
+    void *data;
+    struct s3_role *role;           /* NULL: none is configured. */
+    struct secret_program *program; /* NULL: none is running. */
+    struct sign_keys keys;
+    uint64_t end_ms, renew_ms, doubt_ms; /* Monotonic. doubt_ms: no doubt counts before. */
+    bool do_end; /* end_ms is the source's word, not only when we stop using them. */
+    bool is_renewing, is_doubted;
+    enum error error; /* Of the last renewal. */
+    struct reason why;
 };
+
+static void note_failure(struct s3_credentials *credentials, enum error error,
+                         const struct reason *why)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    credentials->error = error;
+    credentials->why = *why;
+    credentials->renew_ms = now + (now + LATER_MS < credentials->end_ms ? LATER_MS : SOON_MS);
+    if (credentials->role != NULL) {
+        reason_prefix(&credentials->why, "bucket_role %s", credentials->options->role);
+    } else {
+        reason_prefix(&credentials->why, "bucket_credentials");
+    }
+}
+
+static void renewed_cb(void *data, enum error error, const struct s3_keys *keys,
+                       const struct reason *why)
+{
+    struct s3_credentials *credentials = data;
+    uint64_t now = clock_monotonic_ms(), wall_ms = clock_wall_ms();
+    struct reason late;
+
+    if (error != OK) {
+        note_failure(credentials, error, why);
+    } else if (keys->end_wall_ms != 0 && keys->end_wall_ms <= wall_ms) {
+        note_failure(
+            credentials,
+            fail(&late, ERROR_DENIED,
+                 "the credentials that it gives have expired, or this node's clock is wrong"),
+            &late);
+    } else {
+        uint64_t life_ms = keys->end_wall_ms != 0 ? keys->end_wall_ms - wall_ms : LIFE_MS;
+
+        credentials->error = OK;
+        credentials->keys = keys->keys;
+        credentials->do_end = keys->end_wall_ms != 0;
+        credentials->end_ms = now + life_ms;
+        credentials->renew_ms = now + (life_ms / 2 > SOON_MS ? life_ms / 2 : SOON_MS);
+    }
+    credentials->is_renewing = credentials->is_doubted = false;
+    credentials->ready_cb(credentials->data);
+}
+
+static void program_cb(void *data, enum error error, struct bytes text,
+                       const struct reason *failure)
+{
+    struct s3_credentials *credentials = data;
+    struct reason why = *failure;
+    struct s3_keys keys = {0};
+
+    credentials->program = NULL;
+    if (error == OK) {
+        error = s3_keys_of_json(text, &keys, &why);
+    }
+    renewed_cb(credentials, error, &keys, &why);
+    memory_wipe(&keys, sizeof keys);
+}
+
+static void read_file(struct s3_credentials *credentials)
+{
+    struct s3_keys keys;
+    struct buffer text;
+    struct reason why;
+    enum error error =
+        secret_file_read("", credentials->options->credentials, S3_KEYS_TEXT_MAX, &text, &why);
+
+    if (error == OK) {
+        error = s3_keys_of_line(buffer_view(&text), &keys, &why);
+    }
+    if (error == OK) {
+        credentials->error = OK;
+        credentials->keys = keys.keys;
+        credentials->do_end = false;
+        credentials->end_ms = clock_monotonic_ms() + FILE_LIFE_MS;
+    } else {
+        note_failure(credentials, ERROR_INVALID, &why);
+    }
+    credentials->renew_ms = 0;
+    secret_release(&text);
+    memory_wipe(&keys, sizeof keys);
+}
+
+static void renew(struct s3_credentials *credentials)
+{
+    const char *path = credentials->options->credentials;
+    struct reason why;
+
+    if (credentials->role != NULL) {
+        credentials->is_renewing = s3_role_fetch(credentials->role, &why) == OK;
+    } else if (secret_program_is(path)) {
+        credentials->program =
+            secret_program_start(credentials->options->loop,
+                                 &(struct secret_program_ask){.path = path,
+                                                              .name = path,
+                                                              .limit = S3_KEYS_TEXT_MAX,
+                                                              .done = program_cb,
+                                                              .data = credentials},
+                                 &why);
+        credentials->is_renewing = credentials->program != NULL;
+    } else {
+        read_file(credentials);
+        return;
+    }
+    if (!credentials->is_renewing) {
+        note_failure(credentials, ERROR_INVALID, &why);
+    }
+}
+
+enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least_ms,
+                              const struct sign_keys **out, struct reason *why)
+{
+    if (credentials->role == NULL && credentials->options->credentials[0] == '\0') {
+        return fail(why, ERROR_INVALID, "this node has neither bucket_credentials nor bucket_role");
+    }
+    if (!credentials->is_renewing && clock_monotonic_ms() >= credentials->renew_ms) {
+        renew(credentials);
+    }
+    credentials->is_doubted = credentials->is_doubted && credentials->is_renewing;
+    if (!credentials->is_doubted &&
+        clock_monotonic_ms() + (credentials->do_end ? least_ms : 0) < credentials->end_ms) {
+        *out = &credentials->keys;
+        return OK;
+    }
+    if (credentials->is_renewing || credentials->error == OK) {
+        return fail(why, ERROR_BUSY, "the credentials are being renewed");
+    }
+    return fail(why, credentials->error, "%s", credentials->why.text);
+}
+
+void s3_credentials_doubt(struct s3_credentials *credentials)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    if (now >= credentials->doubt_ms) {
+        credentials->doubt_ms = now + LATER_MS;
+        credentials->renew_ms = 0;
+        credentials->is_doubted = true;
+    }
+}
 
 struct s3_credentials *s3_credentials_open(const struct s3_options *options,
                                            void (*ready_cb)(void *data), void *data)
 {
     struct s3_credentials *credentials = memory_zero(sizeof *credentials);
 
-    (void)ready_cb, (void)data;
     credentials->options = options;
+    credentials->ready_cb = ready_cb;
+    credentials->data = data;
+    if (options->role[0] != '\0') {
+        credentials->role = s3_role_open(options, renewed_cb, credentials);
+    }
     return credentials;
 }
 
 void s3_credentials_close(struct s3_credentials *credentials)
 {
+    secret_program_cancel(credentials->program);
+    s3_role_close(credentials->role);
     memory_wipe(credentials, sizeof *credentials);
     free(credentials);
-}
-
-enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least_ms,
-                              const struct sign_keys **out, struct reason *why)
-{
-    struct buffer text;
-    enum error error =
-        secret_file_read("", credentials->options->credentials, S3_KEYS_TEXT_MAX, &text, why);
-
-    (void)least_ms;
-    if (error == OK) {
-        error = s3_keys_of_line(buffer_view(&text), &credentials->keys, why);
-    }
-    if (error != OK) {
-        reason_prefix(why, "bucket_credentials");
-    }
-    secret_release(&text);
-    *out = &credentials->keys.keys;
-    return error;
-}
-
-void s3_credentials_doubt(struct s3_credentials *credentials)
-{
-    (void)credentials;
 }

@@ -18,8 +18,8 @@ struct s3_credentials *s3_credentials_open(const struct s3_options *options,
                                            void (*ready_cb)(void *data), void *data);
 void s3_credentials_close(struct s3_credentials *credentials);
 /* Keys that last for another least_ms; *out is valid until the next call here, or the loop's next
- * turn. ERROR_BUSY: ready_cb will be called. ERROR_UNAVAILABLE, ERROR_TIMEOUT: the source has
- * failed. Others: it is set up wrongly. */
+ * turn. ERROR_BUSY: ask again, at the latest after ready_cb. ERROR_UNAVAILABLE, ERROR_TIMEOUT: the
+ * source has failed. Others: it is set up wrongly. */
 enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least_ms,
                               const struct sign_keys **out, struct reason *why) MUST_USE;
 /* The bucket has refused the current keys: ask the source again, unless that was just done. */

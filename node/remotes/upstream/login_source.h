@@ -12,7 +12,6 @@
  * minutes. */
 
 struct registry;
-struct upstream;
 
 /* Append "user:password" to out, which the caller must secret_release(). ERROR_BUSY: a program is
  * running, and login_continue() will be called from the loop. Others: there is no login. */
@@ -22,9 +21,5 @@ enum error login_source_read(struct registry *registry, struct buffer *out,
 void login_source_forget(struct registry *registry);
 /* Check the form of a login. ERROR_INVALID. name: of its file, for the reason. */
 enum error login_source_check(struct bytes text, const char *name, struct reason *why) MUST_USE;
-
-/* For upstream.c: stop programs that take too long; stop all. */
-void login_sources_tick(struct upstream *upstream);
-void login_sources_close(struct upstream *upstream);
 
 #endif

@@ -40,7 +40,6 @@ struct upstream {
     uv_timer_t kick_timer, tick_timer;
     struct list transfers;  /* struct upstream_transfer. */
     struct list registries; /* struct registry; the list is changed under lock. */
-    struct list programs;   /* struct program of login_source.c. */
     uv_mutex_t lock;        /* Protects the data that upstream_visit() reads on other threads. */
     bool is_closing;
     unsigned open_handles;

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "node/core/peers/hop.h"
 #include "node/core/secret_file.h"
+#include "node/core/secret_program.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/presets.h"
@@ -152,6 +153,7 @@ void registry_free(struct registry *registry)
     CHECK(list_is_empty(&registry->tokens));
     forget_refused(registry);
     forget_settings(registry);
+    secret_program_cancel(registry->program);
     secret_release(&registry->login);
     uv_mutex_lock(&registry->upstream->lock);
     list_remove(&registry->link);

@@ -15,6 +15,7 @@ struct hop;
 struct hop_ask;
 struct hop_events;
 struct preset;
+struct secret_program;
 
 #define REGISTRY_CONNECTIONS 8u
 /* Of these, connections for blobs, which take long: requests about tags always find a free one. */
@@ -55,7 +56,9 @@ struct registry {
     struct challenge challenge; /* The last challenge. */
     struct buffer login;        /* "user:password" from a program; empty: run it. */
     uint64_t login_until_ms;
-    uint64_t serial; /* Number of the last token. */
+    struct secret_program *program; /* NULL: none is running. */
+    uint64_t program_revision;      /* Of the settings with which it was started. */
+    uint64_t serial;                /* Number of the last token. */
     struct list tokens;
     /* The only repository for which the registry refused its own token since the last success; "":
      * several, NULL: none. */

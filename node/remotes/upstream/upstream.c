@@ -12,7 +12,6 @@
 #include "node/core/worker.h"
 #include "node/remotes/upstream/api_page.h"
 #include "node/remotes/upstream/login.h"
-#include "node/remotes/upstream/login_source.h"
 #include "node/remotes/upstream/private.h"
 #include "node/remotes/upstream/registry.h"
 #include "node/remotes/upstream/transfer.h"
@@ -52,10 +51,8 @@ static void tick_cb(uv_timer_t *timer)
     struct upstream *upstream = container_of(timer, struct upstream, tick_timer);
 
     transfers_tick(upstream);
-    login_sources_tick(upstream);
     hops_tick(&upstream->hops);
-    if (list_is_empty(&upstream->transfers) && list_is_empty(&upstream->hops.all) &&
-        list_is_empty(&upstream->programs)) {
+    if (list_is_empty(&upstream->transfers) && list_is_empty(&upstream->hops.all)) {
         uv_timer_stop(timer);
     }
 }
@@ -291,7 +288,6 @@ struct upstream *upstream_open(const struct upstream_options *options)
                                               .again_ms = given(times->again_ms, 500)};
     list_init(&upstream->transfers);
     list_init(&upstream->registries);
-    list_init(&upstream->programs);
     CHECK(uv_mutex_init(&upstream->lock) == 0);
     CHECK(uv_timer_init(upstream->loop, &upstream->kick_timer) == 0);
     CHECK(uv_timer_init(upstream->loop, &upstream->tick_timer) == 0);
@@ -319,7 +315,7 @@ void upstream_fail_all(struct upstream *upstream)
     }
 }
 
-void upstream_handle_closed(struct upstream *upstream)
+static void upstream_handle_closed(struct upstream *upstream)
 {
     void (*cb)(void *data) = upstream->closed_cb;
     void *data = upstream->closed_data;
@@ -353,7 +349,6 @@ void upstream_close(struct upstream *upstream, void (*closed_cb)(void *data), vo
     upstream->is_closing = true;
     upstream->closed_cb = closed_cb;
     upstream->closed_data = data;
-    login_sources_close(upstream);
     login_close_all(upstream);
     LIST_FOR_EACH (item, &upstream->registries) {
         registry_free(container_of(item, struct registry, link));

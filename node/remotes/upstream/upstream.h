@@ -209,7 +209,5 @@ struct upstream_transfer *upstream_begin(struct registry *registry,
                                          const struct upstream_events *events);
 /* Process hops and transfers that have work, soon and from the loop. */
 void upstream_kick(struct upstream *upstream);
-/* One of the handles that upstream_close() waits for was closed. */
-void upstream_handle_closed(struct upstream *upstream);
 
 #endif
