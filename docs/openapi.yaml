@@ -243,6 +243,139 @@ paths:
       responses:
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket:
+    get:
+      summary: Show the bucket
+      operationId: getBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: Its settings and state. 404 if the cluster has none
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Bucket'}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Create the bucket, or replace its settings
+      description: Writes owner.json at a new place. 409 if that names another cluster, 502 if the bucket fails. While there are objects, another place needs `force`, and the bucket must be read-only
+      operationId: putBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/BucketSettings'}
+      responses:
+        '200':
+          description: The bucket
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Bucket'}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Stop using the bucket
+      operationId: deleteBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      parameters:
+        - {name: force, in: query, description: Also while content needs it, schema: {type: boolean}}
+      responses:
+        '204': {description: Nothing in the bucket was deleted}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket/test:
+    post:
+      summary: Have one node write, read, list and delete an object
+      operationId: testBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      parameters:
+        - {name: node, in: query, description: 'A name or an id; default: the node that answers', schema: {type: string}}
+      requestBody:
+        description: Settings to try in place of those in force
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/BucketSettings'}
+      responses:
+        '200':
+          description: The result, also of a failed test
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, error, owner, wrote, warnings]
+                properties:
+                  node: {type: string}
+                  error: {type: string, nullable: true}
+                  owner: {type: string, enum: [this, other, none, unknown], description: The cluster that owner.json names}
+                  wrote: {type: boolean, description: Not if the bucket is read-only or another cluster's}
+                  warnings: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket/verify:
+    get:
+      summary: Show the leader's newest verify, prune or take-over
+      operationId: getBucketRun
+      tags: [Storage]
+      x-caisson-right: admin
+      parameters:
+        - {name: id, in: query, description: 404 unless it is this run, schema: {type: string}}
+      responses:
+        '200':
+          description: The run so far
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BucketRun'}
+        default: {$ref: '#/components/responses/Errors'}
+    post:
+      summary: Compare the bucket with the catalog
+      description: With `bucket`, only report whether that copy has all objects
+      operationId: verifyBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                content: {type: boolean, description: 'Read every object, and check its digest'}
+                report_only: {type: boolean, description: Record no object as lost or found}
+                bucket: {$ref: '#/components/schemas/BucketSettings'}
+      responses:
+        '202':
+          description: It has begun at the leader. 409 while another run is under way
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BucketRun'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket/prune:
+    post:
+      summary: Verify, and delete unknown objects
+      operationId: pruneBucket
+      tags: [Storage]
+      x-caisson-right: admin
+      responses:
+        '202':
+          description: It has begun at the leader. 409 while another run is under way
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BucketRun'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket/take-over:
+    post:
+      summary: Make this cluster the owner of the bucket
+      description: Rewrites owner.json, waits two minutes, and verifies
+      operationId: takeBucketOver
+      tags: [Storage]
+      x-caisson-right: admin
+      responses:
+        '202':
+          description: It has begun at the leader. 409 while another run is under way
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BucketRun'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/scrub:
     get:
       summary: Get the progress and results of this node's scrub
@@ -4707,6 +4840,85 @@ components:
       description: The errors, and how to fix them
       content: {application/json: {schema: {$ref: '#/components/schemas/Errors'}}}
   schemas:
+    ObjectCount:
+      type: object
+      required: [objects, bytes]
+      properties:
+        objects: {type: integer}
+        bytes: {type: integer}
+    BucketSettings:
+      type: object
+      required: [url, endpoint, region]
+      properties:
+        url: {type: string, description: 's3://NAME/PREFIX'}
+        endpoint: {type: string, description: 'https://HOST or http://HOST, perhaps with a port'}
+        region: {type: string}
+        path_style: {type: boolean, description: 'Default: true'}
+        storage_class: {type: string}
+        keep_deleted: {type: string, description: 'How long collected content stays; default: 7d'}
+        read_only: {type: boolean}
+        redirect_networks: {type: array, items: {type: string}}
+        public_endpoint: {type: string}
+        adopt_prefix: {type: string}
+        delete_adopted: {type: boolean, description: 'Once true, it stays'}
+        force: {type: boolean, description: 'Use the place, whatever its owner.json says, and even if objects may be missing there'}
+    Bucket:
+      type: object
+      required: [url, endpoint, region]
+      properties:
+        url: {type: string}
+        endpoint: {type: string}
+        region: {type: string}
+        path_style: {type: boolean}
+        storage_class: {type: string}
+        keep_deleted: {type: string}
+        read_only: {type: boolean}
+        redirect_networks: {type: array, items: {type: string}}
+        public_endpoint: {type: string}
+        adopt_prefix: {type: string}
+        delete_adopted: {type: boolean}
+        state:
+          type: object
+          description: Reasons are those of the node that answers
+          properties:
+            owned: {type: boolean, description: False for a restored or recovered cluster}
+            why_down: {type: string, nullable: true}
+            why_no_writes: {type: string, nullable: true}
+            write_failure: {type: string, nullable: true}
+            delete_failure: {type: string, nullable: true}
+            stored: {$ref: '#/components/schemas/ObjectCount'}
+            cold: {$ref: '#/components/schemas/ObjectCount'}
+            needed: {$ref: '#/components/schemas/ObjectCount'}
+            waiting: {$ref: '#/components/schemas/ObjectCount'}
+            missing: {$ref: '#/components/schemas/ObjectCount'}
+            dead: {$ref: '#/components/schemas/ObjectCount'}
+    BucketRun:
+      type: object
+      required: [id, step, started, finished, error, findings]
+      properties:
+        id: {type: string}
+        step: {type: string, enum: [checking, waiting, over]}
+        started: {type: string, format: date-time}
+        finished: {type: string, nullable: true, format: date-time}
+        error: {type: string, nullable: true, description: Why it ended early}
+        good: {$ref: '#/components/schemas/ObjectCount'}
+        found: {$ref: '#/components/schemas/ObjectCount'}
+        missing: {$ref: '#/components/schemas/ObjectCount'}
+        damaged: {$ref: '#/components/schemas/ObjectCount'}
+        unreadable: {$ref: '#/components/schemas/ObjectCount'}
+        pending: {$ref: '#/components/schemas/ObjectCount'}
+        unknown: {$ref: '#/components/schemas/ObjectCount'}
+        foreign: {$ref: '#/components/schemas/ObjectCount'}
+        deleted: {$ref: '#/components/schemas/ObjectCount'}
+        findings:
+          type: array
+          description: The first 100 keys that are neither good nor pending
+          items:
+            type: object
+            required: [key, what]
+            properties:
+              key: {type: string}
+              what: {type: string}
     DryRun:
       type: object
       required: [changes]
@@ -4927,6 +5139,7 @@ components:
         mirrors: {type: array, items: {type: object}, description: 'As PUT /api/v1/mirrors/{mirror}'}
         retention: {type: array, items: {type: object}, description: 'As PUT /api/v1/retention/{retention}'}
         scanners: {type: array, items: {type: object}, description: 'As PUT /api/v1/scanners/{account}, with name'}
+        buckets: {type: array, items: {type: object}, description: 'At most one, as PUT /api/v1/bucket; never pruned'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
     Scanner:

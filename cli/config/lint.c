@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/config/files.h"
 #include "cli/report.h"
+#include "node/api/bucket/settings.h"
 #include "node/api/events/webhooks.h"
 #include "node/api/forms/form.h"
 #include "node/api/promotion/zone_rules.h"
@@ -165,6 +166,14 @@ static enum error lint_webhook(const json_t *webhook, json_t *warnings, struct r
     return webhook_lint(webhook, why);
 }
 
+static enum error lint_bucket(const json_t *bucket, json_t *warnings, struct reason *why)
+{
+    struct bucket_settings settings;
+
+    (void)warnings;
+    return bucket_settings_read(bucket, &settings, why);
+}
+
 static enum error lint_scanner(const json_t *scanner, json_t *warnings, struct reason *why)
 {
     (void)warnings;
@@ -205,10 +214,12 @@ int config_lint(const struct config_files *files, json_t *warnings)
     int pipelines = lint_kind(files, "pipeline", config_lint_pipeline, warnings);
     int rules = lint_kind(files, "retention", lint_rule, warnings);
     int webhooks = lint_kind(files, "webhook", lint_webhook, warnings);
+    int buckets = lint_kind(files, "bucket", lint_bucket, warnings);
     int scanners = lint_kind(files, "scanner", lint_scanner, warnings);
 
     return pipelines != CLI_OK  ? pipelines
            : rules != CLI_OK    ? rules
            : webhooks != CLI_OK ? webhooks
+           : buckets != CLI_OK  ? buckets
                                 : scanners;
 }

@@ -56,6 +56,7 @@ const struct cli_word cli_nouns[] = {
     {"Storage", "quota", "limits the size and the tags of repositories"},
     {"Storage", "cache", "repositories that drop what was unused longest"},
     {"Storage", "replication", "how many nodes store each blob"},
+    {"Storage", "bucket", "an S3-compatible store for content"},
     {"Storage", "gc", "the collection of content that nothing refers to"},
     {"Storage", "scrub", "a node's check of all of its blobs"},
     {"Cluster", "cluster", "the nodes that form one registry"},

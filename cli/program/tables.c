@@ -32,7 +32,8 @@
     X(cli_scan_worker_commands) X(cli_scan_queue_commands) X(cli_scan_show_commands)               \
     X(cli_alias_commands) X(cli_image_commands) X(cli_image_show_commands) X(cli_tag_commands)     \
     X(cli_tag_list_commands) X(cli_tag_restore_commands) X(cli_webhook_commands) \
-    X(cli_statistics_commands)
+    X(cli_statistics_commands) X(cli_bucket_commands) X(cli_bucket_test_commands)                  \
+    X(cli_bucket_verify_commands)
 /* clang-format on */
 
 #define DECLARE(table) extern const struct cli_command table[];

@@ -433,6 +433,10 @@ void api_continue(struct exchange *exchange, const struct api_operation *operati
         PRE(run->call.state != NULL);
         memcpy(run->call.state, state, operation->state_size);
     }
+    if (operation->change != NULL && read_settings_seen(run) != OK) {
+        run_fail(run, ERROR_INVALID);
+        return;
+    }
     start(run);
 }
 

@@ -9,6 +9,7 @@
 #include "node/bucket/owner.h"
 #include "node/bucket/private.h"
 #include "node/bucket/remover.h"
+#include "node/bucket/verify.h"
 #include "node/bucket/writer.h"
 #include "node/core/config.h"
 #include "node/core/peers/outbound.h"
@@ -303,6 +304,7 @@ static void tick(struct periodic *job)
         remover_tick(bucket->remover);
         cache_evictor_wake(bucket->evictor);
     }
+    verifier_tick(bucket->verifier);
     if (bucket->exists || bucket->status.exists) {
         publish(bucket);
     }
@@ -317,6 +319,7 @@ struct bucket *bucket_open(struct worker *home)
     CHECK(uv_mutex_init(&bucket->lock) == 0);
     periodic_init(&bucket->job, &home->loop, tick, NULL);
     periodic_after(&bucket->job, 0);
+    bucket->verifier = verifier_open(bucket);
     owner_open(bucket);
     bucket->writer = writer_open(bucket);
     bucket->remover = remover_open(bucket);
@@ -367,6 +370,7 @@ void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *da
     bucket->closed_data = data;
     periodic_close(&bucket->job, job_closed_cb, one_more(bucket));
     writer_close(bucket->writer, job_closed_cb, one_more(bucket));
+    verifier_close(bucket->verifier, job_closed_cb, one_more(bucket));
     remover_close(bucket->remover, job_closed_cb, one_more(bucket));
     cache_evictor_close(bucket->evictor, job_closed_cb, one_more(bucket));
     owner_close(bucket);
@@ -374,6 +378,7 @@ void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *da
 
 void bucket_release(struct bucket *bucket)
 {
+    verifier_release(bucket->verifier);
     buffer_release(&bucket->watch.file);
     uv_mutex_destroy(&bucket->lock);
     free(bucket);

@@ -48,6 +48,7 @@ struct bucket {
     struct owner_watch watch;
     struct setback writes, deletes;
     /* The jobs. */
+    struct verifier *verifier;
     struct writer *writer;
     struct remover *remover;
     struct cache_evictor *evictor;

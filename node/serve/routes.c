@@ -12,6 +12,7 @@
 #include "node/api/access/trust.h"
 #include "node/api/access/users.h"
 #include "node/api/backup/backups.h"
+#include "node/api/bucket/bucket.h"
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/config/config.h"
@@ -94,6 +95,9 @@
     routes_transfers, \
     routes_signing_keys, \
     routes_storage, \
+    routes_bucket, \
+    routes_bucket_test, \
+    routes_bucket_runs, \
     routes_copies, \
     routes_quotas, \
     routes_gc, \

@@ -22,7 +22,11 @@ INPUTS = {"string": [5, ["x"], {"x": "x"}, True], "integer": ["1", 1.5, [1], Tru
 # A complete valid body for each call, so that only the tested member is wrong.
 RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"], "kinds": ["image"], "stages": ["prod"],
         "keep": {"newest": 5, "versions": 3, "within": "30d", "pulled": "90d", "all": True}, "undo": "3d"}
+BUCKET = {"url": "s3://images/x", "endpoint": "http://127.0.0.1:1", "region": "x", "redirect_networks": ["10.0.0.0/8"]}
 GOOD = {
+    "putBucket": BUCKET,
+    "testBucket": BUCKET,
+    "verifyBucket": {"bucket": BUCKET},
     "transferLeader": {"member": "node-1"},
     "startScrub": {"bytes_per_second": 0},
     "putSettings": {"copies": 3, "write_quorum": 2, "repositories": "dev/**"},

@@ -9,6 +9,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/access/trust.h"
 #include "node/api/access/users.h"
+#include "node/api/bucket/bucket.h"
 #include "node/api/content/gc.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/webhooks.h"
@@ -103,6 +104,7 @@ const struct setting_kind setting_kinds[] = {
      .key = "pipeline",
      .list = pipelines_export,
      .put = pipeline_put},
+    {.name = "buckets", .one = "bucket", .key = "url", .list = buckets_export, .put = bucket_put},
     {.name = "copies",
      .one = "number of copies",
      .key = "repositories",

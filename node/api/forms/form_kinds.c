@@ -162,6 +162,22 @@ static const struct form_field signing_key[] = {
 
 /* --- storage ---------------------------------------------------------------------------------- */
 
+static const struct form_field bucket[] = {
+    {"name", FORM_TEXT, "The bucket and a prefix: s3://images/prod", .api = "url"},
+    {"endpoint", FORM_TEXT, "The service: https://s3.example.com"},
+    {"region", FORM_TEXT, "Its region: us-east-1"},
+    {"path_style", FORM_BOOL, "False: the bucket is part of the host name", .usual = "true"},
+    {"storage_class", FORM_TEXT, "For new objects", .usual = "\"\""},
+    {"keep_deleted", FORM_DURATION, "How long collected content stays", .usual = "\"7d\""},
+    {"read_only", FORM_BOOL, "Write and delete nothing", .usual = "false"},
+    {"redirect_networks", FORM_TEXTS, "Clients that fetch large cold layers themselves", NO_ITEMS},
+    {"public_endpoint", FORM_TEXT, "The service's address for those clients", .usual = "\"\""},
+    {"adopt_prefix", FORM_TEXT, "The root directory of an old registry", .usual = "\"\""},
+    {"delete_adopted", FORM_BOOL, "Collect its layers too; this is final", .usual = "false"},
+    {"state", FORM_SHOWN},
+    {0},
+};
+
 static const struct form_field replication[] = {
     PATTERN,
     {"copies", FORM_NUMBER, "How many nodes store each blob", .usual = "3"},
@@ -268,6 +284,7 @@ const struct form_kind form_kinds[] = {
     {"virtual", "virtuals", "One name for the repositories of several members", virtual},
     {"pipeline", "pipelines", "Stages, and the gates between them", form_pipeline_fields,
      .is_verbatim = true},
+    {"bucket", "buckets", "An S3-compatible store for content; at most one", bucket},
     {"replication", "copies", "How many nodes store each blob", replication, .always = "{}",
      .may_lack_name = true},
     {"quota", "quotas", "A limit on the size and the tags of repositories", quota},

@@ -1,0 +1,308 @@
+/* `caisson bucket show | create | update | delete`: the settings of the cluster's one bucket. */
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/bucket/checks.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/document.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <string.h>
+
+#define PUT_TIMEOUT_MS 180000
+
+static struct {
+    const char *url, *endpoint, *region, *path_style, *storage_class, *keep_deleted, *read_only;
+    const char *public_endpoint, *adopt_prefix, *delete_adopted;
+    struct edit_list redirect_networks;
+    bool force;
+} given;
+
+static int64_t objects_of(const json_t *bucket, const char *key)
+{
+    return json_member_int(json_object_get(json_object_get(bucket, "state"), key), "objects", 0);
+}
+
+/* --- finding ---------------------------------------------------------------------------------- */
+
+static int fetch(const struct cli_client *client, bool is_needed, json_t **out, uint64_t *seen)
+{
+    struct cli_reply reply;
+    int code =
+        cli_request(client, &(struct cli_call){.method = "GET", .path = BUCKET_PATH}, &reply);
+
+    *out = NULL;
+    if (code == CLI_OK && (is_needed || reply.status != 404)) {
+        code = cli_reply_check(&reply);
+        *out = code == CLI_OK ? json_incref(reply.body) : NULL;
+    }
+    *seen = reply.index;
+    cli_reply_release(&reply);
+    return code;
+}
+
+static int find_one(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
+{
+    (void)name;
+    return fetch(client, true, out, seen);
+}
+
+static int find_none(const struct cli_client *client, const char *name, json_t **out,
+                     uint64_t *seen)
+{
+    int code = fetch(client, false, out, seen);
+
+    (void)name;
+    return *out == NULL ? code
+                        : cli_fail(CLI_CONFLICT,
+                                   "the cluster has the bucket %s already: change it with "
+                                   "`caisson bucket update`",
+                                   cli_text(*out, "url"));
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static bool changes(const struct setting_call *call, const char *key)
+{
+    return !json_equal(json_object_get(call->current, key),
+                       json_object_get(call->change.call.body, key));
+}
+
+/* First what the cluster would refuse anyway, then what takes long. */
+static int check(struct setting_call *call)
+{
+    const struct cli_client *client = call->args->client;
+    json_t *body = call->change.call.body, *trial = NULL;
+    bool is_elsewhere = changes(call, "url") || changes(call, "endpoint");
+    bool moves = is_elsewhere && objects_of(call->current, "stored") > 0;
+    struct cli_call put = call->change.call;
+    int code;
+
+    cli_add_force(body, given.force || moves);
+    if (given.force || call->args->is_dry_run ||
+        !(is_elsewhere || changes(call, "region") || changes(call, "path_style") ||
+          changes(call, "storage_class"))) {
+        return CLI_OK;
+    }
+    put.seen = 0;
+    code = cli_dry_run(client, &put, &trial);
+    json_decref(trial);
+    code = code != CLI_OK ? code : bucket_test_settings(client, body);
+    return code != CLI_OK || !moves ? code : bucket_verify_settings(client, body);
+}
+
+static void warn(struct setting_call *call)
+{
+    const char *keep = json_member_string(call->change.call.body, "keep_deleted");
+
+    if (changes(call, "delete_adopted") &&
+        json_is_true(json_object_get(call->change.call.body, "delete_adopted"))) {
+        edit_warn(call, "Collections then delete layers of the old registry, which must not run "
+                        "any more. This cannot be undone, and nothing more can be adopted.");
+    }
+    if (call->current != NULL && keep != NULL &&
+        edit_is_shorter(keep, cli_text(call->current, "keep_deleted"))) {
+        edit_warn(call, "Backups made --without-bucket are then only good for %s.", keep);
+    }
+}
+
+static int prepare_put(struct setting_call *call)
+{
+    static const struct edit_member members[] = {
+        {"url", "url", &given.url, .is_needed = true},
+        {"endpoint", "endpoint", &given.endpoint, .is_needed = true},
+        {"region", "region", &given.region, .is_needed = true},
+        {"path-style", "path_style", &given.path_style, EDIT_YES_NO, .is_fixed = true},
+        {"storage-class", "storage_class", &given.storage_class},
+        {"keep-deleted", "keep_deleted", &given.keep_deleted},
+        {"read-only", "read_only", &given.read_only, EDIT_YES_NO, .is_fixed = true},
+        {"redirect-networks", "redirect_networks", .list = &given.redirect_networks},
+        {"public-endpoint", "public_endpoint", &given.public_endpoint},
+        {"adopt-prefix", "adopt_prefix", &given.adopt_prefix},
+        {"delete-adopted", "delete_adopted", &given.delete_adopted, EDIT_YES_NO, .is_fixed = true},
+        {0},
+    };
+    json_t *body = edit_keep(call);
+    int code;
+
+    json_object_del(body, "state");
+    given.url = call->verb == SETTING_CREATE ? call->name : given.url;
+    code = edit_apply(call, members);
+    call->change.call.path = BUCKET_PATH;
+    call->change.call.timeout_ms = PUT_TIMEOUT_MS;
+    call->change.name = cli_text(body, "url");
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (call->verb == SETTING_CREATE) {
+        edit_done(call,
+                  "Created the bucket %s. Content goes there after `caisson settings set "
+                  "--store both` or `--store bucket`.",
+                  call->name);
+    }
+    warn(call);
+    return check(call);
+}
+
+static int prepare_delete(struct setting_call *call)
+{
+    const json_t *needed = json_object_get(json_object_get(call->current, "state"), "needed");
+
+    call->change.call.path = given.force ? BUCKET_PATH "?force=true" : BUCKET_PATH;
+    call->change.name = cli_text(call->current, "url");
+    call->change.question = "Stop using the bucket?";
+    edit_done(call, "The cluster no longer uses %s. Nothing in it was deleted.", call->change.name);
+    if (given.force && objects_of(call->current, "needed") > 0) {
+        edit_warn(call, "Content on too few disks, or on none, loses %s.", BUCKET_AMOUNT(needed));
+    }
+    return CLI_OK;
+}
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static void cell_amount(struct cli_table *table, const json_t *count)
+{
+    cli_table_cell(table, "%s", BUCKET_AMOUNT(count));
+}
+
+static void cell_any(struct cli_table *table, const json_t *count)
+{
+    cli_table_cell(table, "%s",
+                   json_member_int(count, "objects", 0) > 0 ? BUCKET_AMOUNT(count) : "");
+}
+
+static int run_show(const struct cli_args *args)
+{
+    static const struct cli_column fields[] = {
+        {"BUCKET", "url"},
+        {"ENDPOINT", "endpoint"},
+        {"REGION", "region"},
+        {"PATH STYLE", "path_style", cli_cell_yes},
+        {"STORAGE CLASS", "storage_class"},
+        {"KEEP DELETED", "keep_deleted"},
+        {"READ-ONLY", "read_only", cli_cell_yes},
+        {"REDIRECT NETWORKS", "redirect_networks", cli_cell_list},
+        {"PUBLIC ENDPOINT", "public_endpoint"},
+        {"ADOPT PREFIX", "adopt_prefix"},
+        {"DELETE ADOPTED", "delete_adopted", cli_cell_yes},
+        {"DOWN", "why_down", .in = "state"},
+        {"NO WRITES", "why_no_writes", .in = "state"},
+        {"LAST WRITE", "write_failure", .in = "state"},
+        {"LAST DELETE", "delete_failure", .in = "state"},
+        {"STORED", "stored", cell_amount, .in = "state"},
+        {"ON TOO FEW DISKS", "needed", cell_any, .in = "state"},
+        {"TO WRITE", "waiting", cell_any, .in = "state"},
+        {"TO DELETE", "dead", cell_any, .in = "state"},
+        {"MISSING", "missing", cell_any, .in = "state"},
+        {0},
+    };
+    json_t *bucket;
+    uint64_t seen;
+    int code = fetch(args->client, true, &bucket, &seen);
+
+    if (code == CLI_OK && cli_wants_yaml()) {
+        code = cli_document_show(args->client, "bucket", cli_text(bucket, "url"));
+    } else if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(bucket);
+    } else if (code == CLI_OK) {
+        cli_fields_print(fields, bucket);
+    }
+    json_decref(bucket);
+    return code;
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+static const struct cli_setting created = {"bucket", BUCKET_PATH, .find = find_none,
+                                           .prepare = prepare_put};
+static const struct cli_setting updated = {"bucket", BUCKET_PATH, .find = find_one,
+                                           .prepare = prepare_put};
+static const struct cli_setting deleted = {"bucket", BUCKET_PATH, .find = find_one,
+                                           .prepare = prepare_delete};
+
+static bool is_url(const char *text)
+{
+    return strncmp(text, "s3://", 5) == 0;
+}
+
+#define ONE_URL {1, 1, "name the bucket as s3://NAME/PREFIX", is_url}
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--endpoint", given.endpoint), CLI_OPTION("--region", given.region),                \
+        CLI_OPTION("--path-style", given.path_style),                                              \
+        CLI_OPTION("--storage-class", given.storage_class),                                        \
+        CLI_OPTION("--keep-deleted", given.keep_deleted),                                          \
+        CLI_OPTION("--read-only", given.read_only),                                                \
+        CLI_OPTION("--redirect-networks", given.redirect_networks.all),                            \
+        CLI_OPTION("--public-endpoint", given.public_endpoint),                                    \
+        CLI_OPTION("--adopt-prefix", given.adopt_prefix),                                          \
+        CLI_OPTION("--delete-adopted", given.delete_adopted), CLI_OPTION("--force", given.force)
+#define OPTIONS_HELP                                                                               \
+    "  --endpoint URL                   the service: https://HOST\n"                               \
+    "  --region REGION                  its region, such as us-east-1\n"                           \
+    "  --path-style yes|no              yes, the default: HOST/NAME; no: NAME.HOST\n"              \
+    "  --storage-class CLASS            for new objects; default: the bucket's\n"                  \
+    "  --keep-deleted TIME              how long collected content stays; default 7d\n"            \
+    "  --read-only yes|no               yes: write and delete nothing\n"                           \
+    "  --redirect-networks CIDR         clients there fetch large cold layers from\n"              \
+    "                                   the bucket themselves; repeatable\n"                       \
+    "  --public-endpoint URL            the service's address for those clients\n"                 \
+    "  --adopt-prefix PREFIX            the root directory of an old registry in this\n"           \
+    "                                   bucket, for `image import --in-place`\n"                   \
+    "  --delete-adopted yes|no          yes: collect its layers too; this is final\n"
+
+static const struct cli_option create_options[] = {OPTIONS, {0}};
+static const struct cli_option update_options[] = {
+    OPTIONS,
+    CLI_OPTION("--url", given.url),
+    EDIT_LIST_OPTIONS("redirect-networks", given.redirect_networks),
+    EDIT_UNSET_OPTION,
+    {0},
+};
+static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.force), {0}};
+
+const struct cli_command cli_bucket_commands[] = {
+    {"bucket show", CLI_NEW, "show the bucket, and how much is in it",
+     "Usage: caisson bucket show\n\nExample:\n  caisson bucket show\n", CLI_ACTION(run_show)},
+    {"bucket create", CLI_NEW, "give the cluster an S3-compatible bucket",
+     "Usage: caisson bucket create s3://NAME/PREFIX --endpoint URL --region REGION\n"
+     "\n" OPTIONS_HELP
+     "  --force                          skip the test; only read a foreign prefix\n"
+     "\n"
+     "The bucket must exist, and each node needs bucket_credentials or bucket_role in\n"
+     "its configuration. Every node first tests it. A prefix belongs to one cluster.\n"
+     "\n"
+     "Example:\n"
+     "  caisson bucket create s3://images/prod --region eu-central-1 \\\n"
+     "    --endpoint https://s3.example.com\n",
+     CLI_SETTING(create, created, ONE_URL, create_options)},
+    {"bucket update", CLI_NEW, "change the bucket's settings, or move to a copy of it",
+     "Usage: caisson bucket update [OPTIONS]\n"
+     "\n"
+     "  --url s3://NAME/PREFIX           another bucket or prefix\n" OPTIONS_HELP
+     "  --add-redirect-networks CIDR     add one to the list\n"
+     "  --remove-redirect-networks CIDR  remove one from it\n"
+     "  --unset NAME                     go back to the default of an option\n"
+     "  --force                          neither test nor verify the new place\n"
+     "\n"
+     "To move: set --read-only yes, copy the whole prefix, and name the new place. The\n"
+     "cluster switches only if all objects are there. Then set --read-only no.\n"
+     "\n"
+     "Example:\n  caisson bucket update --keep-deleted 30d\n",
+     CLI_SETTING(update, updated, {0}, update_options)},
+    {"bucket delete", CLI_NEW, "stop using the bucket; nothing in it is deleted",
+     "Usage: caisson bucket delete [--force]\n"
+     "\n"
+     "  --force   also while content needs it; what is on no disk is then lost\n"
+     "\n"
+     "First set --store disk everywhere, and wait until the disks have all content.\n"
+     "\n"
+     "Example:\n  caisson bucket delete\n",
+     CLI_SETTING(delete, deleted, {0}, delete_options)},
+    {0},
+};

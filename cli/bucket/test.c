@@ -1,0 +1,137 @@
+/* `caisson bucket test`: every node tries the bucket with its own credentials. */
+
+#include "cli/answers.h"
+#include "cli/bucket/checks.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <string.h>
+
+#define TEST_TIMEOUT_MS 300000
+
+/* A node that does not answer has failed. */
+static int test_node(const struct cli_client *client, const json_t *member, json_t *settings,
+                     json_t *results)
+{
+    const struct cli_call call = {
+        .method = "POST",
+        .path = CLI_PATH(BUCKET_PATH "/test?node=%s", cli_text(member, "id")),
+        .body = json_incref(settings),
+        .timeout_ms = TEST_TIMEOUT_MS};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+
+    if (code == CLI_OK && reply.status >= 500) {
+        const json_t *error = json_array_get(json_object_get(reply.body, "errors"), 0);
+
+        json_array_append_new(results,
+                              json_pack("{s:s, s:s}", "node", cli_text(member, "name"), "error",
+                                        cli_text_or(error, "message", "it does not answer")));
+    } else if (code == CLI_OK) {
+        code = cli_reply_check(&reply);
+        json_array_append(results, reply.body);
+    }
+    cli_reply_release(&reply);
+    return code;
+}
+
+/* settings NULL: those in force. */
+static int test_nodes(const struct cli_client *client, json_t *settings, json_t *results)
+{
+    json_t *cluster;
+    int code =
+        cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/cluster"}, &cluster);
+    const json_t *members = json_object_get(cluster, "members");
+
+    for (size_t i = 0; i < json_array_size(members) && code == CLI_OK; i++) {
+        code = test_node(client, json_array_get(members, i), settings, results);
+    }
+    json_decref(cluster);
+    return code;
+}
+
+static int judge(const json_t *results)
+{
+    const json_t *warnings = NULL, *result;
+    int code = CLI_OK;
+    size_t i;
+
+    json_array_foreach(results, i, result)
+    {
+        if (json_array_size(warnings) == 0) {
+            warnings = json_object_get(result, "warnings");
+        }
+        if (cli_text(result, "error")[0] != '\0') {
+            code =
+                cli_fail(CLI_FAILED, "%s: %s", cli_text(result, "node"), cli_text(result, "error"));
+        }
+    }
+    cli_print_warnings(warnings);
+    return code;
+}
+
+int bucket_test_settings(const struct cli_client *client, json_t *settings)
+{
+    json_t *results = json_array();
+    int code = test_nodes(client, settings, results);
+
+    if (code == CLI_OK && judge(results) != CLI_OK) {
+        code = cli_fail(CLI_FAILED, "nothing was changed; --force leaves out this test");
+    }
+    json_decref(results);
+    return code;
+}
+
+static void cell_result(struct cli_table *table, const json_t *result)
+{
+    cli_table_cell(table, "%s",
+                   cli_text(result, "error")[0] != '\0' ? "failed"
+                   : json_is_true(json_object_get(result, "wrote"))
+                       ? "reads, writes and deletes"
+                       : "reads; writes were not tried");
+}
+
+static void cell_owner(struct cli_table *table, const json_t *result)
+{
+    const char *owner = cli_text_or(result, "owner", "unknown");
+
+    cli_table_cell(table, "%s",
+                   strcmp(owner, "this") == 0    ? "this cluster"
+                   : strcmp(owner, "other") == 0 ? "another cluster"
+                                                 : owner);
+}
+
+static int run_test(const struct cli_args *args)
+{
+    static const struct cli_column columns[] = {
+        {"NODE", "node"}, {"RESULT", NULL, cell_result}, {"OWNER", NULL, cell_owner}, {0}};
+    json_t *results = json_array(), *answer = json_pack("{s:o}", "nodes", results);
+    int code = test_nodes(args->client, NULL, results);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(answer);
+    } else if (code == CLI_OK) {
+        cli_table_list(columns, results);
+    }
+    code = code != CLI_OK ? code : judge(results);
+    json_decref(answer);
+    return code;
+}
+
+const struct cli_command cli_bucket_test_commands[] = {
+    {"bucket test", CLI_NEW, "have every node write, read, list and delete an object",
+     "Usage: caisson bucket test\n"
+     "\n"
+     "Names a wrong clock, region or right, and warns of versions and of lifecycle\n"
+     "rules. Nodes only read a bucket that is read-only or another cluster's.\n"
+     "\n"
+     "Exit codes: 0 all nodes passed; 1 one did not.\n"
+     "\n"
+     "Example:\n  caisson bucket test\n",
+     CLI_ACTION(run_test)},
+    {0},
+};

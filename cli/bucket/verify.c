@@ -1,0 +1,228 @@
+/* `caisson bucket verify | prune | take-over`: runs of the leader, which these commands follow. */
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/bucket/checks.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+#include "cli/table.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <uv.h>
+
+#define POLL_FIRST_MS 50u
+#define POLL_MAX_MS   1000u
+
+static struct {
+    bool content;
+} given;
+
+const char *bucket_amount(const json_t *count, char text[BUCKET_AMOUNT_MAX])
+{
+    int64_t n = json_member_int(count, "objects", 0);
+
+    snprintf(text, BUCKET_AMOUNT_MAX, "%" PRId64 " object%s (%s)", n, cli_plural(n),
+             CLI_SIZE((uint64_t)json_member_int(count, "bytes", 0)));
+    return text;
+}
+
+static int64_t objects_of(const json_t *run, const char *key)
+{
+    return json_member_int(json_object_get(run, key), "objects", 0);
+}
+
+static int64_t faults_of(const json_t *run)
+{
+    return objects_of(run, "missing") + objects_of(run, "damaged") + objects_of(run, "unreadable");
+}
+
+/* Start a run, and wait for its end. The caller releases *out, also after an error. */
+static int follow(const struct cli_client *client, const char *verb, json_t *body, json_t **out)
+{
+    const struct cli_call start = {
+        .method = "POST", .path = CLI_PATH(BUCKET_PATH "/%s", verb), .body = body};
+    uint64_t began_ms = clock_monotonic_ms();
+    int code = cli_fetch(client, &start, out);
+    const struct cli_call poll = {
+        .method = "GET", .path = CLI_PATH(BUCKET_PATH "/verify?id=%s", cli_text(*out, "id"))};
+
+    for (unsigned ms = POLL_FIRST_MS; code == CLI_OK && cli_text(*out, "finished")[0] == '\0';
+         ms = ms < POLL_MAX_MS ? ms + ms / 4 : ms) {
+        progress_wait(began_ms, "%s; %s checked", cli_text(*out, "step"),
+                      BUCKET_AMOUNT(json_object_get(*out, "good")));
+        uv_sleep(ms);
+        json_decref(*out);
+        code = cli_fetch(client, &poll, out);
+    }
+    progress_wait_end();
+    return code;
+}
+
+static int check_ended_well(const json_t *run)
+{
+    const char *error = cli_text(run, "error");
+
+    return error[0] == '\0' ? CLI_OK : cli_fail(CLI_FAILED, "it did not finish: %s", error);
+}
+
+static void print_run(const json_t *run)
+{
+    static const struct cli_column columns[] = {{"KEY", "key"}, {"FINDING", "what"}, {0}};
+    static const struct {
+        const char *key, *text;
+    } lines[] = {
+        {"found", "Found again"},
+        {"missing", "Missing"},
+        {"damaged", "Damaged"},
+        {"unreadable", "Refused by the bucket"},
+        {"pending", "Being written, or waiting to be deleted"},
+        {"unknown", "Unknown, which `caisson bucket prune` would delete"},
+        {"foreign", "Not of Caisson's form"},
+        {"deleted", "Deleted"},
+    };
+    const json_t *findings = json_object_get(run, "findings");
+
+    if (cli_wants_data()) {
+        cli_print_data(run);
+        return;
+    }
+    if (json_array_size(findings) > 0) {
+        cli_table_list(columns, findings);
+    }
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0] && !cli_is_quiet(); i++) {
+        if (objects_of(run, lines[i].key) > 0) {
+            cli_line("%s: %s.", lines[i].text, BUCKET_AMOUNT(json_object_get(run, lines[i].key)));
+        }
+    }
+    if (!cli_is_quiet()) {
+        cli_line("In order: %s.", BUCKET_AMOUNT(json_object_get(run, "good")));
+    }
+}
+
+static int run_and_report(const struct cli_client *client, const char *verb, json_t *body)
+{
+    json_t *run;
+    int code = follow(client, verb, body, &run);
+
+    if (code == CLI_OK) {
+        print_run(run);
+        code = check_ended_well(run);
+    }
+    if (code == CLI_OK && faults_of(run) > 0) {
+        code = cli_fail(CLI_FAILED,
+                        "not all objects are in order. Nodes write lost ones again from their "
+                        "disks; `caisson status` names the images that no disk has");
+    }
+    json_decref(run);
+    return code;
+}
+
+int bucket_verify_settings(const struct cli_client *client, json_t *settings)
+{
+    json_t *run;
+    int code = follow(client, "verify", json_pack("{s:O}", "bucket", settings), &run);
+
+    code = code != CLI_OK ? code : check_ended_well(run);
+    if (code == CLI_OK && faults_of(run) > 0) {
+        code = cli_fail(CLI_FAILED,
+                        "the new place lacks %" PRId64 " object%s, such as %s: copy the whole "
+                        "prefix; nothing was changed",
+                        faults_of(run), cli_plural(faults_of(run)),
+                        cli_text(json_array_get(json_object_get(run, "findings"), 0), "key"));
+    }
+    json_decref(run);
+    return code;
+}
+
+static int run_verify(const struct cli_args *args)
+{
+    return run_and_report(args->client, "verify", json_pack("{s:b}", "content", given.content));
+}
+
+/* For --dry-run and before a question: what a run finds, without any effect. */
+static int preview(const struct cli_args *args, json_t **run)
+{
+    int code = follow(args->client, "verify", json_pack("{s:b}", "report_only", true), run);
+
+    code = code != CLI_OK ? code : check_ended_well(*run);
+    if (code == CLI_OK && args->is_dry_run) {
+        print_run(*run);
+        if (!cli_wants_data() && !cli_is_quiet()) {
+            cli_line("This was a dry run: nothing was changed.");
+        }
+    }
+    return code;
+}
+
+static int run_prune(const struct cli_args *args)
+{
+    json_t *run = NULL;
+    int code = args->is_dry_run || cli_asks(args) ? preview(args, &run) : CLI_OK;
+
+    if (code == CLI_OK && cli_asks(args)) {
+        code = cli_confirm(args, CLI_TEXT_OF("Delete %s that this cluster does not know?",
+                                             BUCKET_AMOUNT(json_object_get(run, "unknown"))));
+    }
+    json_decref(run);
+    return code != CLI_OK || args->is_dry_run ? code : run_and_report(args->client, "prune", NULL);
+}
+
+static int run_take_over(const struct cli_args *args)
+{
+    json_t *run = NULL;
+    int code = args->is_dry_run
+                   ? preview(args, &run)
+                   : cli_confirm(args, "The cluster that owns the bucket stops writing, and this "
+                                       "one may delete its layers. Take the bucket over?");
+
+    json_decref(run);
+    if (code != CLI_OK || args->is_dry_run) {
+        return code;
+    }
+    cli_note("This takes two minutes, in which the former owner stops, and a verify.");
+    return run_and_report(args->client, "take-over", NULL);
+}
+
+static const struct cli_option verify_options[] = {CLI_OPTION("--content", given.content), {0}};
+
+#define EXIT_CODES "Exit codes: 0 all objects are in order; 1 not all, or it did not finish.\n"
+
+const struct cli_command cli_bucket_verify_commands[] = {
+    {"bucket verify", CLI_NEW, "compare the bucket with what the cluster has put there",
+     "Usage: caisson bucket verify [--content]\n"
+     "\n"
+     "  --content   also read every object, and check its digest\n"
+     "\n"
+     "Accounts for every key below the prefix. Objects that are missing or damaged\n"
+     "are written again from a disk; those that have been put back are used again. The\n"
+     "leader does this weekly, without --content.\n"
+     "\n" EXIT_CODES "\n"
+     "Example:\n  caisson bucket verify --content\n",
+     CLI_ACTION(run_verify, .options = verify_options)},
+    {"bucket prune", CLI_NEW, "delete objects that the cluster does not know",
+     "Usage: caisson bucket prune\n"
+     "\n"
+     "Verifies, and deletes the keys of Caisson's form that no content has: what an\n"
+     "interrupted write left, and after a restore all that is newer than the backup.\n"
+     "\n" EXIT_CODES "\n"
+     "Example:\n  caisson bucket prune --dry-run\n",
+     CLI_ACTION(run_prune, .changes = true)},
+    {"bucket take-over", CLI_NEW, "make this cluster the one that writes to the bucket",
+     "Usage: caisson bucket take-over\n"
+     "\n"
+     "A restored or recovered cluster only reads the bucket. This rewrites owner.json,\n"
+     "waits two minutes for the former owner to stop, and verifies. From then on this\n"
+     "cluster writes and deletes, also layers that the former owner still needs.\n"
+     "\n" EXIT_CODES "\n"
+     "Example:\n  caisson bucket take-over\n",
+     CLI_ACTION(run_take_over, .changes = true)},
+    {0},
+};

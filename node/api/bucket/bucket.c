@@ -1,0 +1,192 @@
+#include "node/api/bucket/bucket.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "node/api/bucket/settings.h"
+#include "node/api/operation.h"
+#include "node/bucket/bucket.h"
+#include "node/bucket/record_copy.h"
+#include "node/bucket/trial.h"
+#include "node/core/worker.h"
+#include "node/http/dry_run.h"
+#include "node/http/exchange.h"
+#include "node/http/handler/fresh.h"
+#include "node/http/response.h"
+#include "promotion/view.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/level.h"
+#include "store/catalog/table.h"
+
+#define PATH "/api/v1/bucket"
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static json_t *reason_json(const struct reason *why, bool counts)
+{
+    return counts && why->text[0] != '\0' ? view_text(bytes_of_string(why->text)) : json_null();
+}
+
+static json_t *state_json(const struct api_call *call)
+{
+    struct objects_count count;
+    struct bucket_status status;
+
+    catalog_count_objects(call->txn, &count);
+    bucket_status(call->worker->bucket, &status);
+    return json_pack(
+        "{s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "owned",
+        catalog_owns_bucket(call->txn), "why_down", reason_json(&status.why_down, !status.is_up),
+        "why_no_writes", reason_json(&status.why_no_writes, status.exists && !status.may_write),
+        "write_failure", reason_json(&status.write_failure, true), "delete_failure",
+        reason_json(&status.delete_failure, true), "stored", bucket_count_json(count.stored),
+        "cold", bucket_count_json(count.cold), "needed", bucket_count_json(count.needed), "waiting",
+        bucket_count_json(count.waiting), "missing", bucket_count_json(count.missing), "dead",
+        bucket_count_json(count.dead));
+}
+
+static enum error bucket_show(struct api_call *call)
+{
+    struct bucket_record record;
+
+    if (!catalog_bucket(call->txn, &record)) {
+        return fail(call->why, ERROR_NOT_FOUND, NO_BUCKET);
+    }
+    call->answer = bucket_json(&record);
+    json_object_set_new(call->answer, "state", state_json(call));
+    return OK;
+}
+
+json_t *buckets_export(struct catalog_txn *txn)
+{
+    struct bucket_record record;
+
+    return catalog_bucket(txn, &record) ? json_pack("[o]", bucket_json(&record)) : json_array();
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static bool has_objects(struct catalog_txn *txn)
+{
+    struct objects_count count;
+
+    catalog_count_objects(txn, &count);
+    return count.stored.blobs > 0;
+}
+
+static bool is_elsewhere(struct catalog_txn *txn, const struct bucket_record *wanted)
+{
+    struct bucket_record current;
+
+    return !catalog_bucket(txn, &current) || !bucket_is_same_place(&current, wanted);
+}
+
+enum error bucket_put(struct api_call *call)
+{
+    struct bucket_settings settings;
+    enum error error = bucket_settings_read(call->body, &settings, call->why);
+
+    if (error != OK) {
+        return error;
+    }
+    if (json_array_size(json_object_get(call->together, "buckets")) > 1) {
+        return fail(call->why, ERROR_INVALID, "a cluster has at most one bucket");
+    }
+    if (!(settings.is_forced && call->exchange != NULL) && catalog_has_bucket(call->txn) &&
+        is_elsewhere(call->txn, &settings.record) && has_objects(call->txn)) {
+        return fail(call->why, ERROR_INVALID,
+                    "this is another place, which must have all objects: `caisson bucket update` "
+                    "verifies that before it switches");
+    }
+    command_bucket_put(call->command, call->id, call->actor, &settings.record, false);
+    return OK;
+}
+
+static enum error bucket_delete(struct api_call *call)
+{
+    command_bucket_delete(call->command, call->id, call->actor,
+                          bytes_equal_string(api_query(call, "force"), "true"));
+    return OK;
+}
+
+/* --- PUT: a new place gets its owner.json before any node looks for it ------------------------ */
+
+static void release_body(void *body)
+{
+    json_decref(body);
+}
+
+/* The driver takes the body over. */
+static void put_continue(struct exchange *exchange)
+{
+    static const struct api_operation put = {
+        .reads_first = true, .change = bucket_put, .view = bucket_show};
+
+    api_continue(exchange, &put, exchange_data(exchange), NULL);
+}
+
+static void claimed_cb(void *exchange, const struct trial_outcome *outcome)
+{
+    bool is_forced = json_is_true(json_object_get(exchange_data(exchange), "force"));
+
+    if (!is_forced && outcome->error != OK) {
+        exchange_fail_as(exchange, 502, "UNAVAILABLE", NULL, "%s", outcome->why.text);
+    } else if (!is_forced && outcome->owner == BUCKET_OWNER_OTHER) {
+        exchange_fail_as(exchange, 409, "CONFLICT", NULL,
+                         "this prefix belongs to another cluster, as its owner.json says: choose "
+                         "another prefix");
+    } else {
+        put_continue(exchange);
+    }
+    exchange_release(exchange);
+}
+
+/* Objects move together with their owner.json. What is wrong is left for the driver to refuse. */
+static void put_fresh_cb(struct exchange *exchange)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct bucket_settings settings;
+    struct catalog_txn txn;
+    struct reason why;
+    bool claims;
+
+    catalog_read(worker->catalog, &txn);
+    claims = !exchange_is_dry_run(exchange) && catalog_level(&txn) >= LEVEL_GUARANTEES &&
+             bucket_settings_read(exchange_data(exchange), &settings, &why) == OK &&
+             is_elsewhere(&txn, &settings.record) &&
+             (!catalog_has_bucket(&txn) || (catalog_owns_bucket(&txn) && !has_objects(&txn)));
+    catalog_read_end(&txn);
+    if (claims) {
+        exchange_hold(exchange);
+        trial_start(worker, &settings.record, TRIAL_CLAIM, claimed_cb, exchange);
+    } else {
+        put_continue(exchange);
+    }
+}
+
+static void put_body_cb(struct exchange *exchange, struct bytes text)
+{
+    struct reason why;
+    json_t *body;
+    enum error error = json_parse(text, API_BODY_MAX, &body, &why);
+
+    if (error != OK) {
+        exchange_fail(exchange, error, &why);
+        return;
+    }
+    exchange_set_data(exchange, body, release_body);
+    exchange_read_fresh(exchange, FRESH_LATEST, put_fresh_cb);
+}
+
+static void put_bucket(struct exchange *exchange)
+{
+    exchange_read_body(exchange, API_BODY_MAX, put_body_cb);
+}
+
+const struct route routes_bucket[] = {
+    API_ROUTE(HTTP_GET_, PATH, ACCESS_ADMIN, .view = bucket_show),
+    ROUTE_WITH_DRY_RUN(HTTP_PUT_, PATH, ACCESS_ADMIN, put_bucket),
+    API_ROUTE(HTTP_DELETE_, PATH, ACCESS_ADMIN, .change = bucket_delete),
+    {0},
+};

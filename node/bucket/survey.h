@@ -1,0 +1,66 @@
+#ifndef NODE_BUCKET_SURVEY_H
+#define NODE_BUCKET_SURVEY_H
+
+#include "base/error.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/content/replication.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* One comparison of a bucket with the catalog, on the home worker.
+ *
+ *   read owner.json --> list the prefix, and sort its keys --> check each object of the catalog
+ *                       (delete the unknown ones)              (propose that it is lost, or found)
+ *
+ * The list only saves requests: an object that it lacks is asked for. That one is lost if the
+ * answer is NoSuchKey while owner.json can be read, or if its digest is wrong twice. A survey needs
+ * 8 bytes of memory for each object. */
+
+struct bucket_record;
+struct survey;
+struct worker;
+
+enum survey_class {
+    /* Objects of the catalog. */
+    SURVEY_GOOD,
+    SURVEY_FOUND, /* It was lost, and is there again. */
+    SURVEY_MISSING,
+    SURVEY_DAMAGED,
+    SURVEY_UNREADABLE, /* The bucket refuses to return it. */
+    /* Other keys. */
+    SURVEY_PENDING, /* Begun or dead. */
+    SURVEY_UNKNOWN, /* Of Caisson's form. */
+    SURVEY_FOREIGN,
+    SURVEY_DELETED, /* It was unknown. */
+    SURVEY_CLASSES
+};
+
+#define SURVEY_FINDINGS_MAX 100
+
+struct survey_result {
+    struct blobs_count counts[SURVEY_CLASSES];
+    /* The first that are neither good nor pending; objects of the catalog displace other keys. */
+    struct survey_finding {
+        enum survey_class class;
+        char key[OBJECT_KEY_MAX];
+    } findings[SURVEY_FINDINGS_MAX];
+    size_t n_findings;
+};
+
+struct survey_options {
+    bool reads_content; /* Check the digest of every object. */
+    bool prunes;
+    bool only_reports; /* Propose nothing. */
+    bool is_of_copy;   /* The place is not the cluster's yet. Needs only_reports. */
+};
+
+/* The record is copied; result is cleared, and then filled as the survey goes on. cb always comes,
+ * from the loop, and the survey is gone afterwards. why: it ended early; NULL: it is complete. */
+struct survey *survey_start(struct worker *home, const struct bucket_record *record,
+                            const struct survey_options *options, struct survey_result *result,
+                            void (*cb)(void *data, const struct reason *why), void *data);
+/* End it early, because the node stops. */
+void survey_stop(struct survey *survey);
+
+#endif

@@ -1,0 +1,338 @@
+#include "node/bucket/verify.h"
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "node/bucket/bucket.h"
+#include "node/bucket/owner.h"
+#include "node/bucket/private.h"
+#include "node/bucket/record_copy.h"
+#include "node/bucket/trial.h"
+#include "node/core/control/control.h"
+#include "node/core/periodic.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A take-over:
+ *
+ *   (survey) --> write owner.json --> wait --> survey --> bucket.put
+ *
+ * The former owner may have deleted objects. So this cluster must know what is missing before it
+ * lets a copy leave a disk: the record names it only at the end, and if it does so already, there
+ * is a survey before the file does too. */
+
+#define TAKE_OVER_MS (OWNER_TRUST_MS + 30000u)
+#define WEEK_MS      (UINT64_C(7) * 24 * 3600 * 1000)
+
+struct verifier {
+    struct bucket *bucket;
+    struct periodic job; /* Its tick ends the wait of a take-over. */
+    uint64_t week;       /* Of the last tick. */
+    uint64_t settled;    /* bucket->moves when owner.json was last seen, or claimed. */
+    bool is_running, has_seized;
+    struct survey *survey; /* NULL: none is under way. */
+    struct survey_result result;
+    struct control_propose propose;
+    /* Under the lock. The order does not change until its run is over. */
+    uv_mutex_t lock;
+    struct survey_options options;
+    struct bucket_copy place;
+    bool takes_over;
+    char *actor;
+    struct verify_report report;
+    uint64_t unknown;
+};
+
+/* --- for other threads ------------------------------------------------------------------------ */
+
+enum error bucket_verify_start(struct bucket *bucket, const struct verify_order *order,
+                               struct verify_report *out, struct reason *why)
+{
+    struct verifier *verifier = bucket->verifier;
+    struct verify_report *report = &verifier->report;
+    bool is_free;
+
+    uv_mutex_lock(&verifier->lock);
+    is_free = report->step == VERIFY_OVER;
+    if (is_free) {
+        verifier->options = order->options;
+        bucket_copy_set(&verifier->place, order->place);
+        verifier->takes_over = order->takes_over;
+        free(verifier->actor);
+        verifier->actor = order->takes_over ? bytes_to_string(order->actor) : NULL;
+        *report = (struct verify_report){.step = VERIFY_CHECKING, .started_ms = clock_wall_ms()};
+        random_hex(report->id, VERIFY_ID_SIZE / 2);
+    }
+    if (out != NULL) {
+        *out = *report;
+    }
+    uv_mutex_unlock(&verifier->lock);
+    return is_free ? OK
+                   : fail(why, ERROR_BUSY,
+                          "a verify, prune or take-over of the bucket is under way: try again when "
+                          "it has ended");
+}
+
+bool bucket_verify_report(struct bucket *bucket, struct verify_report *out)
+{
+    uv_mutex_lock(&bucket->verifier->lock);
+    *out = bucket->verifier->report;
+    uv_mutex_unlock(&bucket->verifier->lock);
+    return out->started_ms != 0;
+}
+
+uint64_t bucket_unknown_objects(struct bucket *bucket)
+{
+    uint64_t unknown;
+
+    uv_mutex_lock(&bucket->verifier->lock);
+    unknown = bucket->verifier->unknown;
+    uv_mutex_unlock(&bucket->verifier->lock);
+    return unknown;
+}
+
+/* --- a run ------------------------------------------------------------------------------------ */
+
+static void publish(struct verifier *verifier, enum verify_step step)
+{
+    uv_mutex_lock(&verifier->lock);
+    verifier->report.step = step;
+    verifier->report.result = verifier->result;
+    uv_mutex_unlock(&verifier->lock);
+}
+
+/* why NULL: it is complete. */
+static void finish(struct verifier *verifier, const char *why)
+{
+    const struct blobs_count *counts = verifier->result.counts;
+
+    if (why != NULL) {
+        LOG_WARN("the verify of the bucket did not finish: %s", why);
+    }
+    uv_mutex_lock(&verifier->lock);
+    snprintf(verifier->report.why.text, sizeof verifier->report.why.text, "%s",
+             why != NULL ? why : "");
+    verifier->report.finished_ms = clock_wall_ms();
+    if (why == NULL && !verifier->options.is_of_copy) {
+        verifier->unknown = counts[SURVEY_UNKNOWN].blobs + counts[SURVEY_FOREIGN].blobs;
+    }
+    uv_mutex_unlock(&verifier->lock);
+    verifier->is_running = false;
+    publish(verifier, VERIFY_OVER);
+}
+
+static void owned_cb(struct control_propose *request, enum error error,
+                     const struct command_result *result)
+{
+    struct verifier *verifier = container_of(request, struct verifier, propose);
+
+    (void)periodic_end(&verifier->job);
+    finish(verifier, error != OK           ? error_text(error)
+                     : result->error != OK ? result->why.text
+                                           : NULL);
+}
+
+static void own(struct verifier *verifier)
+{
+    struct bucket *bucket = verifier->bucket;
+    const struct bucket_record *current = bucket_current(bucket);
+    struct command_id id;
+
+    if (current == NULL || !bucket_is_same_place(current, &verifier->place.record)) {
+        finish(verifier, "the cluster no longer uses this bucket");
+        return;
+    }
+    if (bucket->watch.owner != BUCKET_OWNER_SELF) {
+        finish(verifier, bucket->watch.why.text);
+        return;
+    }
+    command_id_make(&id);
+    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
+    command_bucket_put(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor), current,
+                       true);
+    periodic_begin(&verifier->job);
+    control_propose(bucket->home, &verifier->propose, owned_cb);
+}
+
+static void seized_cb(void *data, const struct trial_outcome *outcome)
+{
+    struct verifier *verifier = data;
+
+    (void)periodic_end(&verifier->job);
+    if (outcome->error != OK) {
+        finish(verifier, outcome->why.text);
+        return;
+    }
+    LOG_WARN("%s takes the bucket over: " OWNER_FILE " names this cluster now", verifier->actor);
+    verifier->has_seized = true;
+    owner_soon(verifier->bucket, 0);
+    publish(verifier, VERIFY_WAITING);
+    periodic_after(&verifier->job, bucket_time_ms(TAKE_OVER_MS));
+}
+
+static void seize(struct verifier *verifier)
+{
+    periodic_begin(&verifier->job);
+    trial_start(verifier->bucket->home, &verifier->place.record, TRIAL_SEIZE, seized_cb, verifier);
+}
+
+static void surveyed_cb(void *data, const struct reason *why)
+{
+    struct verifier *verifier = data;
+
+    verifier->survey = NULL;
+    if (!periodic_end(&verifier->job)) {
+        finish(verifier, "the node stops");
+    } else if (why != NULL || !verifier->takes_over) {
+        finish(verifier, why != NULL ? why->text : NULL);
+    } else if (verifier->has_seized) {
+        own(verifier);
+    } else {
+        seize(verifier);
+    }
+}
+
+static void survey_now(struct periodic *job)
+{
+    struct verifier *verifier = container_of(job, struct verifier, job);
+
+    periodic_begin(job);
+    verifier->survey = survey_start(verifier->bucket->home, &verifier->place.record,
+                                    &verifier->options, &verifier->result, surveyed_cb, verifier);
+    publish(verifier, VERIFY_CHECKING);
+}
+
+static void begin(struct verifier *verifier)
+{
+    const struct bucket *bucket = verifier->bucket;
+    bool takes_back = bucket->watch.owner == BUCKET_OWNER_OTHER &&
+                      bytes_equal_string(verifier->place.record.owner, bucket->home->self->cluster);
+
+    verifier->is_running = true;
+    verifier->has_seized = false;
+    memset(&verifier->result, 0, sizeof verifier->result);
+    if (verifier->takes_over && !takes_back) {
+        seize(verifier);
+    } else {
+        survey_now(&verifier->job);
+    }
+}
+
+/* --- without being asked ---------------------------------------------------------------------- */
+
+static bool leads(const struct bucket *bucket)
+{
+    struct consensus_status status;
+
+    control_status(bucket->home->control, &status);
+    return status.role == ROLE_LEADER;
+}
+
+/* By the calendar, so that restarts and elections do not put it off. */
+static void verify_weekly(struct verifier *verifier, const struct bucket_record *record)
+{
+    uint64_t week = clock_wall_ms() / WEEK_MS;
+
+    if (week != verifier->week && leads(verifier->bucket)) {
+        (void)!bucket_verify_start(verifier->bucket, &(struct verify_order){.place = record}, NULL,
+                                   NULL);
+    }
+    verifier->week = week;
+}
+
+static void claimed_cb(void *data, const struct trial_outcome *outcome)
+{
+    struct verifier *verifier = data;
+
+    if (outcome->error != OK) {
+        LOG_WARN("%s; when that is mended, run `caisson bucket take-over`", outcome->why.text);
+    }
+    if (periodic_end(&verifier->job)) {
+        owner_soon(verifier->bucket, 0);
+    }
+}
+
+/* `caisson apply` sends no request, so a bucket from a file has no owner.json at first. */
+static void claim_if_new(struct verifier *verifier, const struct bucket_record *record)
+{
+    struct bucket *bucket = verifier->bucket;
+    struct objects_count count;
+    struct catalog_txn txn;
+    bool writes;
+
+    if (bucket->watch.owner == BUCKET_OWNER_UNKNOWN || verifier->settled == bucket->moves) {
+        return;
+    }
+    if (bucket->watch.owner != BUCKET_OWNER_MISSING) {
+        verifier->settled = bucket->moves;
+        return;
+    }
+    if (record->is_read_only || !leads(bucket)) {
+        return;
+    }
+    verifier->settled = bucket->moves;
+    catalog_read(bucket->home->catalog, &txn);
+    writes = catalog_writes_bucket(&txn);
+    catalog_count_objects(&txn, &count);
+    catalog_read_end(&txn);
+    if (writes && count.stored.blobs + count.dead.blobs == 0) {
+        periodic_begin(&verifier->job);
+        trial_start(bucket->home, record, TRIAL_CLAIM, claimed_cb, verifier);
+    }
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+void verifier_tick(struct verifier *verifier)
+{
+    const struct bucket_record *record = bucket_current(verifier->bucket);
+    bool is_ordered;
+
+    if (record != NULL) {
+        claim_if_new(verifier, record);
+        verify_weekly(verifier, record);
+    }
+    uv_mutex_lock(&verifier->lock);
+    is_ordered = verifier->report.step != VERIFY_OVER;
+    uv_mutex_unlock(&verifier->lock);
+    if (verifier->survey != NULL) {
+        publish(verifier, VERIFY_CHECKING);
+    } else if (is_ordered && !verifier->is_running) {
+        begin(verifier);
+    }
+}
+
+struct verifier *verifier_open(struct bucket *bucket)
+{
+    struct verifier *verifier = memory_zero(sizeof *verifier);
+
+    verifier->bucket = bucket;
+    verifier->week = clock_wall_ms() / WEEK_MS;
+    verifier->report.step = VERIFY_OVER;
+    CHECK(uv_mutex_init(&verifier->lock) == 0);
+    periodic_init(&verifier->job, &bucket->home->loop, survey_now, NULL);
+    return verifier;
+}
+
+void verifier_close(struct verifier *verifier, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&verifier->job, closed_cb, data);
+    if (verifier->survey != NULL) {
+        survey_stop(verifier->survey);
+    }
+}
+
+void verifier_release(struct verifier *verifier)
+{
+    uv_mutex_destroy(&verifier->lock);
+    free(verifier->actor);
+    free(verifier);
+}
