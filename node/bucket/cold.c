@@ -57,6 +57,7 @@ static void serve(const struct blob_answer *asked)
     struct reads *reads = reads_of(asked->worker);
     struct blob_answer answer = *asked;
 
+    reads->cold.download_pulls++;
     if (answer.parts != NULL) { /* Several ranges get the whole, as RFC 9110 (14.2) allows. */
         answer.parts = NULL;
         answer.range = (struct blob_range){.length = answer.record.size};

@@ -2,20 +2,14 @@
 
 #include "base/error.h"
 #include "node/bucket/bucket.h"
+#include "node/bucket/evictor.h"
 #include "node/content/blob_answer.h"
-#include "node/content/content.h"
-#include "node/content/wanted_copies.h"
-#include "node/core/config.h"
-#include "node/core/peers/peers.h"
-#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/download/follow.h"
 #include "node/s3/s3.h"
-#include "store/blobs/blob_store.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -66,19 +60,9 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
     }
 }
 
-/* A witness has no cache. */
 static bool cache_fits(struct worker *worker, uint64_t size)
 {
-    uint64_t limit = worker->self->config->bucket_cache;
-    struct blob_store_space space;
-    struct placement placement;
-
-    if (limit == 0) {
-        blob_store_space(worker->content->blobs, &space);
-        limit = space.total_bytes / 2;
-    }
-    placement_now(worker, &placement);
-    return size <= limit / 4 && !placement_is_witness(&placement, peers_self(worker->peers));
+    return size <= cache_limit(worker) / 4;
 }
 
 bool reads_may_keep(struct reads *reads, uint64_t size)

@@ -107,6 +107,9 @@ static void serve_file(struct blob_answer *answer, struct open_blob *blob)
         open_blob_release(blob);
         return;
     }
+    if (blob_answer_has_object(answer) && answer->resort == NULL) {
+        answer->worker->content->cold->disk_pulls++;
+    }
     check = memory_zero(sizeof *check);
     check->blob = blob;
     check->repair = answer->worker->content->repair;

@@ -29,7 +29,7 @@ struct content {
     struct uploads *uploads;  /* Upload sessions: node/content/uploads.h. */
     /* Fetches missing content: node/content/repair.h. NULL once it is closed. */
     struct repair *repair;
-    const struct cold *cold; /* node/content/cold.h; NULL in unit tests. */
+    struct cold *cold; /* node/content/cold.h; NULL in unit tests. */
     /* Of this worker, used only on its thread; opened and closed here. */
     struct open_blobs *open_blobs;    /* node/content/open_blobs.h; NULL: readers share nothing. */
     struct manifest_cache *manifests; /* node/content/manifest_load.h */

@@ -112,6 +112,10 @@ def test_what_was_read_last_stays_and_the_scrub_is_no_reader(bucket, fresh_clust
     cluster.push_blob(1, "app", content("one too many", 100 * KIB))
     caisson.wait_until(lambda: not files[1].exists(), 30, "the oldest is evicted")
     assert [path.exists() for path in files] == [True, False, True, True]
+    pull(cluster, 1, "app", digests[1])
+    now = alerts.metrics(cluster)
+    assert [now[1, f'caisson_bucket_pulls_total{{source="{one}"}}'][1] for one in ("disk", "download")] == [1, 1]
+    assert now[1, 'caisson_bucket_bytes_total{direction="sent"}'][1] >= 500 * KIB
 
 
 @contextlib.contextmanager

@@ -6,6 +6,9 @@
 #include "base/bytes.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/evictor.h"
+#include "node/bucket/verify.h"
+#include "node/content/cold.h"
+#include "node/content/content.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/s3/s3.h"
@@ -19,7 +22,7 @@ struct bucket_view {
     struct bucket_status status;
     struct objects_count objects;
     struct blobs_count cache;
-    uint64_t cache_limit;
+    uint64_t cache_limit, unknown_objects;
     bool is_read_only;
 };
 
@@ -37,6 +40,7 @@ static bool view_take(struct worker *worker, struct bucket_view *view)
         bucket_status(worker->bucket, &view->status);
         catalog_count_objects(&txn, &view->objects);
         view->cache = catalog_count_cache(&txn, worker->self->id);
+        view->unknown_objects = bucket_unknown_objects(worker->bucket);
         view->is_read_only = record.is_read_only;
         if (!view->status.exists) { /* It was created this second: nothing has failed yet. */
             view->status = (struct bucket_status){.is_up = true};
@@ -103,6 +107,8 @@ static void gauge_metrics(const struct bucket_view *view, bool exists, struct bu
          view->cache.bytes},
         {"caisson_bucket_missing_objects", "Objects that are lost, and not written again yet.",
          view->objects.missing.blobs},
+        {"caisson_bucket_unknown_objects", "Keys that this node's last verify did not know.",
+         view->unknown_objects},
     };
 
     for (size_t i = 0; i < sizeof gauges / sizeof gauges[0]; i++) {
@@ -140,6 +146,19 @@ static void request_metrics(const struct s3_counts *counts, struct buffer *out)
     }
 }
 
+/* cold NULL: no samples. */
+static void pull_metrics(const struct cold *cold, struct buffer *out)
+{
+    metric_heading(out, "caisson_bucket_pulls_total", "counter",
+                   "Pulls at this node of blobs that have an object.");
+    if (cold != NULL) {
+        buffer_print(out,
+                     "caisson_bucket_pulls_total{source=\"disk\"} %" PRIu64 "\n"
+                     "caisson_bucket_pulls_total{source=\"download\"} %" PRIu64 "\n",
+                     (uint64_t)cold->disk_pulls, (uint64_t)cold->download_pulls);
+    }
+}
+
 void bucket_metrics(struct worker *worker, struct buffer *out)
 {
     struct bucket_view view;
@@ -147,4 +166,5 @@ void bucket_metrics(struct worker *worker, struct buffer *out)
 
     gauge_metrics(&view, exists, out);
     request_metrics(exists ? bucket_counts(worker->bucket) : NULL, out);
+    pull_metrics(exists ? worker->content->cold : NULL, out);
 }
