@@ -10,6 +10,7 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "tests/sim/world/bucket.h"
 #include "tests/sim/world/client_private.h"
 #include "tests/sim/world/identities.h"
 #include "tests/sim/world/retention.h"
@@ -96,7 +97,8 @@ static void build_level(struct operation *operation)
 {
     command_member_announce(&operation->command, &operation->id, ACTOR,
                             world_current()->hosts[operation->argument].node_id,
-                            stages_are_contested() ? LEVEL_GUARANTEES : LEVEL_OPERATIONS,
+                            stages_are_contested() || bucket_is_there() ? LEVEL_GUARANTEES
+                                                                        : LEVEL_OPERATIONS,
                             bytes_of_string("sim"));
 }
 
@@ -144,7 +146,8 @@ void clients_set_up_next(void)
         admin_begin(steps[step], 0);
     } else if (step - n_steps + 1 < world_current()->n_hosts) {
         admin_begin(build_member, step - n_steps + 1);
-    } else if ((retention_is_there() || tls_identity_are_there() || stages_are_contested()) &&
+    } else if ((retention_is_there() || tls_identity_are_there() || stages_are_contested() ||
+                bucket_is_there()) &&
                step - n_steps + 1 < 2 * world_current()->n_hosts) {
         admin_begin(build_level, step - n_steps + 1 - world_current()->n_hosts);
     } else if (retention_is_there() && step - n_steps + 1 == 2 * world_current()->n_hosts) {

@@ -7,6 +7,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
+#include "tests/sim/world/bucket.h"
 #include "tests/sim/world/files_private.h"
 #include "tests/sim/world/world.h"
 
@@ -65,7 +66,9 @@ static bool is_placed(struct catalog_txn *txn, const struct placement *placement
     for (unsigned i = 0; i < world->n_hosts; i++) {
         const struct host *host = &world->hosts[i];
         bool is_wanted = is_known &&
-                         placement_wants(placement, blob.slot, COPIES_DEFAULT, host->node_id);
+                         (blob_is_cold(&blob) ? is_holder(holders, n, host->node_id)
+                                              : placement_wants(placement, blob.slot,
+                                                                COPIES_DEFAULT, host->node_id));
 
         if (host->files.items[content].is_there != is_wanted ||
             is_holder(holders, n, host->node_id) != is_wanted) {
@@ -93,6 +96,10 @@ bool files_are_settled(void)
     catalog_placement(&txn, &placement);
     for (unsigned i = 0; i < CONTENTS; i++) {
         is_settled &= is_placed(&txn, &placement, i);
+    }
+    if (!bucket_is_settled(&txn)) {
+        is_settled = false;
+        snprintf(difference, sizeof difference, "an object is missing, begun or dead");
     }
     catalog_read_end(&txn);
     return is_settled;

@@ -11,10 +11,12 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/lease_watch.h"
 #include "store/catalog/content/leases.h"
+#include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
+#include "tests/sim/world/bucket.h"
 #include "tests/sim/world/carry.h"
 #include "tests/sim/world/engine.h"
 #include "tests/sim/world/files_private.h"
@@ -93,6 +95,18 @@ static void fetch_start(struct host *host, struct catalog_txn *txn, unsigned con
     carry(host, from, fetch_asked, fetch);
 }
 
+static void fetch_from_bucket(struct host *host, struct catalog_txn *txn, unsigned content,
+                              const struct blob_record *blob)
+{
+    struct fetch *fetch = seed_alloc(sizeof *fetch);
+
+    *fetch = (struct fetch){host, NULL, host->life, catalog_log_time(txn), content};
+    files_hear(host, fetch->as_of_ms);
+    if (bucket_has(content, blob)) {
+        file_write(host, content, fetch_written, fetch);
+    }
+}
+
 static void file_remove(struct host *host, unsigned content)
 {
     struct file *file = &host->files.items[content];
@@ -157,13 +171,18 @@ static void look_at_content(struct host *host, struct catalog_txn *txn,
                   host->number, content);
     }
     look_at_release(host, content, &blob, catalog_log_time(txn));
-    switch (placement_duty(placement, blob.slot, COPIES_DEFAULT, holders, n, host->node_id)) {
+    switch (blob_duty(placement, &blob, COPIES_DEFAULT, host->node_id)) {
     case DUTY_NONE:
+        if (blob_is_cold(&blob) && !world_current()->is_calm && one_in(10)) { /* A pull. */
+            fetch_from_bucket(host, txn, content, &blob);
+        }
         break;
     case DUTY_REPAIR:
     case DUTY_MOVE:
         if (n > 0) {
             fetch_start(host, txn, content, holders, n);
+        } else {
+            fetch_from_bucket(host, txn, content, &blob);
         }
         break;
     case DUTY_RELEASE:
@@ -287,6 +306,7 @@ static void turn(void *data, uint64_t life)
     if (!files->is_proposing) {
         retention_turn(host, &txn);
     }
+    bucket_turn(host, &txn);
     catalog_read_end(&txn);
 }
 

@@ -15,6 +15,7 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
+#include "tests/sim/world/bucket.h"
 #include "tests/sim/world/carry.h"
 #include "tests/sim/world/engine.h"
 #include "tests/sim/world/world.h"
@@ -22,7 +23,8 @@
 #define ANSWER_US     3500000u
 #define PROPOSE_MS    3000u
 #define COMMAND_MAX   (16u * 1024)
-#define CONTENT_SIZE  1000u
+#define LAYER_SIZE    (bucket_is_there() ? 100000u : 1000u)
+#define MANIFEST_SIZE 1000u
 #define ACTOR         bytes_of_string("ci")
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 
@@ -199,7 +201,7 @@ static void layer_copied(struct copying *copying)
     buffer_init(&command, COMMAND_MAX);
     command_id_make(&id);
     content_digest(copying->content, &digest);
-    command_blob_commit(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest, CONTENT_SIZE,
+    command_blob_commit(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest, LAYER_SIZE,
                         request->slot, copying->holders, copying->n_holders, copying->as_of_ms);
     propose(request, &command);
 }
@@ -207,9 +209,9 @@ static void layer_copied(struct copying *copying)
 static void manifest_copied(struct copying *copying)
 {
     struct request *request = copying->data;
-    struct reference layer = {.kind = REFERENCE_LAYER, .size = CONTENT_SIZE};
+    struct reference layer = {.kind = REFERENCE_LAYER, .size = LAYER_SIZE};
     struct manifest_put put = {.repository = bytes_of_string(REPOSITORY),
-                               .size = CONTENT_SIZE,
+                               .size = MANIFEST_SIZE,
                                .media_type = bytes_of_string(MANIFEST_TYPE),
                                .artifact_type = bytes_of_string(""),
                                .annotations = bytes_of_string(""),

@@ -1,6 +1,7 @@
 #include "tests/sim/world/world.h"
 
 #include "raft/core.h"
+#include "tests/sim/world/bucket.h"
 #include "tests/sim/world/carry.h"
 #include "tests/sim/world/engine.h"
 #include "tests/sim/world/identities.h"
@@ -105,6 +106,7 @@ static void open_world(uint64_t seed, enum bug bug, const char *directory)
     clients_reset(&world.clients, (unsigned)draw(2, CLIENTS_MAX));
     checks_reset(&world.checks);
     tls_identity_reset();
+    bucket_reset();
     for (unsigned i = 0; i < world.n_hosts; i++) {
         snprintf(world.hosts[i].catalog_directory, sizeof world.hosts[i].catalog_directory,
                  "%s/h%u", directory, i);

@@ -21,7 +21,10 @@
     X(BUG_VOTE_NOT_KEPT, "vote-lost")          /* Votes and terms are not written. */              \
     X(BUG_STATE_DIFFERS, "state-differs")      /* One apply of one node gives something else. */   \
     X(BUG_SAME_ID_REJOIN, "same-id")           /* A wiped node keeps its id. */                    \
-    X(BUG_GENERATION_IGNORED, "old-drop")      /* A drop removes what was pushed since. */
+    X(BUG_GENERATION_IGNORED, "old-drop")      /* A drop removes what was pushed since. */         \
+    X(BUG_KEY_OF_DIGEST, "digest-key")         /* An object's key has only its digest. */          \
+    X(BUG_KEY_OF_GENERATION, "generation-key") /* It has the generation, too. */                   \
+    X(BUG_STORED_UNBEGUN, "stored-unbegun")    /* A name that is gone may be stored. */
 
 enum bug {
 #define X(id, name) id,
