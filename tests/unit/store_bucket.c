@@ -254,7 +254,7 @@ static void test_names__never_return(void **state)
     assert_int_equal(due_in(0), 2); /* A record had the third. */
     collect();
     assert_int_equal(STATE(12), OBJECT_DEAD);
-    assert_int_equal(due_in(6 * DAY_MS), 3);
+    assert_int_equal(due_in(4 * DAY_MS), 2);
     assert_int_equal(due_in(8 * DAY_MS), 4);
     for (uint64_t number = 10; number <= 13; number++) {
         STEP(gone, number);
@@ -302,13 +302,16 @@ static void test_cold__needs_no_disk(void **state)
     assert_int_equal(READ(lost_blobs() + repairs_of(3)), 0);
     MUST(command_blob_mount, ADMIN, text_of("dev/b"), text_of("dev/a"), &layer);
     STEP(lost, 10);
-    assert_int_equal(copies().lost + READ(lost_blobs()) + objects().missing.blobs, 3);
+    assert_int_equal(copies().lost, 1);
+    assert_int_equal(READ(lost_blobs()), 1);
+    assert_int_equal(objects().missing.blobs, 1);
     assert_int_equal(RUN(command_blob_mount, ADMIN, text_of("dev/c"), text_of("dev/a"), &layer),
                      ERROR_UNAVAILABLE);
     STEP(found, 10);
     assert_int_equal(set_store("", STORE_BOTH), OK);
     assert_int_equal(READ(repairs_of(3)), 1);
-    assert_int_equal(copies().lost + READ(lost_blobs()), 0);
+    assert_int_equal(copies().lost, 0);
+    assert_int_equal(READ(lost_blobs()), 0);
     fixture_end(&fixture);
 }
 
