@@ -123,6 +123,7 @@ const char *http_status_text(unsigned status)
         {206, "Partial Content"},
         {302, "Found"},
         {304, "Not Modified"},
+        {307, "Temporary Redirect"},
         {400, "Bad Request"},
         {401, "Unauthorized"},
         {403, "Forbidden"},

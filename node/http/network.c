@@ -128,6 +128,14 @@ void network_of_client(const struct exchange *exchange, uint8_t network[16])
     }
 }
 
+bool network_has_client(const struct network *network, const struct exchange *exchange)
+{
+    struct client client;
+
+    return exchange->connection != NULL && find_client(exchange, &client) &&
+           network_has_bytes(network, client.host.address);
+}
+
 void network_note_client(struct exchange *exchange)
 {
     struct log_origin *request = &exchange->request;

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/bucket/redirect.h"
 #include "node/content/blob_serve.h"
 #include "node/content/lease_keep.h"
 #include "node/core/control/control.h"
@@ -101,6 +102,9 @@ static void answer_blob(struct exchange *exchange, const struct digest *digest,
     struct bytes name = exchange_parameter(exchange, "name");
     struct promise *promise;
 
+    if (redirect_start(exchange, digest, record)) {
+        return;
+    }
     if (exchange_method(exchange) != HTTP_HEAD_ || !lease_is_short(worker, name, digest)) {
         blob_serve(exchange, digest, record, false);
         return;
