@@ -4,6 +4,7 @@
 
 #include "node/bucket/redirect.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"

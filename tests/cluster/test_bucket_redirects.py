@@ -1,4 +1,5 @@
 """Clients in redirect_networks fetch large layers that no disk has from the bucket itself."""
+import json
 import os
 import pathlib
 import shutil
@@ -9,7 +10,8 @@ import pytest
 import buckets
 import caisson
 from clients import Client, host, tar_of
-from test_client_others import Containerd
+from test_client_logins import tool
+from test_client_others import Containerd, go_tool, must
 
 pytestmark = pytest.mark.long
 
@@ -30,7 +32,8 @@ class Cold:
         self.path = self.push(self.layer)
         self.small = self.push(os.urandom(2 << 20))
         digest = caisson.digest_of(self.layer)
-        config = ('{"architecture":"amd64","os":"linux","rootfs":{"type":"layers","diff_ids":["%s"]}}' % digest).encode()
+        config = json.dumps({"architecture": "amd64", "os": "linux",
+                             "rootfs": {"type": "layers", "diff_ids": [digest]}}).encode()
         manifest = {"schemaVersion": 2, "mediaType": caisson.MANIFEST,
                     "config": {"mediaType": caisson.CONFIG, "digest": cluster.push_blob(1, "cold/app", config),
                                "size": len(config)},
@@ -75,20 +78,25 @@ def test_only_plain_gets_of_large_layers_from_the_named_networks_are_redirected(
     assert call({**HERE, "If-Range": f'"{caisson.digest_of(cold.layer)}"'}).body == cold.layer[512:1024]
 
 
-@pytest.mark.parametrize("tool", ["skopeo", "podman", "containerd"])
-def test_clients_follow(cold, tool):
+@pytest.mark.parametrize("name", ["skopeo", "podman", "containerd", "crane"])
+def test_clients_follow(cold, name):
     before, home = cold.public.count("GET"), pathlib.Path(tempfile.mkdtemp(prefix="c"))  # Short, for sockets.
     try:
-        if tool == "containerd":
+        if name == "containerd":
             daemon = Containerd(home, cold.cluster.admin)
             try:
                 daemon.pull(cold.image)
             finally:
                 daemon.close()
+        elif name == "crane":
+            crane, (user, password) = tool(go_tool.install, go_tool.CRANE), cold.cluster.admin
+            must(crane, "auth", "login", "--username", user, "--password-stdin", host(cold.cluster, 1), home=home,
+                 text_in=password)
+            must(crane, "pull", "--insecure", "--format", "oci", cold.image, home / "copy", home=home)
         else:
-            client = Client(tool, home, cold.cluster.admin)
+            client = Client(name, home, cold.cluster.admin)
             client.log_in(cold.cluster, 1)
-            if tool == "skopeo":
+            if name == "skopeo":
                 client.run("copy", "--src-tls-verify=false", f"docker://{cold.image}", f"dir:{home / 'copy'}")
             else:
                 client.run("pull", "--tls-verify=false", cold.image)
