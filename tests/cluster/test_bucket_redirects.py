@@ -26,8 +26,8 @@ class Cold:
         self.cluster, self.public = cluster, buckets.Proxy(bucket.server)
         # Another host name than the registry's, or clients would send their login to the bucket.
         self.endpoint = f"http://localhost:{self.public.server_port}"
-        bucket.give_to(cluster, "--redirect-networks", "10.1.0.0/16,127.0.0.0/8", "--public-endpoint", self.endpoint,
-                       store="bucket")
+        bucket.give_to(cluster, "--redirect-networks", "10.1.0.0/16", "--redirect-networks", "127.0.0.0/8",
+                       "--public-endpoint", self.endpoint, store="bucket")
         self.layer = tar_of({"file": os.urandom(1 << 16) * (LIMIT >> 16)})
         self.path = self.push(self.layer)
         self.small = self.push(os.urandom(2 << 20))
@@ -71,7 +71,7 @@ def test_only_plain_gets_of_large_layers_from_the_named_networks_are_redirected(
     assert answer.headers["Cache-Control"] == "no-store"
     assert caisson.request(link, headers={"Range": "bytes=512-1023"}).body == cold.layer[512:1024]
     caisson.expect(call(HERE, "HEAD"), 200)
-    caisson.expect(call(HERE, auth=False), 401)
+    caisson.expect(call(HERE, auth=None), 401)
     caisson.expect(call(HERE, path=cold.path.replace("cold/app", "cold/other")), 404)
     caisson.expect(call(HERE, path=cold.small), 206)
     assert call(ELSEWHERE).body == cold.layer[512:1024]

@@ -21,6 +21,7 @@
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/backup/backups.h"
+#include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/holders.h"
@@ -328,9 +329,11 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
         struct member_share share;
 
         if (member->is_witness) {
+            const struct blobs_count cache = catalog_count_cache(txn, member->id);
+
             catalog_count_share(txn, member->id, setting.copies, &share);
-            member->held_blobs = share.held.blobs;
-            member->held_bytes = share.held.bytes;
+            member->held_blobs = share.held.blobs - cache.blobs;
+            member->held_bytes = share.held.bytes - cache.bytes;
         }
     }
     catalog_count_replication(txn, setting.copies, &replication);

@@ -32,7 +32,7 @@ struct member_view {
     char version[VIEW_NAME_MAX];
     char build[VIEW_NAME_MAX]; /* The commit, as in node/core/build.h; "": unknown. */
     bool is_witness;
-    uint64_t held_blobs, held_bytes; /* Of a witness. */
+    uint64_t held_blobs, held_bytes; /* Of a witness, without its cache of the bucket. */
     uint64_t match_index;
     uint64_t round_trip_us;
     /* Validity of its certificates; zeros: unknown, or no certificate. */
