@@ -83,8 +83,8 @@ static bool is_harmless(const struct s3_reply *reply, enum s3_result result, con
 {
     return (reply->operation == S3_DELETE && result == S3_NO_KEY) ||
            (reply->operation == S3_ABORT && (result == S3_NO_KEY || result == S3_NO_UPLOAD)) ||
-           (reply->operation == S3_LIFECYCLE &&
-            strcmp(code, "NoSuchLifecycleConfiguration") == 0) ||
+           (reply->operation == S3_LIFECYCLE && result == S3_BARE_404 &&
+            strcmp(code, "NoSuchBucket") != 0) ||
            ((reply->operation == S3_LIFECYCLE || reply->operation == S3_VERSIONING) &&
             reply->status == 501);
 }

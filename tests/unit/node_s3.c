@@ -1,0 +1,297 @@
+/* The client for buckets against a table of answers. The same server, on loopback, stands in for
+ * the services of roles. */
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "node/core/network.h"
+#include "node/core/peers/outbound.h"
+#include "node/s3/s3.h"
+#include "tests/lib/small_server.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define KEYS_JSON(id)                                                                              \
+    "{\"AccessKeyId\":\"" id "\",\"SecretAccessKey\":\"s\",\"Token\":\"a-long-token\"}"
+#define ROLES "GET /latest/meta-data/iam/security-credentials/"
+
+static struct {
+    uv_loop_t loop;
+    struct small_server server;
+    struct network loopback;
+    struct s3_counts counts;
+    struct s3 *s3;
+    struct s3_request request;
+    char url[40], file[40];
+    struct buffer content;
+    struct reason why;
+} world;
+
+static bool is_own(void *data, const struct sockaddr *address)
+{
+    (void)data, (void)address;
+    return false;
+}
+
+static void write_file(const char *text, mode_t mode)
+{
+    FILE *file = fopen(world.file, "we");
+
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0 && fclose(file) == 0 && chmod(world.file, mode) == 0);
+}
+
+static void start(const char *role, const struct small_reply *replies)
+{
+    memset(&world, 0, sizeof world);
+    assert_int_equal(uv_loop_init(&world.loop), 0);
+    assert_int_equal(network_parse("127.0.0.1", &world.loopback, NULL), OK);
+    small_server_open(&world.server, &world.loop, replies);
+    snprintf(world.url, sizeof world.url, "http://127.0.0.1:%u", world.server.port);
+    snprintf(world.file, sizeof world.file, "/tmp/caisson-s3-XXXXXX");
+    assert_int_equal(close(mkstemp(world.file)), 0);
+    write_file("first:secret\n", 0600);
+    buffer_init(&world.content, 100);
+    assert_int_equal(clearenv(), 0); /* The machine's own role is none of this test's business. */
+    world.s3 = s3_open(&(struct s3_options){
+        .loop = &world.loop,
+        .rules = &(struct outbound_rules){.networks = &world.loopback,
+                                          .n_networks = 1,
+                                          .setting = "bucket_networks",
+                                          .is_own = is_own},
+        .place = {.endpoint = world.url, .region = "r", .name = "b", .is_path_style = true},
+        .credentials = role[0] == '\0' ? world.file : "",
+        .role = role,
+        .counts = &world.counts,
+        .again_ms = 1});
+}
+
+static int stop(void **state)
+{
+    (void)state;
+    s3_close(world.s3, NULL, NULL);
+    do {
+        uv_run(&world.loop, UV_RUN_NOWAIT);
+    } while (world.server.n_open > 0);
+    small_server_close(&world.server);
+    uv_run(&world.loop, UV_RUN_DEFAULT);
+    buffer_release(&world.content);
+    return unlink(world.file) | uv_loop_close(&world.loop);
+}
+
+static void piece_cb(struct s3_request *request, struct bytes piece)
+{
+    (void)request;
+    buffer_append(&world.content, piece);
+}
+
+static void done_cb(struct s3_request *request, enum error error, const struct reason *why)
+{
+    CHECK((error == OK) == (request->result == S3_OK));
+    world.why = *why;
+}
+
+static void send_get(const char *key, uint64_t offset, uint64_t size)
+{
+    static const struct s3_events events = {.piece = piece_cb, .done = done_cb};
+
+    buffer_clear(&world.content);
+    s3_send(world.s3, &world.request,
+            &(struct s3_ask){.operation = S3_GET, .key = key, .offset = offset, .size = size},
+            &events);
+}
+
+static enum s3_result get(const char *key, uint64_t offset, uint64_t size)
+{
+    send_get(key, offset, size);
+    while (world.request.call != NULL) {
+        uv_run(&world.loop, UV_RUN_ONCE);
+    }
+    return world.request.result;
+}
+
+static unsigned asked(const char *start)
+{
+    unsigned n = 0;
+
+    for (const char *at = buffer_string(&world.server.log); (at = strstr(at, start)) != NULL;
+         at++) {
+        n++;
+    }
+    return n;
+}
+
+static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void **state)
+{
+    static const struct small_reply replies[] = {
+        {"GET /b/same", "range: bytes=4-9", "206 Part\r\nETag: a\r\nContent-Range: bytes 4-9/10",
+         "456789", 0},
+        {"GET /b/new", "range: bytes=4-9", "206 Part\r\nETag: b\r\nContent-Range: bytes 4-9/10",
+         "abcdef", 0},
+        {"GET /b/", NULL, "200 OK\r\nETag: a", "0123456789", 4},
+        {0}};
+
+    (void)state;
+    start("", replies);
+    assert_int_equal(get("same", 0, 0), S3_OK);
+    assert_string_equal(buffer_string(&world.content), "0123456789");
+    assert_int_equal(get("new", 0, 0), S3_UNAVAILABLE);
+    assert_string_equal(buffer_string(&world.content), "0123");
+}
+
+static void test_get__passes_on_no_byte_outside_of_its_range(void **state)
+{
+    static const struct small_reply replies[] = {{"GET /b/k", NULL, "200 OK", "0123456789", 0},
+                                                 {0}};
+
+    (void)state;
+    start("", replies);
+    assert_int_equal(get("k", 0, 3), S3_OK);
+    assert_string_equal(buffer_string(&world.content), "012");
+    assert_int_equal(world.request.size, 10);
+    assert_int_equal(get("k", 2, 3), S3_UNAVAILABLE);
+    assert_int_equal(world.content.size, 0);
+}
+
+static void test_send__repeats_only_what_may_pass(void **state)
+{
+    static const struct small_reply replies[] = {
+        {"GET /b/busy", NULL, "503 Busy", "<Error><Code>SlowDown</Code></Error>", 0},
+        {"GET /b/closed", NULL, "403 No", NULL, 0},
+        {"GET /b/silent", NULL, NULL, NULL, 0},
+        {0}};
+
+    (void)state;
+    start("", replies);
+    assert_int_equal(get("busy", 0, 0), S3_UNAVAILABLE);
+    assert_string_equal(world.why.text, "it answered 503 SlowDown");
+    assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 3);
+    assert_int_equal(get("closed", 0, 0), S3_REFUSED);
+    assert_int_equal(get("none", 0, 0), S3_BARE_404);
+    assert_int_equal(asked("GET"), 5);
+    send_get("silent", 0, 0);
+    while (asked("silent") == 0) {
+        uv_run(&world.loop, UV_RUN_ONCE);
+    }
+    s3_fail_all(world.s3);
+    assert_int_equal(world.request.result, S3_UNAVAILABLE);
+}
+
+static void test_credentials__of_a_file_count_from_the_next_request_on(void **state)
+{
+    static const struct small_reply replies[] = {
+        {"GET /b/k", "=second/", "200 OK", "x", 0}, {"GET", NULL, "403 No", NULL, 0}, {0}};
+
+    (void)state;
+    start("", replies);
+    write_file("no-colon-but-secret", 0600);
+    assert_int_equal(get("k", 0, 0), S3_REFUSED);
+    assert_non_null(strstr(world.why.text, "bucket_credentials: it must hold one line KEY:SECRET"));
+    write_file("first:secret", 0600);
+    assert_int_equal(get("k", 0, 0), S3_REFUSED);
+    write_file("second:secret", 0600);
+    assert_int_equal(get("k", 0, 0), S3_OK);
+}
+
+static void test_credentials__of_a_program_are_kept_until_they_are_refused(void **state)
+{
+    static const struct small_reply replies[] = {
+        {"GET /b/new", "=second/", "200 OK", "x", 0},
+        {"GET /b/old", "=first/", "200 OK", "x", 0},
+        {"GET", NULL, "400 No",
+         "<Error><Code>ExpiredToken</Code><Message>a-long-token</Message></Error>", 0},
+        {0}};
+
+    (void)state;
+    start("", replies);
+    write_file("#!/bin/sh\necho '" KEYS_JSON("first") "'", 0700);
+    assert_int_equal(get("old", 0, 0), S3_OK);
+    write_file("#!/bin/sh\necho '" KEYS_JSON("second") "'", 0700);
+    assert_int_equal(get("old", 0, 0), S3_OK);
+    assert_int_equal(get("new", 0, 0), S3_OK);
+    assert_int_equal(get("old", 0, 0), S3_REFUSED);
+    assert_string_equal(world.why.text, "it answered 400 ExpiredToken: ...");
+}
+
+static void test_credentials__that_have_expired_are_not_sent(void **state)
+{
+    (void)state;
+    start("", (const struct small_reply[]){{0}});
+    write_file("#!/bin/sh\necho "
+               "'{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"s\",\"Expiration\":\"2001-01-01T00:"
+               "00:00Z\"}'",
+               0700);
+    assert_int_equal(get("k", 0, 0), S3_REFUSED);
+    assert_non_null(strstr(world.why.text, "have expired"));
+    assert_int_equal(asked("GET"), 0);
+}
+
+static void test_role__of_an_instance_takes_a_session(void **state)
+{
+    static const struct small_reply replies[] = {
+        {"PUT /latest/api/token ", "token-ttl-seconds: ", "200 OK", "session", 0},
+        {ROLES " ", "metadata-token: session\r", "200 OK", "registry\n", 0},
+        {ROLES "registry ", "metadata-token: session\r", "200 OK", KEYS_JSON("first"), 0},
+        {"GET /b/k", "x-amz-security-token: a-long-token\r", "200 OK", "x", 0},
+        {0}};
+
+    (void)state;
+    start("instance", replies);
+    assert_int_equal(setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", world.url, 1), 0);
+    assert_int_equal(get("k", 0, 0), S3_OK);
+    assert_int_equal(get("k", 0, 0), S3_OK);
+    assert_int_equal(asked("/latest/"), 3);
+}
+
+static void test_role__of_a_container_is_renewed(void **state)
+{
+    static char keys[200];
+    static const struct small_reply replies[] = {
+        {"GET /v2/keys ", "Authorization: first:secret\r", "200 OK", keys, 0},
+        {"GET /b/k", "=first/", "200 OK", "x", 0},
+        {0}};
+    char end[CLOCK_TEXT_MAX];
+
+    (void)state;
+    start("container", replies);
+    assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", world.url, 1), 0);
+    assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/keys", 1), 0);
+    assert_int_equal(setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", world.file, 1), 0);
+    while (asked("/v2/keys") < 2) {
+        clock_format(clock_wall_ms() + 5000, end);
+        snprintf(keys, sizeof keys,
+                 "{\"AccessKeyId\":\"first\",\"SecretAccessKey\":\"s\",\"Expiration\":\"%s\"}",
+                 end);
+        assert_int_equal(get("k", 0, 0), S3_OK);
+        uv_sleep(250);
+    }
+}
+
+static void test_role__without_its_variables_asks_nobody(void **state)
+{
+    (void)state;
+    start("web-identity", (const struct small_reply[]){{0}});
+    assert_int_equal(get("k", 0, 0), S3_REFUSED);
+    assert_string_equal(
+        world.why.text,
+        "bucket_role web-identity: set AWS_ENDPOINT_URL_STS in the node's environment");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_get__goes_on_where_it_was_cut_but_only_in_the_same_object,
+                                  stop),
+        cmocka_unit_test_teardown(test_get__passes_on_no_byte_outside_of_its_range, stop),
+        cmocka_unit_test_teardown(test_send__repeats_only_what_may_pass, stop),
+        cmocka_unit_test_teardown(test_credentials__of_a_file_count_from_the_next_request_on, stop),
+        cmocka_unit_test_teardown(test_credentials__of_a_program_are_kept_until_they_are_refused,
+                                  stop),
+        cmocka_unit_test_teardown(test_credentials__that_have_expired_are_not_sent, stop),
+        cmocka_unit_test_teardown(test_role__of_an_instance_takes_a_session, stop),
+        cmocka_unit_test_teardown(test_role__of_a_container_is_renewed, stop),
+        cmocka_unit_test_teardown(test_role__without_its_variables_asks_nobody, stop),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
