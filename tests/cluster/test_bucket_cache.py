@@ -118,6 +118,31 @@ def test_what_was_read_last_stays_and_the_scrub_is_no_reader(bucket, fresh_clust
     assert now[1, 'caisson_bucket_bytes_total{direction="sent"}'][1] >= 500 * KIB
 
 
+@pytest.mark.parametrize("condition", ["unowned", "foreign"])
+def test_a_cache_keeps_its_copies_while_the_bucket_is_in_doubt(bucket, fresh_cluster, condition):
+    cluster = fresh_cluster(nodes=1, extra=bucket.node_keys)
+    bucket.give_to(cluster, store="bucket")
+    path = file_of(cluster, 1, cluster.push_blob(1, "app", content(condition, 100 * KIB)))
+    wait_written(cluster)
+    owner = bucket.get("owner.json")
+    if condition == "unowned":
+        bucket.delete("owner.json")
+    else:
+        bucket.put("owner.json", owner.replace(cluster.status()["cluster"].encode(), b"0" * 32))
+    with open(cluster.dir / "node-1.yaml", "a", encoding="utf-8") as config:
+        config.write("bucket_cache: 1\n")
+    cluster.restart(1)
+    cluster.wait_ready()
+    caisson.wait_until(lambda: state(cluster)["condition"] == condition, 30, condition)
+    assert "the bucket" in buckets.run(cluster, "status").stdout.splitlines()[0].lower()
+    caisson.let_pass(1)
+    assert path.exists()
+
+    bucket.put("owner.json", owner)
+    cluster.restart(1)
+    caisson.wait_until(lambda: not path.exists(), 30, "it is evicted")
+
+
 @contextlib.contextmanager
 def small_disk(cluster, room):
     """Restarts the only node on a disk with about that many free bytes."""
@@ -201,7 +226,8 @@ def test_an_image_that_no_disk_has_is_like_any_other(bucket, fresh_cluster, tmp_
         "pipeline": "shop", "keys": {"ci": {"pem": key.pem}},
         "stages": [{"name": "dev", "repos": "dev/*", "write": "open"},
                    {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev", "gates": [
-                       {"id": "tests", "type": "attestation", "keys": ["ci"], "predicate_type": TEST_RESULT}]}]}), 200)
+                       {"id": "tests", "type": "attestation", "signers": ["ci"],
+                        "predicate_type": TEST_RESULT}]}]}), 200)
     promoted = cluster.call(3, "/api/v1/promotions", "POST", {
         "pipeline": "shop", "to": "prod", "wait": 30, "items": [{"repo": "dev/web", "tag": "1"}]})
     assert promoted.json().get("state") == "committed", promoted.body
