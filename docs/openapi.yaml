@@ -5352,6 +5352,7 @@ components:
         bytes: {type: integer}
         key: {type: string, description: 'The cluster''s public key (Ed25519), in hex'}
         copies: {type: integer, description: Number of proven copies of the blob with the fewest}
+        cold_blobs: {type: integer, description: Blobs that are in the bucket and may leave the disks; absent if there are none}
         waiting: {type: array, items: {type: string}, description: Nodes that have not responded}
         statements:
           type: array

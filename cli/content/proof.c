@@ -92,8 +92,12 @@ static int judge(const struct request *request, const json_t *proof)
     }
     return (uint64_t)json_member_int(proof, "copies", 0) >= needed
                ? CLI_OK
-               : cli_fail(CLI_FAILED, "some blobs have fewer than %" PRIu64 " proven copies",
-                          needed);
+               : cli_fail(CLI_FAILED, "some blobs have fewer than %" PRIu64 " proven copies%s",
+                          needed,
+                          json_member_int(proof, "cold_blobs", 0) == 0
+                              ? ""
+                              : ": with --store bucket, disks are only a cache; "
+                                "`caisson bucket verify --content` reads the bucket");
 }
 
 /* Nodes only tell when they are done, so there are no bytes to count. */

@@ -233,6 +233,8 @@ def test_an_image_that_no_disk_has_is_like_any_other(bucket, fresh_cluster, tmp_
     assert promoted.json().get("state") == "committed", promoted.body
     assert bucket.proxy.count("GET", cold.removeprefix("sha256:")) == 0, "none of these needs the layer"
 
+    proof = buckets.run(cluster, "image", "verify", "prod/web:1")
+    assert proof.returncode == 1 and "bucket verify --content" in proof.stderr, proof
     must(cluster, "image", "export", "prod/web:1", "--to", tmp_path / "web.tar")
     with tarfile.open(tmp_path / "web.tar") as bundle:
         assert bundle.extractfile("blobs/" + cold.replace(":", "/")).read() == layer

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/hex.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/text/document.h"
 #include "node/api/image_digest.h"
@@ -21,12 +22,14 @@
 #include "promotion/record/signing_key.h"
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/content/holders.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
@@ -157,12 +160,28 @@ static json_t *statement_json(const struct proof_statement *statement)
     return object;
 }
 
+/* How many of its blobs may leave the disks, so that too few nodes can prove them. */
+static size_t count_cold(struct catalog_txn *txn, const struct proof *proof)
+{
+    struct digest *digests = memory_zero(proof->n * sizeof *digests);
+    struct blob_record blob;
+    size_t n = 0;
+
+    proof_digests(proof, digests);
+    for (size_t i = 0; i < proof->n; i++) {
+        n += catalog_blob(txn, &digests[i], &blob) == OK && blob_is_cold(&blob);
+    }
+    free(digests);
+    return n;
+}
+
 static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
 {
     json_t *object = proof_json(proof), *statements = json_array(), *waiting = json_array();
     struct proof_statement statement;
     struct member_record member;
     char key_text[2 * SIGNATURE_KEY_SIZE + 1] = "";
+    size_t n_cold = count_cold(txn, proof);
     struct signing_key key;
 
     if (signing_key_find(txn, &key) == OK) {
@@ -181,6 +200,9 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
     json_object_set_new(object, "waiting", waiting);
     json_object_set_new(object, "copies",
                         json_integer((json_int_t)proof_copies(txn, proof, proof->time_ms)));
+    if (n_cold > 0) {
+        json_object_set_new(object, "cold_blobs", json_integer((json_int_t)n_cold));
+    }
     return object;
 }
 
