@@ -362,6 +362,28 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/BucketRun'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/bucket/adopt:
+    post:
+      summary: Link a layer that another registry keeps in the bucket
+      description: >-
+        Looks for it below adopt_prefix and compares its size, but does not read it. 404 means that it must be pushed
+      operationId: adoptLayer
+      tags: [Storage]
+      x-caisson-right: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [repository, digest, size]
+              properties:
+                repository: {type: string}
+                digest: {type: string}
+                size: {type: integer, description: In bytes}
+      responses:
+        '204': {description: The repository has it}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/bucket/take-over:
     post:
       summary: Make this cluster the owner of the bucket

@@ -30,6 +30,8 @@ static const char *const usage =
     "                               had; without it they stay\n"
     "  --as-release                 fill repositories of promotion-only stages, as an\n"
     "                               administrator and once for each\n"
+    "  --in-place                   adopt the layers that the source keeps in this\n"
+    "                               cluster's bucket, instead of copying them\n"
     "  --trust FILE                 the file must come from the cluster with this key\n"
     "                               (`caisson signing-key show`)\n"
     "  --source-user NAME           the user at the source\n"
@@ -70,8 +72,9 @@ static int run_backup(const struct cli_args *args)
                                    "prod/web:1.4, 'prod/**' or '**'");
     }
     if (given.order.pinned != NULL || from->trust != NULL || from->user != NULL ||
-        from->password_file != NULL || from->ca_file != NULL) {
-        return cli_fail(CLI_USAGE, "a backup takes no --pinned, no --trust and no login");
+        from->password_file != NULL || from->ca_file != NULL || given.order.is_in_place) {
+        return cli_fail(CLI_USAGE,
+                        "a backup takes no --pinned, no --in-place, no --trust and no login");
     }
     given.order.from.location = given.place;
     return backup_import(args, &given.order, given.backup);
@@ -103,6 +106,7 @@ static int run(const struct cli_args *args)
 
 static const struct cli_option options[] = {
     SHARED_OPTIONS,
+    CLI_OPTION("--in-place", given.order.is_in_place),
     CLI_OPTION("--from-backup", given.place),
     CLI_OPTION("--backup", given.backup),
     {0},

@@ -6,6 +6,8 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/transfer/copy.h"
 #include "cli/transfer/directory_source.h"
@@ -23,6 +25,7 @@
 #include "cli/transfer/target.h"
 #include "store/catalog/name.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,6 +199,19 @@ static int show_names(struct import *import)
     return code;
 }
 
+/* On stderr, because stdout may be JSON. */
+static void print_adopted(const struct target *target)
+{
+    struct target_adoption adopted = target_adopted(target);
+
+    if (!cli_is_quiet()) {
+        cli_note("adopted %" PRIu64 " layer%s (%s); %" PRIu64 " could not be found in the bucket. "
+                 "Digests are checked at the first pull, or by `caisson bucket verify --content`",
+                 adopted.n, cli_plural((int64_t)adopted.n), CLI_SIZE(adopted.bytes),
+                 adopted.n_absent);
+    }
+}
+
 static int copy_all(struct import *import, const struct copy_options *options)
 {
     const struct cli_client *client = import->args->client;
@@ -216,6 +232,9 @@ static int copy_all(struct import *import, const struct copy_options *options)
     if (plan.n > 0 || error == OK) {
         code = outcome_print(&plan, import->source->name, &total);
     }
+    if (import->order.is_in_place && !total.is_dry_run) {
+        print_adopted(options->target);
+    }
     plan_release(&plan);
     if (error != OK) {
         code = cli_fail_with(error, &why);
@@ -234,6 +253,9 @@ static int check_and_copy(struct import *import)
     enum error error = target_open(import->args->client, &options.target, &why);
     int code;
 
+    if (error == OK && import->order.is_in_place) {
+        error = target_adopt_layers(options.target, &why);
+    }
     if (error == OK && import->source->kind->check != NULL) {
         layout_trust_known(import->source, import->args->client);
         error = import->source->kind->check(import->source, &why);

@@ -19,7 +19,7 @@ struct import_order {
     struct source_options from;
     struct cli_list map, only;
     const char *into, *pinned;
-    bool is_tagged_only, is_overwriting, is_release;
+    bool is_tagged_only, is_overwriting, is_release, is_in_place;
 };
 
 /* The rows of a table of options that say how to reach a registry, and how to rename its

@@ -10,8 +10,10 @@
 #include "node/http/exchange.h"
 #include "node/registry/pushed_at.h"
 #include "node/remotes/upstream/reader.h"
+#include "store/catalog/bucket/objects.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +22,7 @@
 /* An upload:
  *
  * HEAD --> 200: the blob exists
+ * (POST /api/v1/bucket/adopt --> 204: it is in the cluster's bucket)
  * POST ?mount= --> 201: mounted from another repository
  * \-> 202: small blob --> PUT ?digest= with the content
  * large blob --> PATCH with the content --> PUT ?digest=
@@ -42,7 +45,8 @@
 
 struct target {
     struct endpoint *endpoint;
-    bool pretends;
+    bool pretends, adopts;
+    atomic_uint_fast64_t n_adopted, bytes_adopted, n_absent;
 };
 
 enum error target_open(const struct cli_client *client, struct target **out, struct reason *why)
@@ -214,6 +218,62 @@ void target_remove(struct target *target, const char *repository, const char *re
         cli_note("%s of %s stays: %s", reference, repository, why.text);
     }
     endpoint_answer_release(&answer);
+}
+
+/* --- layers that are in the bucket ------------------------------------------------------------ */
+
+enum error target_adopt_layers(struct target *target, struct reason *why)
+{
+    const struct endpoint_ask ask = {.method = "GET", .path = "/api/v1/bucket"};
+    struct endpoint_answer answer;
+    enum error error = endpoint_ask(target->endpoint, &ask, &answer, why);
+
+    if (error == OK && answer.status != 200) {
+        error = endpoint_refused(target->endpoint, &answer, "--in-place", why);
+    }
+    endpoint_answer_release(&answer);
+    target->adopts = error == OK;
+    return error;
+}
+
+struct target_adoption target_adopted(const struct target *target)
+{
+    return (struct target_adoption){target->n_adopted, target->bytes_adopted, target->n_absent};
+}
+
+/* ERROR_NOT_FOUND: the blob must be sent. */
+static enum error adopt(struct target *target, const struct target_blob *blob, struct reason *why)
+{
+    char body[PATH_SIZE], digest[DIGEST_TEXT_MAX];
+    struct endpoint_ask ask = {.method = "POST",
+                               .path = "/api/v1/bucket/adopt",
+                               .headers = {"Content-Type: application/json"}};
+    struct endpoint_answer answer;
+    enum error error;
+
+    if (!target->adopts || blob->size <= OBJECT_SMALL_MAX) {
+        return ERROR_NOT_FOUND;
+    }
+    digest_format(&blob->digest, digest);
+    /* A valid name needs no escapes. */
+    snprintf(body, sizeof body,
+             "{\"repository\": \"%s\", \"digest\": \"%s\", \"size\": %" PRIu64 "}",
+             blob->repository, digest, blob->size);
+    ask.body = bytes_of_string(body);
+    error = endpoint_ask(target->endpoint, &ask, &answer, why);
+    if (error == OK && answer.status != 204) {
+        error = endpoint_refused(target->endpoint, &answer, "to adopt a layer", why);
+    }
+    endpoint_answer_release(&answer);
+    if (error == OK) {
+        target->n_adopted++;
+        target->bytes_adopted += blob->size;
+    } else if (error == ERROR_NOT_FOUND && target->n_absent++ == 0) {
+        /* At once, because a wrong prefix would have all layers copied. */
+        cli_note("%s. Such layers are copied; if all are, check the bucket's --adopt-prefix",
+                 why->text);
+    }
+    return error;
 }
 
 /* --- blobs ------------------------------------------------------------------------------------ */
@@ -411,6 +471,10 @@ enum error target_put_blob(struct target *target, const struct target_blob *blob
     if (target->pretends) {
         *sent = blob->size;
         return OK;
+    }
+    error = adopt(target, blob, why);
+    if (error != ERROR_NOT_FOUND) {
+        return error;
     }
     buffer_init(&location, URL_MAX);
     error = begin(target, blob, &location, why);

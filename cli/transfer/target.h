@@ -27,6 +27,15 @@ struct endpoint *target_endpoint(const struct target *target);
 void target_pretend(struct target *target, bool is_on);
 bool target_pretends(const struct target *target);
 
+/* From now on, let the cluster adopt layers that are in its bucket already, and send only the
+ * others. Not thread-safe. ERROR_NOT_FOUND: it has no bucket; ERROR_DENIED. */
+enum error target_adopt_layers(struct target *target, struct reason *why) MUST_USE;
+struct target_adoption {
+    uint64_t n, bytes;
+    uint64_t n_absent; /* Layers that were large enough, but not in the bucket. */
+};
+struct target_adoption target_adopted(const struct target *target);
+
 struct target_image {
     struct digest digest; /* Algorithm 0: there is none. */
     bool is_whole;        /* With all its platforms and layers. */
@@ -58,8 +67,8 @@ struct target_blob {
     struct progress_item *progress; /* NULL: none. */
 };
 
-/* Bring the blob into the repository, by a mount from another repository or else from the source.
- * *sent: bytes that had to be sent. Resumes after short failures. */
+/* Bring the blob into the repository, by adoption, by a mount from another repository, or else from
+ * the source. *sent: bytes that had to be sent. Resumes after short failures. */
 enum error target_put_blob(struct target *target, const struct target_blob *blob, uint64_t *sent,
                            struct reason *why) MUST_USE;
 

@@ -12,6 +12,7 @@
 #include "node/api/access/trust.h"
 #include "node/api/access/users.h"
 #include "node/api/backup/backups.h"
+#include "node/api/bucket/adopt.h"
 #include "node/api/bucket/bucket.h"
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
@@ -98,6 +99,7 @@
     routes_bucket, \
     routes_bucket_test, \
     routes_bucket_runs, \
+    routes_bucket_adopt, \
     routes_copies, \
     routes_quotas, \
     routes_gc, \

@@ -25,6 +25,7 @@ RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"],
 BUCKET = {"url": "s3://images/x", "endpoint": "http://127.0.0.1:1", "region": "x", "redirect_networks": ["10.0.0.0/8"]}
 GOOD = {
     "putBucket": BUCKET,
+    "adoptLayer": {"repository": "dev/a", "digest": DIGEST, "size": 100000},
     "testBucket": BUCKET,
     "verifyBucket": {"bucket": BUCKET},
     "transferLeader": {"member": "node-1"},

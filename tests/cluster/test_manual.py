@@ -17,7 +17,7 @@ PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages() if manua
 FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
 # Steps find these programs in the variables of their names.
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
-            "TRIVY": conda_tool.TRIVY}
+            "TRIVY": conda_tool.TRIVY, "GARAGE": conda_tool.GARAGE}
 
 
 @pytest.mark.parametrize("page", [pytest.param(page, marks=() if page in FIRST_STEPS else pytest.mark.long)

@@ -166,6 +166,7 @@ static const struct expected {
     {GET | POST, "/api/v1/bucket/verify", ACCESS_ADMIN},
     {POST, "/api/v1/bucket/prune", ACCESS_ADMIN},
     {POST, "/api/v1/bucket/take-over", ACCESS_ADMIN},
+    {POST, "/api/v1/bucket/adopt", ACCESS_ADMIN},
     {GET | POST, "/api/v1/scrub", ACCESS_ADMIN},
     {GET | POST, "/api/v1/scrub/{node}", ACCESS_ADMIN},
     {GET, "/api/v1/blobs/{digest}", ACCESS_ADMIN},
