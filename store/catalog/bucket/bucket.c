@@ -119,7 +119,7 @@ static enum error change_check(struct catalog_txn *txn, const struct bucket_reco
     if (moves && !old->is_read_only && has_objects(txn)) {
         return fail(why, ERROR_DENIED,
                     "the bucket has objects: before its place changes, run `caisson bucket update "
-                    "--read-only`, and copy them");
+                    "--read-only yes`, and copy them");
     }
     return OK;
 }

@@ -1,0 +1,235 @@
+"""`caisson bucket`: giving a cluster a bucket, checking it, and the ways out of it."""
+import json
+import random
+
+import pytest
+
+import buckets
+import caisson
+from buckets import must, run
+from caisson import wait_until
+from test_backup import _restored  # noqa: F401  pylint: disable=unused-import
+
+pytestmark = pytest.mark.long
+
+SIZE = 64 * 1024 + 1
+NO_CACHE = "bucket_cache: 1\n"
+
+
+def push(cluster, seed):
+    """Returns the digest and the bytes of a blob that is just large enough for the bucket."""
+    data = random.Random(seed).randbytes(SIZE)
+    return cluster.push_blob(1, "app", data), data
+
+
+def count(cluster, what):
+    return cluster.call(1, "/api/v1/bucket").json()["state"][what]["objects"]
+
+
+def wait_cold(cluster, *digests):
+    wait_until(lambda: not any(cluster.call(1, f"/api/v1/blobs/{one}").json()["holders"] for one in digests), 120,
+               "the content is only in the bucket")
+
+
+def pull(cluster, digest, node=1):
+    return cluster.call(node, f"/v2/app/blobs/{digest}")
+
+
+def refused(cluster, *arguments, code=None):
+    done = run(cluster, *arguments)
+    assert done.returncode == code if code else done.returncode != 0, done
+    return done.stderr
+
+
+def findings(bucket, cluster, *arguments, code=0, node=1):
+    """Returns {key: finding} of a `caisson bucket` that ends with this code."""
+    done = run(cluster, "bucket", *arguments, "-o", "json", node=node)
+    assert done.returncode == code and json.loads(done.stdout)["error"] is None, done
+    return {one["key"].removeprefix(bucket.prefix + "/"): one["what"] for one in json.loads(done.stdout)["findings"]}
+
+
+def orphan(number):
+    return f"blobs/sha256/00/{'0' * 64}.{number:016x}"
+
+
+@pytest.fixture(name="node")
+def _node(bucket, fresh_cluster):
+    """One node that keeps nothing that the bucket has."""
+    node = fresh_cluster(nodes=1, extra=bucket.node_keys + NO_CACHE)
+    bucket.give_to(node, store="bucket")
+    return node
+
+
+@pytest.mark.parametrize("kind", [buckets.SeaweedFS, buckets.MinIO])
+def test_other_servers_store_and_return_content(kind, fresh_cluster):
+    try:
+        server = kind()
+    except buckets.conda_tool.CannotRun as why:
+        pytest.skip(str(why))
+    with server, buckets.Bucket(server) as bucket:
+        node = fresh_cluster(nodes=1, extra=bucket.node_keys + NO_CACHE)
+        bucket.give_to(node, store="bucket")
+        (digest, data), (gone, _) = push(node, 1), push(node, 2)
+        parted = random.Random(3).randbytes(1 << 20) * 64 + b"x"
+        large = node.push_blob(1, "app", parted)
+        wait_cold(node, digest, gone, large)
+        assert pull(node, digest).body == data and caisson.digest_of(pull(node, large).body) == large
+        [key] = bucket.objects(gone)
+        bucket.delete(key)
+        bucket.put(orphan(7), b"x")
+        assert findings(bucket, node, "prune", code=1) == {key: "missing", orphan(7): "deleted"}
+
+
+def test_create_names_what_is_wrong_and_changes_nothing(bucket, fresh_cluster):
+    node = fresh_cluster(nodes=1, extra=bucket.node_keys)
+    create = ["bucket", "create", *bucket.arguments]
+    assert "has no bucket" in refused(node, "bucket", "show", code=1)
+    assert "--region" in refused(node, *create[:-1], "elsewhere", code=1)
+    assert "bucket's name" in refused(node, *create[:2], "s3://nowhere/x", *create[3:], code=1)
+    secret = refused(node, *create[:4], "http://me:secret@127.0.0.1:1", *create[5:], code=64)
+    assert "without a path or a login" in secret and "secret" not in secret
+    assert "redirect_networks" in refused(node, *create, "--redirect-networks", "everybody", code=64)
+
+    bucket.proxy.rule = lambda request: buckets.error(403, "AccessDenied") if "list-type" in request.query else None
+    assert "node-1: cannot list objects" in refused(node, *create, code=1)
+    bucket.proxy.rule = lambda request: caisson.Answer(200, {"ETag": '"x"'}, b"") if request.method == "PUT" else None
+    assert "ignores Content-MD5" in refused(node, *create, code=1)
+    bucket.proxy.rule = None
+    assert "dry run" in must(node, *create, "--dry-run")
+    assert bucket.keys() == {} and bucket.uploads() == []
+
+    other = json.dumps({"cluster": "0" * 32}).encode()
+    bucket.put("owner.json", other)
+    assert "another cluster" in refused(node, *create, code=4)
+    assert bucket.get("owner.json") == other and node.call(1, "/api/v1/bucket").status == 404
+
+    bucket.delete("owner.json")
+    must(node, *create)
+    assert list(bucket.keys()) == ["owner.json"]
+    assert "already" in refused(node, *create, code=4)
+    stale = node.call(1, "/api/v1/bucket", "PUT", node.call(1, "/api/v1/bucket").json(), {"X-Settings-Seen": "1"})
+    assert stale.error()[0] == "SETTINGS_CHANGED", stale
+
+
+def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp_path):
+    node = fresh_cluster(nodes=1, extra=bucket.node_keys)
+    path = tmp_path / "bucket.yaml"
+    document = {"kind": "bucket", "name": bucket.url, "endpoint": bucket.proxy.url, "region": buckets.REGION}
+    path.write_text(json.dumps(document))
+    must(node, "apply", "-f", path)
+    must(node, "settings", "set", "--store", "both")
+    digest, _ = push(node, 1)
+    wait_until(lambda: count(node, "stored") == 1, 60, "the blob is written")
+    assert bucket.objects(digest)
+
+    must(node, "bucket", "update", "--keep-deleted", "30d", "--add-redirect-networks", "10.0.0.0/8")
+    path.write_text(must(node, "bucket", "show", "-o", "yaml"))
+    assert "30d" in path.read_text() and "10.0.0.0/8" in must(node, "config", "export")
+    assert json.loads(must(node, "apply", "-f", path, "-o", "json"))["changes"] == []
+    path.write_text(json.dumps({**document, "name": bucket.url + "-2"}))
+    assert "another place" in refused(node, "apply", "-f", path, "--prune")
+
+
+def test_objects_that_are_put_back_are_found_again(bucket, node):
+    (deleted, first), (flipped, second), (cut, third) = (push(node, seed) for seed in range(3))
+    wait_cold(node, deleted, flipped, cut)
+    keys = [key for digest in (deleted, flipped, cut) for key in bucket.objects(digest)]
+    before = bucket.proxy.count("GET", "/blobs/")
+    assert "In order: 3 objects" in must(node, "bucket", "verify")
+    assert bucket.proxy.count("GET", "/blobs/") == before
+
+    bucket.delete(keys[0])
+    bucket.put(keys[1], second[::-1])
+    bucket.put(keys[2], third[:-1])
+    owner = bucket.get("owner.json")
+    bucket.proxy.rule = lambda request: buckets.error(403, "InvalidObjectState") if "/blobs/" in request.key else None
+    assert findings(bucket, node, "verify", code=1) == {keys[0]: "unreadable", keys[2]: "unreadable"}
+    bucket.proxy.rule = lambda request: bucket.delete("owner.json") if "list-type" in request.query else None
+    assert "owner.json" in refused(node, "bucket", "verify", code=1)
+    bucket.proxy.rule = None
+    bucket.put("owner.json", owner)
+    assert findings(bucket, node, "prune", "--dry-run") == {keys[0]: "missing", keys[2]: "damaged"}
+    assert count(node, "missing") == 0
+
+    assert findings(bucket, node, "verify", "--content", code=1) == dict(zip(keys, ("missing", "damaged", "damaged")))
+    assert count(node, "missing") == 3 and pull(node, deleted).status != 200
+    bucket.put(keys[0], first)
+    bucket.put(keys[2], third)
+    assert findings(bucket, node, "verify", code=1) == dict(zip(keys, ("found", "damaged", "found")))
+    assert count(node, "missing") == 1 and pull(node, deleted).body == first
+
+
+def test_prune_deletes_only_unknown_keys_and_believes_no_list(bucket, node):
+    digest, data = push(node, 1)
+    wait_cold(node, digest)
+    unknown, foreign = [orphan(5), orphan(5) + ".sums"], ["notes.txt", orphan(1), orphan(6) + ".old"]
+    for key in unknown + foreign:
+        bucket.put(key, b"x")
+    others = dict.fromkeys(foreign, "foreign")
+
+    def in_small_pages(request):
+        if "list-type" not in request.query:
+            return None
+        answer = bucket.server.call("GET", "", query={**request.query, "max-keys": "2"})
+        answer.body = answer.body.replace(bucket.objects(digest)[0].encode(), b"owner.json")
+        return answer
+    bucket.proxy.rule = in_small_pages
+    assert findings(bucket, node, "prune", "--dry-run") == {**dict.fromkeys(unknown, "unknown"), **others}
+    must(node, "bucket", "update", "--read-only", "yes")
+    assert "read-only" in refused(node, "bucket", "prune")
+    must(node, "bucket", "update", "--read-only", "no")
+    assert findings(bucket, node, "prune") == {**dict.fromkeys(unknown, "deleted"), **others}
+    assert set(bucket.keys()) == {"owner.json", *foreign, *bucket.objects(digest)} and pull(node, digest).body == data
+    assert b"caisson_bucket_unknown_objects 3\n" in node.call(1, "/metrics").body
+
+
+def test_a_cluster_moves_to_a_whole_copy_and_then_out_of_the_bucket(garage, bucket, fresh_cluster):
+    cluster = fresh_cluster(extra=bucket.node_keys + NO_CACHE)
+    bucket.give_to(cluster, store="bucket")
+    assert must(cluster, "bucket", "test").count("reads, writes and deletes") == 3
+    blobs = dict(push(cluster, seed) for seed in range(2))
+    wait_cold(cluster, *blobs)
+    assert findings(bucket, cluster, "verify", node=cluster.leader() % 3 + 1) == {}
+
+    with buckets.Bucket(garage) as copy:
+        move = ["bucket", "update", "--url", copy.url, "--endpoint", copy.proxy.url]
+        assert "--read-only" in refused(cluster, *move)
+        must(cluster, "bucket", "update", "--read-only", "yes")
+        last, *rest = sorted(bucket.keys())
+        for key in rest:
+            copy.put(key, bucket.get(key))
+        assert last in refused(cluster, *move, code=1) and count(cluster, "missing") == 0
+        copy.put(last, bucket.get(last))
+        must(cluster, *move, "--read-only", "no")
+        bucket.proxy.close()
+
+        assert "--store disk" in refused(cluster, "bucket", "delete")
+        must(cluster, "settings", "set", "--store", "disk")
+        wait_until(lambda: run(cluster, "bucket", "delete").returncode == 0, 120, "the disks have all content")
+        assert len(copy.keys("blobs/")) == 2
+    assert all(pull(cluster, digest, node).body == data for digest, data in blobs.items() for node in (1, 2, 3))
+
+
+def test_after_a_take_over_the_former_owner_stops(short_times, bucket, node, restored, tmp_path):
+    (kept, data), (gone, _) = push(node, 1), push(node, 2)
+    wait_cold(node, kept, gone)
+    must(node, "backup", "create", tmp_path / "backups", "--without-bucket")
+    standby = restored(tmp_path / "backups", tmp_path / "standby")
+    standby.admin, standby.dir, standby.logs = node.admin, tmp_path, (tmp_path / "standby.log").read_text
+    (tmp_path / "standby.yaml").write_text(caisson.quick(bucket.node_keys))
+    standby.serve(options=("--config", tmp_path / "standby.yaml"))
+    [key] = bucket.objects(gone)
+    bucket.delete(key)
+
+    before = len(bucket.proxy.seen)
+    assert "writes were not tried" in must(standby, "bucket", "test")
+    assert "take-over" in refused(standby, "bucket", "prune")
+    assert findings(bucket, standby, "take-over", "--dry-run") == {key: "missing"}
+    assert {method for method, _, _ in bucket.proxy.seen[before:]} == {"GET"}
+
+    assert findings(bucket, standby, "take-over", code=1) == {key: "missing"}
+    assert standby.call(1, "/api/v1/bucket").json()["state"]["owned"] and pull(standby, kept).body == data
+    wait_until(lambda: node.status(1)["bucket"]["condition"] == "foreign", 60, "the former owner stops")
+    (old, _), (new, _) = push(node, 3), push(standby, 4)
+    wait_until(lambda: bucket.objects(new), 60, "the new owner writes")
+    assert bucket.objects(old) == [] and "another cluster" in refused(node, "bucket", "prune")
