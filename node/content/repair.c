@@ -303,17 +303,15 @@ static bool is_due(struct repair *repair, struct catalog_txn *txn, const struct 
                    const struct blob_record *record)
 {
     uint64_t self = peers_self(repair->worker->peers);
-    unsigned copies =
-        blob_copies(record, replication_setting_of(repair->worker, BYTES_NONE).copies);
+    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
     struct placement placement;
     enum placement_duty duty;
 
     catalog_placement(txn, &placement);
     if (want->is_urgent) {
-        return placement_wants(&placement, record->slot, copies, self);
+        return placement_wants(&placement, record->slot, blob_copies(record, copies), self);
     }
-    duty =
-        placement_duty(&placement, record->slot, copies, record->holders, record->n_holders, self);
+    duty = blob_duty(&placement, record, copies, self);
     return duty == DUTY_REPAIR || duty == DUTY_MOVE;
 }
 
