@@ -8,6 +8,7 @@
 #include "node/bucket/evictor.h"
 #include "node/bucket/owner.h"
 #include "node/bucket/private.h"
+#include "node/bucket/record_copy.h"
 #include "node/bucket/remover.h"
 #include "node/bucket/verify.h"
 #include "node/bucket/writer.h"
@@ -19,7 +20,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/catalog.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define TICK_MS        1000u
@@ -34,54 +34,26 @@ uint64_t bucket_time_ms(uint64_t ms)
 
 /* --- following the record --------------------------------------------------------------------- */
 
-static const char *copy_text(char *out, size_t size, struct bytes text)
+static struct s3_place place_of(const struct bucket_copy *copy)
 {
-    snprintf(out, size, BYTES_FMT, (int)text.size, text.size > 0 ? (const char *)text.data : "");
-    return out;
-}
-
-static void keep_record(struct bucket *bucket, const struct bucket_record *record)
-{
-    struct bucket_record *kept = &bucket->record;
-    struct bytes *texts[BUCKET_TEXTS] = {
-        &kept->name,          &kept->prefix,       &kept->endpoint,        &kept->region,
-        &kept->storage_class, &kept->adopt_prefix, &kept->public_endpoint, &kept->redirect_networks,
-        &kept->owner};
-
-    *kept = *record;
-    for (size_t i = 0; i < BUCKET_TEXTS; i++) {
-        *texts[i] =
-            bytes_of_string(copy_text(bucket->texts[i], sizeof bucket->texts[i], *texts[i]));
-    }
-}
-
-/* A record's place, with texts that end with a NUL. */
-struct place_texts {
-    char endpoint[BUCKET_ENDPOINT_MAX + 1], name[BUCKET_NAME_MAX + 1];
-    char region[BUCKET_WORD_MAX + 1], storage_class[BUCKET_WORD_MAX + 1];
-};
-
-static struct s3_place place_of(const struct bucket_record *record, struct place_texts *texts)
-{
-    return (struct s3_place){
-        .endpoint = copy_text(texts->endpoint, sizeof texts->endpoint, record->endpoint),
-        .region = copy_text(texts->region, sizeof texts->region, record->region),
-        .name = copy_text(texts->name, sizeof texts->name, record->name),
-        .storage_class =
-            copy_text(texts->storage_class, sizeof texts->storage_class, record->storage_class),
-        .is_path_style = record->is_path_style};
+    return (struct s3_place){.endpoint = (const char *)copy->record.endpoint.data,
+                             .region = (const char *)copy->record.region.data,
+                             .name = (const char *)copy->record.name.data,
+                             .storage_class = (const char *)copy->record.storage_class.data,
+                             .is_path_style = copy->record.is_path_style};
 }
 
 struct s3 *bucket_client_open(struct worker *worker, const struct bucket_record *record)
 {
     const struct config *config = worker->self->config;
     struct outbound_rules rules;
-    struct place_texts texts;
+    struct bucket_copy copy;
 
+    bucket_copy_set(&copy, record);
     outbound_rules_bucket(config, worker->catalog, &rules);
     return s3_open(&(struct s3_options){.loop = &worker->loop,
                                         .rules = &rules,
-                                        .place = place_of(record, &texts),
+                                        .place = place_of(&copy),
                                         .credentials = config->bucket_credentials,
                                         .role = config->bucket_role,
                                         .counts = bucket_counts(worker->bucket)});
@@ -89,20 +61,13 @@ struct s3 *bucket_client_open(struct worker *worker, const struct bucket_record 
 
 static void point_client(struct bucket *bucket)
 {
-    struct place_texts texts;
-    const struct s3_place place = place_of(&bucket->record, &texts);
+    const struct s3_place place = place_of(&bucket->kept);
 
     if (bucket->s3 != NULL) {
         s3_move(bucket->s3, &place);
     } else {
-        bucket->s3 = bucket_client_open(bucket->home, &bucket->record);
+        bucket->s3 = bucket_client_open(bucket->home, &bucket->kept.record);
     }
-}
-
-static bool is_same_place(const struct bucket_record *a, const struct bucket_record *b)
-{
-    return bytes_equal(a->name, b->name) && bytes_equal(a->prefix, b->prefix) &&
-           bytes_equal(a->endpoint, b->endpoint);
 }
 
 static bool is_same_use(const struct bucket_record *a, const struct bucket_record *b)
@@ -115,12 +80,13 @@ static bool is_same_use(const struct bucket_record *a, const struct bucket_recor
 /* record NULL: there is none. */
 static void follow(struct bucket *bucket, const struct bucket_record *record)
 {
-    bool has_moved = record == NULL || !bucket->exists || !is_same_place(record, &bucket->record);
-    bool has_changed = has_moved || !is_same_use(record, &bucket->record);
+    bool has_moved = record == NULL || !bucket->exists ||
+                     !bucket_is_same_place(record, &bucket->kept.record);
+    bool has_changed = has_moved || !is_same_use(record, &bucket->kept.record);
 
     bucket->exists = record != NULL;
     if (record != NULL) {
-        keep_record(bucket, record);
+        bucket_copy_set(&bucket->kept, record);
     }
     if (record != NULL && has_changed) {
         point_client(bucket);
@@ -154,7 +120,7 @@ const struct bucket_record *bucket_current(struct bucket *bucket)
         }
         catalog_read_end(&txn);
     }
-    return bucket->exists ? &bucket->record : NULL;
+    return bucket->exists ? &bucket->kept.record : NULL;
 }
 
 struct s3 *bucket_s3(struct bucket *bucket)
@@ -253,7 +219,7 @@ static enum error check_writable(struct bucket *bucket, struct reason *why)
     if (error == OK) {
         error = check_owned(bucket, why);
     }
-    if (error == OK && bucket->record.is_read_only) {
+    if (error == OK && bucket->kept.record.is_read_only) {
         return fail(why, ERROR_DENIED, "the bucket is set to read-only");
     }
     if (error == OK &&

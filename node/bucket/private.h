@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/list.h"
 #include "node/bucket/bucket.h"
+#include "node/bucket/record_copy.h"
 #include "node/core/periodic.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/bucket.h"
@@ -30,16 +31,13 @@ struct setback {
     struct reason why; /* "": the last try succeeded. */
 };
 
-#define BUCKET_TEXTS 9
-
 struct bucket {
     struct worker *home;
     struct periodic job;
     /* The record, as of this index of the log. */
     uint64_t index;
     bool exists;
-    struct bucket_record record;
-    char texts[BUCKET_TEXTS][BUCKET_NETWORKS_MAX + 1];
+    struct bucket_copy kept;
     uint64_t moves; /* How often the record has named another place, or none. */
     struct s3 *s3;  /* NULL until there is a bucket. */
     struct s3_counts counts;

@@ -115,7 +115,7 @@ static void send_step(struct remover *remover, struct lane *lane, enum lane_step
                                                    [LANE_SUMS] = S3_DELETE};
     char object[OBJECT_KEY_MAX], key[OBJECT_KEY_MAX + sizeof OBJECT_SUMS_SUFFIX];
 
-    object_key(&remover->bucket->record, &lane->object->name, object);
+    object_key(&remover->bucket->kept.record, &lane->object->name, object);
     snprintf(key, sizeof key, "%s%s", object, step == LANE_SUMS ? OBJECT_SUMS_SUFFIX : "");
     lane->step = step;
     lane->request.data = remover;

@@ -308,7 +308,7 @@ static void send_item(struct writer *writer, struct item *item)
 {
     char key[OBJECT_KEY_MAX], sums_key[OBJECT_KEY_MAX + sizeof OBJECT_SUMS_SUFFIX];
 
-    object_key(&writer->bucket->record, &item->name, key);
+    object_key(&writer->bucket->kept.record, &item->name, key);
     snprintf(sums_key, sizeof sums_key, "%s" OBJECT_SUMS_SUFFIX, key);
     item->state = ITEM_SENDING;
     writer->n_puts++;
@@ -392,7 +392,7 @@ static void step(struct periodic *job)
     uint64_t now_ms = uv_now(&writer->home->loop);
     bool may_write = bucket_may_write(bucket, NULL);
     /* The objects of a read-only bucket may be being copied to another place. */
-    bool is_over = !bucket->exists || bucket->record.is_read_only ||
+    bool is_over = !bucket->exists || bucket->kept.record.is_read_only ||
                    (!may_write && now_ms - writer->writable_ms > bucket_time_ms(PATIENCE_MS));
 
     writer->writable_ms = may_write ? now_ms : writer->writable_ms;
