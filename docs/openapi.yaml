@@ -540,7 +540,7 @@ paths:
                 write_quorum: {type: integer, description: Durable copies that a push waits for}
                 store: {type: string, enum: [disk, both, bucket], description: 'Where content is kept; answers omit disk'}
                 repositories: {type: string, description: 'A pattern such as scratch/**; default: the whole cluster'}
-                force: {type: boolean, description: Accept a write quorum above the number of nodes that are up}
+                force: {type: boolean, description: 'Accept a write quorum above the number of nodes that are up, or a store for which the disks are too small'}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}

@@ -146,7 +146,8 @@ static int run_set(const struct cli_args *args)
     "  --write-quorum N   durable copies before a push is answered\n"                              \
     "  --store WHERE      disk; both: also in the bucket; bucket: there, with the\n"               \
     "                     disks as a cache (see `caisson bucket create`)\n"                        \
-    "  --force            accept a write quorum above the number of nodes that are up\n"
+    "  --force            accept a write quorum above the number of live nodes,\n"                 \
+    "                     or more content from the bucket than the disks hold\n"
 #define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'scratch/**'"}
 #define ONE_OR_NONE {0, 1, "name one pattern of repositories, or none for the cluster"}
 

@@ -61,7 +61,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 
 struct copies_count {
     size_t digests, lacking, unproven;
-    const struct digest *first;        /* The first blob that lacks copies or their proofs. */
+    size_t cold;                /* Of those that lack copies: nothing copies them to disks. */
+    const struct digest *first; /* The first blob that lacks copies or their proofs. */
     const struct promotion_item *item; /* The image that it belongs to. */
 };
 
@@ -75,9 +76,8 @@ static void count_closure(const struct gate_input *input, const struct promotion
 
     for (i = 0; i < item->closure.n; i++) {
         const struct digest *digest = &item->closure.entries[i].digest;
-        size_t copies = catalog_blob(input->txn, digest, &blob) == OK
-                            ? catalog_live_holders(input->txn, &blob, holders)
-                            : 0;
+        bool is_known = catalog_blob(input->txn, digest, &blob) == OK;
+        size_t copies = is_known ? catalog_live_holders(input->txn, &blob, holders) : 0;
         uint64_t since_ms =
             input->now_ms > settings->within_ms ? input->now_ms - settings->within_ms : 0;
         bool is_unproven = settings->within_ms > 0 &&
@@ -89,6 +89,7 @@ static void count_closure(const struct gate_input *input, const struct promotion
             count->item = item;
         }
         count->lacking += copies < settings->nodes;
+        count->cold += is_known && copies < settings->nodes && blob_is_cold(&blob);
         count->unproven += is_unproven;
     }
 }
@@ -137,9 +138,11 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     gate_refuse(out, GATE_PENDING, "REPLICAS_MISSING");
     snprintf(out->text, sizeof out->text, "%zu of %zu digests are on fewer than %u nodes: %.19s",
              count.lacking, count.digests, (unsigned)settings->nodes, digest);
-    snprintf(
-        out->next, sizeof out->next,
-        "they are copied by themselves while that many nodes are up; see `caisson cluster status`");
+    snprintf(out->next, sizeof out->next, "%s",
+             count.cold > 0 ? "this gate counts disks, not the bucket: give the source `--store "
+                              "both` with `caisson replication`"
+                            : "they are copied by themselves while that many nodes are up; see "
+                              "`caisson cluster status`");
 }
 
 static const char *const members[] = {"nodes", "verify", "verifiedWithin", NULL};

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/byte_size.h"
 #include "base/text/document.h"
 #include "node/api/content/settings.h"
 #include "node/api/json_body.h"
@@ -13,6 +14,8 @@
 #include "node/core/worker.h"
 #include "promotion/view.h"
 #include "raft/consensus.h"
+#include "store/catalog/bucket/objects.h"
+#include "store/catalog/content/quota.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
@@ -131,6 +134,45 @@ static void find_warning(struct worker *worker, const struct replication_setting
     }
 }
 
+/* Cold content returns to the disks: each member needs room for its share. That is an upper bound,
+ * since other settings may keep some of it in the bucket. */
+static void find_lack_of_room(struct api_call *call, struct bytes glob, unsigned copies,
+                              struct reason *warning)
+{
+    struct usage usage = {.bytes = UINT64_MAX};
+    char needed[BYTE_SIZE_TEXT_MAX], left[BYTE_SIZE_TEXT_MAX];
+    struct objects_count objects;
+    struct consensus_status log;
+    struct placement placement;
+    uint64_t share;
+    size_t n;
+
+    catalog_count_objects(call->txn, &objects);
+    if (glob.size > 0) {
+        catalog_usage_of(call->txn, glob, &usage);
+    }
+    catalog_placement(call->txn, &placement);
+    n = placement.n - placement.n_witnesses;
+    share = usage.bytes < objects.cold.bytes ? usage.bytes : objects.cold.bytes;
+    share = copies < n ? share / n * copies : share;
+    control_status(call->worker->control, &log);
+    for (size_t i = 0; i < log.n_members; i++) {
+        const struct member_status *one = &log.members[i];
+        uint64_t cached = catalog_count_cache(call->txn, one->member.id).bytes;
+        uint64_t room = one->free_bytes > one->kept_free ? one->free_bytes - one->kept_free : 0;
+
+        if (one->has_told && !placement_is_witness(&placement, one->member.id) &&
+            share > cached + room) {
+            byte_size_format(share - cached, needed);
+            byte_size_format(room, left);
+            (void)fail(
+                warning, ERROR_INVALID,
+                "up to %s would return from the bucket to each node, and one has room for only %s",
+                needed, left);
+        }
+    }
+}
+
 static enum error read_store(struct api_call *call, enum content_store *store)
 {
     bool is_given = json_object_get(call->body, "store") != NULL;
@@ -184,6 +226,9 @@ enum error copies_put(struct api_call *call)
     /* The plan for a file must not depend on which nodes are up. */
     if (error == OK && call->exchange != NULL) {
         find_warning(call->worker, &before, &setting, members.n, &warning);
+        if (before.store == STORE_BUCKET && setting.store != STORE_BUCKET) {
+            find_lack_of_room(call, glob, setting.copies, &warning);
+        }
         error = json_body_check_force(call, PLACE, &warning, "replication update");
     }
     if (error == OK) {

@@ -170,10 +170,23 @@ static void take_lost(const struct step *step)
     }
 }
 
+static void note_adoption(struct catalog_txn *txn)
+{
+    struct bucket_record bucket;
+
+    if (catalog_bucket(txn, &bucket) && !bucket.has_adopted) {
+        bucket.has_adopted = true;
+        bucket_record_put(txn, &bucket, false);
+    }
+}
+
 static void take_found(const struct step *step)
 {
     if (step->state == OBJECT_LOST) {
         blob_set_object(step->txn, &step->name.digest, step->name.number, true);
+        if (step->name.number == OBJECT_ADOPTED) {
+            note_adoption(step->txn); /* The bucket may have been deleted and created again. */
+        }
     }
 }
 
@@ -268,16 +281,6 @@ void command_bucket_adopt(struct buffer *out, const struct command_id *id, struc
     pack_string(out, repository);
     pack_digest(out, digest);
     pack_uint(out, size);
-}
-
-static void note_adoption(struct catalog_txn *txn)
-{
-    struct bucket_record bucket;
-
-    if (catalog_bucket(txn, &bucket) && !bucket.has_adopted) {
-        bucket.has_adopted = true;
-        bucket_record_put(txn, &bucket, false);
-    }
 }
 
 void apply_bucket_adopt(const struct command_context *context, struct unpacker *body,
