@@ -1,7 +1,7 @@
 """Writing objects and deleting them: sizes, writers that die, requests that come late, a bucket that misbehaves, and
 two clusters on one prefix."""
-import contextlib
 import hashlib
+import json
 import os
 import random
 import signal
@@ -37,7 +37,7 @@ def state(cluster, node=1):
 
 
 def wait_settled(cluster, node=1):
-    wait_until(lambda: state(cluster, node)["waiting_bytes"] == state(cluster, node)["dead_bytes"] == 0, 90,
+    wait_until(lambda: state(cluster, node)["waiting_bytes"] == state(cluster, node)["dead_bytes"] == 0, 20,
                "all is written, and all that is dead is deleted")
 
 
@@ -50,19 +50,21 @@ def pulls(cluster, digest, data, node=1):
     return cluster.call(node, f"/v2/app/blobs/{digest}").body == data
 
 
-@contextlib.contextmanager
-def collecting(cluster):
-    """Meanwhile, blobs without a manifest are collected."""
+def collect(cluster, data):
+    """Has a blob collected. Its lease only gets shorter if a manifest names it, and is deleted."""
     def set_lease(lease):
         caisson.expect(cluster.call(1, "/api/v1/gc/settings", "PUT", {"lease": lease, "force": True}), 200)
+
+    digest = caisson.digest_of(data)
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST,
+                           "config": {"mediaType": "application/vnd.oci.empty.v1+json", "size": 2,
+                                      "digest": cluster.push_blob(1, "app", b"{}")},
+                           "layers": [{"mediaType": caisson.LAYER, "digest": digest, "size": len(data)}]}).encode()
+    caisson.expect(cluster.put_manifest(1, "app", "old", manifest), 201)
     set_lease("1s")
-    yield
+    caisson.expect(cluster.call(1, f"/v2/app/manifests/{caisson.digest_of(manifest)}", "DELETE"), 202)
+    wait_until(lambda: cluster.call(1, f"/api/v1/blobs/{digest}").status == 404, 10, f"{digest} is collected")
     set_lease("1h")
-
-
-def collect(cluster, digest):
-    with collecting(cluster):
-        wait_until(lambda: cluster.call(1, f"/api/v1/blobs/{digest}").status == 404, 60, f"{digest} is collected")
 
 
 class Held:
@@ -104,11 +106,12 @@ def test_sizes_at_the_limits_get_their_objects_and_pull_from_them(bucket, fresh_
     assert [bucket.proxy.count("PUT", keys[digest]) for digest in (least, whole, parted)] == [1, 1, 3]
     assert bucket.uploads() == []
     for digest in keys:
-        wait_until(lambda: not file_of(cluster, 1, digest).exists(), 60, "the copy is evicted")
+        wait_until(lambda: not file_of(cluster, 1, digest).exists(), 15, "the copy is evicted")
     assert all(pulls(cluster, digest, data) for digest, data in blobs.items())
 
-    collect(cluster, parted)
-    wait_until(lambda: bucket.keys("blobs/") == {}, 60, "objects and sums are deleted")
+    collect(cluster, blobs[parted])
+    wait_until(lambda: bucket.keys(keys[parted]) == {}, 15, "object and sums are deleted")
+    assert len(bucket.keys("blobs/")) == 3
 
 
 def test_a_writer_that_is_killed_leaves_one_object_and_no_upload(bucket, fresh_cluster):
@@ -139,7 +142,7 @@ def test_a_writer_that_is_killed_leaves_one_object_and_no_upload(bucket, fresh_c
         assert bucket.uploads() == []
 
 
-def test_one_holder_writes_and_another_takes_over_when_it_dies(bucket, fresh_cluster):
+def test_each_blob_gets_one_object_also_while_a_holder_is_dead(bucket, fresh_cluster):
     cluster = start(fresh_cluster, bucket, nodes=3)
     digests = [cluster.push_blob(1 + i % 3, "app", content(i)) for i in range(12)]
     wait_settled(cluster)
@@ -147,7 +150,7 @@ def test_one_holder_writes_and_another_takes_over_when_it_dies(bucket, fresh_clu
 
     cluster.kill(3)
     cluster.leader()
-    digests = [wait_until(lambda: cluster.push_blob(1, "app", content(i)), 60, "a push") for i in range(12, 24)]
+    digests = [wait_until(lambda: cluster.push_blob(1, "app", content(i)), 15, "a push") for i in range(12, 24)]
     wait_settled(cluster)
     assert all(len(bucket.objects(digest)) == 1 for digest in digests)
 
@@ -157,12 +160,12 @@ def test_a_late_delete_or_put_does_not_harm_content_that_was_pushed_again(bucket
     for method in "DELETE", "PUT":
         held = bucket.proxy.rule = Held(method)
         digest = cluster.push_blob(1, "app", content(method))
-        wait_until(lambda: held.key or state(cluster)["waiting_bytes"] == 0, 60, "it is sent")
-        collect(cluster, digest)
-        wait_until(lambda: held.key, 60, f"the {method} is held")
+        wait_until(lambda: held.key or state(cluster)["waiting_bytes"] == 0, 15, "it is sent")
+        collect(cluster, content(method))
+        wait_until(lambda: held.key, 15, f"the {method} is held")
         cluster.push_blob(1, "app", content(method))
         if method == "DELETE":
-            wait_until(lambda: len(bucket.objects(digest)) == 2, 60, "it is written under a new name")
+            wait_until(lambda: len(bucket.objects(digest)) == 2, 15, "it is written under a new name")
         held.let_go()
         wait_settled(cluster)
         assert [bucket.get(key) == content(method) for key in bucket.objects(digest)] == [True]
@@ -190,20 +193,20 @@ def test_pushes_and_pulls_go_on_while_writes_fail_and_the_bucket_catches_up(buck
         digests[name] = caisson.digest_of(content(name))
         assert pulls(cluster, cluster.push_blob(1, "app", content(name)), content(name))
     for digest in digests.values():
-        wait_until(lambda: len({key for _, key, _ in list(bucket.proxy.seen) if digest[7:] in key}) > 1, 90,
+        wait_until(lambda: len({key for _, key, _ in list(bucket.proxy.seen) if digest[7:] in key}) > 1, 20,
                    "it is tried again under a new name")
     assert state(cluster)["stored_bytes"] == 0
     assert "writing to the bucket failed" in cluster.log(1)
 
     bucket.proxy.rule = lambda _: buckets.error(503, "SlowDown")
-    wait_until(lambda: state(cluster)["condition"] == "down", 60, "the bucket is down")
+    wait_until(lambda: state(cluster)["condition"] == "down", 15, "the bucket is down")
     digests["down"] = cluster.push_blob(1, "app", content("down"))
     assert pulls(cluster, digests["down"], content("down"))
     bucket.proxy.rule = None
     wait_settled(cluster)
     for name, digest in digests.items():
         assert [bucket.get(key) == content(name) for key in bucket.objects(digest)] == [True], name
-    wait_until(lambda: state(cluster)["condition"] == "up", 60, "the bucket is up")
+    wait_until(lambda: state(cluster)["condition"] == "up", 15, "the bucket is up")
 
 
 def test_a_completion_that_says_200_with_an_error_stores_nothing(bucket, short_times, fresh_cluster):
@@ -226,11 +229,12 @@ def test_a_completion_that_says_200_with_an_error_stores_nothing(bucket, short_t
 def test_a_damaged_copy_never_becomes_an_object(bucket, fresh_cluster):
     cluster = start(fresh_cluster, bucket, store="disk")
     digest = cluster.push_blob(1, "app", content(1))
+    wait_until(lambda: "scrub: read" in cluster.log(1), 15, "the first scrub is over")
     path = file_of(cluster, 1, digest)
     path.chmod(0o600)
     path.write_bytes(content(2))
     must(cluster, "settings", "set", "--store", "both")
-    wait_until(lambda: not path.exists(), 60, "the copy is in quarantine")
+    wait_until(lambda: not path.exists(), 15, "the copy is in quarantine")
     assert bucket.proxy.count("PUT", digest[7:]) == 0
     cluster.push_blob(1, "app", content(1))
     wait_settled(cluster)
@@ -249,16 +253,16 @@ def test_of_two_clusters_that_race_for_a_prefix_one_stops(bucket, short_times, f
         request.method == "GET" and request.key.endswith("owner.json")
         and bucket.proxy.count("PUT", "owner.json") == written) else None
     winner = start(fresh_cluster, bucket)
-    wait_until(lambda: state(loser)["condition"] == "foreign", 60, "the first cluster sees the other")
+    wait_until(lambda: state(loser)["condition"] == "foreign", 15, "the first cluster sees the other")
     winner.push_blob(1, "app", content(1))
     wait_settled(winner)
     both = bucket.objects(digest)
     assert len(both) == 2
 
-    collect(loser, digest)
+    collect(loser, content(1))
     unwritten = loser.push_blob(1, "app", content(2))
     caisson.let_pass(2)
     assert bucket.objects(digest) == both and bucket.objects(unwritten) == []
-    collect(winner, digest)
+    collect(winner, content(1))
     wait_settled(winner)
     assert bucket.objects(digest) == [losers]
