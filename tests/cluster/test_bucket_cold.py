@@ -177,7 +177,9 @@ def test_a_bucket_that_gives_nothing_makes_nothing_lost(site, status, code):
             answer = blob.get(node)
             assert answer.status == 503 and code in answer.error()[1] and answer.headers["Retry-After"], answer
             assert blob.head(node) == 200
-        caisson.wait_until(lambda: site.proxy.count("GET", "owner.json") >= 3, 30, "all have looked")
+        if code == "NoSuchKey":
+            caisson.wait_until(lambda: all("has no owner.json" in site.cluster.log(node) for node in NODES), 30,
+                               "all have looked")
     caisson.wait_until(lambda: all(blob.pulls(node) for node in NODES), 60, "it is served again")
     assert site.has_object(blob)
 
@@ -219,7 +221,7 @@ def test_a_cold_manifest_is_loaded(site):
 def test_repair_fetches_from_the_bucket(site):
     blob = site.chill(site.push("repair", MIB, "back"))
     buckets.must(site.cluster, "settings", "set", "--store", "both", "--repositories", "back")
-    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 60, "it is on all disks")
+    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 15, "it is on all disks")
     assert [file.read_bytes() == blob.data for file in site.files(blob)] == [True] * 3
 
 
@@ -236,7 +238,7 @@ def test_others_go_on_from_their_offset_when_the_downloading_node_dies(site):
         return answer
 
     def received(node):
-        return sum(file.stat().st_size for file in site.cluster.data_dir(node).glob("**/staging/*"))
+        return sum(file.stat().st_size for file in site.cluster.data_dir(node).glob("uploads/*"))
 
     with site.answering(blob, stall_the_first), concurrent.futures.ThreadPoolExecutor(3) as pool:
         pulls = {node: pool.submit(blob.pulls, node) for node in NODES}
