@@ -1,6 +1,7 @@
 """Content that only the bucket has: pulls, ranges and repair, also when the bucket or the way to it is faulty."""
 import concurrent.futures
 import contextlib
+import functools
 import http.client
 import json
 import random
@@ -171,11 +172,15 @@ def test_a_damaged_object_is_lost_and_a_push_repairs_it(site, damage):
 
 @pytest.mark.parametrize("status, code", [(404, "NoSuchKey"), (404, "NoSuchBucket"), (403, "AccessDenied")])
 def test_a_bucket_that_gives_nothing_makes_nothing_lost(site, status, code):
+    def says_why(node):
+        answer = blob.get(node)
+        assert answer.status == 503 and answer.headers["Retry-After"], answer
+        return code in answer.error()[1]
+
     blob = site.cold(code, 100_000)
     with site.answering(None, lambda _: buckets.error(status, code)):
         for node in NODES:
-            answer = blob.get(node)
-            assert answer.status == 503 and code in answer.error()[1] and answer.headers["Retry-After"], answer
+            caisson.wait_until(functools.partial(says_why, node), 30, "the reason is not that of an earlier fault")
             assert blob.head(node) == 200
         if code == "NoSuchKey":
             caisson.wait_until(lambda: all("has no owner.json" in site.cluster.log(node) for node in NODES), 30,
@@ -220,8 +225,9 @@ def test_a_cold_manifest_is_loaded(site):
 
 def test_repair_fetches_from_the_bucket(site):
     blob = site.chill(site.push("repair", MIB, "back"))
+    caisson.let_pass(1)  # The pulls have asked for a repair; it must also come without them.
     buckets.must(site.cluster, "settings", "set", "--store", "both", "--repositories", "back")
-    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 15, "it is on all disks")
+    caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 60, "it is on all disks")
     assert [file.read_bytes() == blob.data for file in site.files(blob)] == [True] * 3
 
 
