@@ -135,7 +135,7 @@ def test_a_cache_keeps_its_copies_while_the_bucket_is_in_doubt(bucket, fresh_clu
     cluster.wait_ready()
     caisson.wait_until(lambda: state(cluster)["condition"] == condition, 30, condition)
     assert "the bucket" in buckets.run(cluster, "status").stdout.splitlines()[0].lower()
-    caisson.let_pass(1)
+    caisson.let_pass(2)
     assert path.exists()
 
     bucket.put("owner.json", owner)
