@@ -38,7 +38,8 @@ static void write_file(const char *text, mode_t mode)
     FILE *file = fopen(world.file, "we");
 
     CHECK(file != NULL);
-    CHECK(fputs(text, file) >= 0 && fclose(file) == 0 && chmod(world.file, mode) == 0);
+    CHECK(fputs(text, file) >= 0);
+    CHECK(fclose(file) == 0 && chmod(world.file, mode) == 0);
 }
 
 static void start(const char *role, const struct small_reply *replies)
