@@ -241,6 +241,18 @@ def test_a_damaged_copy_never_becomes_an_object(bucket, fresh_cluster):
     assert [bucket.get(key) == content(1) for key in bucket.objects(digest)] == [True]
 
 
+def test_the_rate_holds_writes_back_and_a_stop_does_not_wait_for_them(bucket, fresh_cluster):
+    cluster = start(fresh_cluster, bucket, extra="bucket_rate: 100\n")
+    for i in range(3):
+        cluster.push_blob(1, "app", content(i))
+    wait_until(lambda: state(cluster)["stored_bytes"] > 0, 15, "the first blob is written")
+    caisson.let_pass(1)
+    assert state(cluster)["waiting_bytes"] == 200 * KIB
+    os.kill(cluster.pid(1), signal.SIGTERM)
+    wait_until(lambda: not cluster.is_running(1), 15, "the node ends")
+    assert "stopped" in cluster.log(1).splitlines()[-1], cluster.logs()
+
+
 def test_of_two_clusters_that_race_for_a_prefix_one_stops(bucket, short_times, fresh_cluster):
     loser = start(fresh_cluster, bucket)
     digest = loser.push_blob(1, "app", content(1))
