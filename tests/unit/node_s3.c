@@ -39,7 +39,8 @@ static void write_file(const char *text, mode_t mode)
 
     CHECK(file != NULL);
     CHECK(fputs(text, file) >= 0);
-    CHECK(fclose(file) == 0 && chmod(world.file, mode) == 0);
+    fclose(file);
+    CHECK(chmod(world.file, mode) == 0);
 }
 
 static void start(const char *role, const struct small_reply *replies)
