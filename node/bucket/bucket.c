@@ -196,6 +196,11 @@ static enum error check_owned(struct bucket *bucket, struct reason *why)
     if (record == NULL) {
         return bucket_check_up(bucket, why);
     }
+    if (bytes_equal_string(record->owner, BUCKET_NO_OWNER)) {
+        return fail(why, ERROR_FOREIGN,
+                    "a take-over has not finished: unless it still runs, run `caisson bucket "
+                    "take-over` again");
+    }
     if (!bytes_equal_string(record->owner, bucket->home->self->cluster)) {
         return fail(why, ERROR_FOREIGN,
                     "the bucket belongs to cluster " BYTES_FMT ", from which this one was restored "

@@ -23,11 +23,12 @@
 
 /* A take-over:
  *
- *   (survey) --> write owner.json --> wait --> survey --> bucket.put
+ *   (disown) --> write owner.json --> wait --> survey --> bucket.put
  *
- * The former owner may have deleted objects. So this cluster must know what is missing before it
- * lets a copy leave a disk: the record names it only at the end, and if it does so already, there
- * is a survey before the file does too. */
+ * The former owner may have deleted objects, and a bucket without owner.json may be empty. So this
+ * cluster must know what is missing before it lets a copy leave a disk: the record names it only at
+ * the end, also if it did so before. A take-over that does not finish leaves a cluster that reads.
+ */
 
 #define TAKE_OVER_MS (OWNER_TRUST_MS + 30000u)
 #define WEEK_MS      (UINT64_C(7) * 24 * 3600 * 1000)
@@ -37,7 +38,7 @@ struct verifier {
     struct periodic job; /* Its tick ends the wait of a take-over. */
     uint64_t week;       /* Of the last tick. */
     uint64_t settled;    /* bucket->moves when owner.json was last seen, or claimed. */
-    bool is_running, has_seized;
+    bool is_running;
     struct survey *survey; /* NULL: none is under way. */
     struct survey_result result;
     struct control_propose propose;
@@ -172,7 +173,6 @@ static void seized_cb(void *data, const struct trial_outcome *outcome)
         return;
     }
     LOG_WARN("%s takes the bucket over: " OWNER_FILE " names this cluster now", verifier->actor);
-    verifier->has_seized = true;
     owner_soon(verifier->bucket, 0);
     publish(verifier, VERIFY_WAITING);
     periodic_after(&verifier->job, bucket_time_ms(TAKE_OVER_MS));
@@ -184,6 +184,31 @@ static void seize(struct verifier *verifier)
     trial_start(verifier->bucket->home, &verifier->place.record, TRIAL_SEIZE, seized_cb, verifier);
 }
 
+static void disowned_cb(struct control_propose *request, enum error error,
+                        const struct command_result *result)
+{
+    struct verifier *verifier = container_of(request, struct verifier, propose);
+
+    if (!periodic_end(&verifier->job)) {
+        finish(verifier, "the node stops");
+    } else if (error != OK || result->error != OK) {
+        finish(verifier, error != OK ? error_text(error) : result->why.text);
+    } else {
+        seize(verifier);
+    }
+}
+
+static void disown(struct verifier *verifier)
+{
+    struct command_id id;
+
+    command_id_make(&id);
+    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
+    command_bucket_disown(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor));
+    periodic_begin(&verifier->job);
+    control_propose(verifier->bucket->home, &verifier->propose, disowned_cb);
+}
+
 static void surveyed_cb(void *data, const struct reason *why)
 {
     struct verifier *verifier = data;
@@ -193,10 +218,8 @@ static void surveyed_cb(void *data, const struct reason *why)
         finish(verifier, "the node stops");
     } else if (why != NULL || !verifier->takes_over) {
         finish(verifier, why != NULL ? why->text : NULL);
-    } else if (verifier->has_seized) {
-        own(verifier);
     } else {
-        seize(verifier);
+        own(verifier);
     }
 }
 
@@ -212,17 +235,16 @@ static void survey_now(struct periodic *job)
 
 static void begin(struct verifier *verifier)
 {
-    const struct bucket *bucket = verifier->bucket;
-    bool takes_back = bucket->watch.owner == BUCKET_OWNER_OTHER &&
-                      bytes_equal_string(verifier->place.record.owner, bucket->home->self->cluster);
+    const char *cluster = verifier->bucket->home->self->cluster;
 
     verifier->is_running = true;
-    verifier->has_seized = false;
     memset(&verifier->result, 0, sizeof verifier->result);
-    if (verifier->takes_over && !takes_back) {
-        seize(verifier);
-    } else {
+    if (!verifier->takes_over) {
         survey_now(&verifier->job);
+    } else if (bytes_equal_string(verifier->place.record.owner, cluster)) {
+        disown(verifier);
+    } else {
+        seize(verifier);
     }
 }
 

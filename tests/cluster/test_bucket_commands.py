@@ -233,3 +233,17 @@ def test_after_a_take_over_the_former_owner_stops(short_times, bucket, node, res
     (old, _), (new, _) = push(node, 3), push(standby, 4)
     wait_until(lambda: bucket.objects(new), 60, "the new owner writes")
     assert bucket.objects(old) == [] and "another cluster" in refused(node, "bucket", "prune")
+
+
+def test_a_take_over_of_an_emptied_bucket_drops_no_copy(short_times, bucket, node):
+    must(node, "settings", "set", "--store", "both")
+    digest, data = push(node, 1)
+    wait_until(lambda: count(node, "stored") == 1, 60, "it is in the bucket")
+    [key] = bucket.objects(digest)
+    bucket.delete(key)
+    bucket.delete("owner.json")
+    wait_until(lambda: node.status(1)["bucket"]["condition"] == "unowned", 60, "the node misses owner.json")
+    must(node, "settings", "set", "--store", "bucket")
+    assert findings(bucket, node, "take-over", code=1) == {key: "missing"}
+    assert pull(node, digest).body == data
+    wait_until(lambda: bucket.objects(digest), 60, "it is written again")

@@ -339,6 +339,11 @@ static void test_release__only_of_cold_content_of_the_owner(void **state)
     assert_int_equal(RUN(command_bucket_begin, 1, NAME(12), 1), ERROR_DENIED);
     assert_int_equal(due_in(0), 0);
     MUST(command_bucket_put, ADMIN, &bucket, true);
+    MUST(command_bucket_disown, ADMIN);
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    evict();
+    assert_int_equal(record().n_holders, 2);
+    MUST(command_bucket_put, ADMIN, &bucket, true);
     evict();
     assert_int_equal(record().n_holders, 0);
     assert_int_equal(due_in(0), 1);
@@ -351,6 +356,7 @@ static void test_put__moves_only_while_read_only(void **state)
     begin_stored(STORE_BUCKET);
     STEP(lost, 10);
     STEP(begin, 11);
+    STEP(begin, 12);
     bucket.endpoint = text_of("https://other");
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_DENIED);
     bucket.endpoint = text_of("http://[::1]:9");
@@ -360,6 +366,10 @@ static void test_put__moves_only_while_read_only(void **state)
     assert_int_equal(STATE(11), OBJECT_DEAD);
     bucket.endpoint = text_of("https://other");
     MUST(command_bucket_put, ADMIN, &bucket, false);
+    bucket.is_read_only = false;
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    STEP(stored, 12); /* Its writer has heard of nothing. */
+    assert_int_equal(STATE(12), OBJECT_DEAD);
     bucket.prefix = text_of("a/../b");
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_INVALID);
     fixture_end(&fixture);
@@ -421,6 +431,24 @@ static void test_adopt__replaces_no_checked_copy(void **state)
     fixture_end(&fixture);
 }
 
+static void test_adopt__is_no_reason_to_release_a_push(void **state)
+{
+    (void)state;
+    begin_stored(STORE_BUCKET);
+    collect();
+    MUST(command_bucket_adopt, ADMIN, text_of("old/a"), &layer, LARGE);
+    assert_int_equal(RUN(command_blob_commit, ADMIN, text_of("dev/a"), &layer, LARGE, 7,
+                         (uint64_t[]){1}, 1, fixture.time_ms),
+                     ERROR_UNAVAILABLE);
+    assert_int_equal(STATE(OBJECT_ADOPTED), OBJECT_STORED);
+    push("dev/a", LARGE);
+    evict();
+    assert_int_equal(record().n_holders, 2);
+    assert_int_equal(objects().waiting.blobs, 1);
+    assert_int_equal(objects().missing.blobs, 0);
+    fixture_end(&fixture);
+}
+
 /* A key with any one byte changed is refused, or is exactly the key of another name. */
 static void test_key__parses_only_itself(void **state)
 {
@@ -469,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_delete__waits_for_the_disks),
         cmocka_unit_test(test_delete__by_force_trusts_no_object),
         cmocka_unit_test(test_adopt__replaces_no_checked_copy),
+        cmocka_unit_test(test_adopt__is_no_reason_to_release_a_push),
         cmocka_unit_test(test_key__parses_only_itself),
     };
 

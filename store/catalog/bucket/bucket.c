@@ -83,7 +83,7 @@ enum error bucket_record_check(const struct bucket_record *bucket, struct reason
     return OK;
 }
 
-/* --- bucket.put: [settings, takes over] ------------------------------------------------------- */
+/* --- bucket.put: [settings, takes over], or nil to disown ------------------------------------- */
 
 void command_bucket_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct bucket_record *bucket, bool takes_over)
@@ -92,6 +92,53 @@ void command_bucket_put(struct buffer *out, const struct command_id *id, struct 
     pack_array(out, 2);
     bucket_settings_pack(out, bucket);
     pack_bool(out, takes_over);
+}
+
+void command_bucket_disown(struct buffer *out, const struct command_id *id, struct bytes actor)
+{
+    command_begin(out, COMMAND_BUCKET_PUT, id, actor);
+    pack_nil(out);
+}
+
+static void disown(struct catalog_txn *txn, struct outcome *outcome)
+{
+    struct bucket_record bucket;
+
+    if (!catalog_bucket(txn, &bucket)) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the cluster has no bucket");
+        return;
+    }
+    bucket.owner = BYTES_LITERAL(BUCKET_NO_OWNER);
+    bucket_record_put(txn, &bucket, false);
+}
+
+static bool is_elsewhere(const struct bucket_record *a, const struct bucket_record *b)
+{
+    return !bytes_equal(a->name, b->name) || !bytes_equal(a->prefix, b->prefix) ||
+           !bytes_equal(a->endpoint, b->endpoint);
+}
+
+static bool first_begun(struct catalog_txn *txn, struct object_record *out)
+{
+    struct object_record object;
+
+    OBJECT_BEGUN_FOR_EACH(object, txn)
+    {
+        *out = object;
+        return true;
+    }
+    return false;
+}
+
+/* A writer that was cut off from the log may have finished at the old place, after that was copied.
+ */
+static void abandon_all(struct catalog_txn *txn, uint64_t time_ms)
+{
+    struct object_record first, begun;
+
+    while (first_begun(txn, &first) && object_unbegin(txn, &first.name, &begun)) {
+        object_bury(txn, &(struct object_record){begun.name, begun.size, time_ms});
+    }
 }
 
 static bool has_objects(struct catalog_txn *txn)
@@ -105,9 +152,6 @@ static bool has_objects(struct catalog_txn *txn)
 static enum error change_check(struct catalog_txn *txn, const struct bucket_record *old,
                                const struct bucket_record *new, struct reason *why)
 {
-    bool moves = !bytes_equal(old->name, new->name) || !bytes_equal(old->prefix, new->prefix) ||
-                 !bytes_equal(old->endpoint, new->endpoint);
-
     if (old->deletes_adopted && !new->deletes_adopted) {
         return fail(why, ERROR_DENIED,
                     "delete_adopted stays once it is set: a late deletion could hit what is "
@@ -116,7 +160,7 @@ static enum error change_check(struct catalog_txn *txn, const struct bucket_reco
     if (old->has_adopted && !bytes_equal(old->adopt_prefix, new->adopt_prefix)) {
         return fail(why, ERROR_DENIED, "adopt_prefix cannot change: layers were adopted there");
     }
-    if (moves && !old->is_read_only && has_objects(txn)) {
+    if (is_elsewhere(old, new) && !old->is_read_only && has_objects(txn)) {
         return fail(why, ERROR_DENIED,
                     "the bucket has objects: before its place changes, run `caisson bucket update "
                     "--read-only yes`, and copy them");
@@ -129,8 +173,14 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
 {
     struct catalog_txn *txn = context->txn;
     struct bucket_record old, new;
-    bool takes_over;
+    bool takes_over, moves = false;
 
+    if (unpack_nil(body)) {
+        if (body_check(body, outcome)) {
+            disown(txn, outcome);
+        }
+        return;
+    }
     unpack_array_of(body, 2);
     bucket_settings_unpack(body, &new);
     takes_over = unpack_bool(body);
@@ -143,6 +193,7 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
     }
     if (catalog_bucket(txn, &old)) {
         outcome->error = change_check(txn, &old, &new, &outcome->why);
+        moves = is_elsewhere(&old, &new);
         new.owner = old.owner;
         new.has_adopted = old.has_adopted;
     } else if (has_objects(txn)) {
@@ -152,6 +203,9 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
     }
     if (outcome->error == OK) {
         bucket_record_put(txn, &new, takes_over || !catalog_has_bucket(txn));
+    }
+    if (outcome->error == OK && moves) {
+        abandon_all(txn, context->time_ms);
     }
 }
 

@@ -327,7 +327,7 @@ void blob_set_object(struct catalog_txn *txn, const struct digest *digest, uint6
     struct blob_record old, new;
     enum error error = catalog_blob(txn, digest, &old);
 
-    PRE(error == OK && object != 0);
+    PRE(error == OK && (object != 0 || !has_object));
     new = old;
     new.object = object;
     new.has_object = has_object;

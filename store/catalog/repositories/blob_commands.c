@@ -10,9 +10,11 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
+#include "store/catalog/content/object_names.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
@@ -62,6 +64,19 @@ static bool size_check(struct catalog_txn *txn, const struct digest *digest, uin
     return true;
 }
 
+/* Nobody may have checked the bytes of an adopted object, so pushed ones must never be released in
+ * its favour: the content gives it up, and gets an object of its own. */
+static void adopted_give_up(const struct command_context *context, const struct digest *digest)
+{
+    struct blob_record blob;
+
+    if (catalog_has_bucket(context->txn) && catalog_blob(context->txn, digest, &blob) == OK &&
+        blob.object == OBJECT_ADOPTED && blob.has_object) {
+        object_retire(context->txn, digest, &blob, context->time_ms);
+        blob_set_object(context->txn, digest, 0, false);
+    }
+}
+
 void apply_blob_commit(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
@@ -80,8 +95,11 @@ void apply_blob_commit(const struct command_context *context, struct unpacker *b
     if (!body_check(body, outcome) || !digest_check(&digest, outcome) ||
         !repository_check_push(context->txn, repository, outcome) ||
         !size_check(context->txn, &digest, size, outcome) ||
-        !claim_check(context->txn, &digest, claim.as_of_ms, outcome) ||
-        !write_quorum_check(context->txn, repository, &digest, &claim, outcome)) {
+        !claim_check(context->txn, &digest, claim.as_of_ms, outcome)) {
+        return;
+    }
+    adopted_give_up(context, &digest);
+    if (!write_quorum_check(context->txn, repository, &digest, &claim, outcome)) {
         return;
     }
     if (slot >= PLACEMENT_SLOTS) {
