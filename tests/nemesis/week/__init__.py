@@ -4,6 +4,7 @@ Each actor (actor.py) owns its repositories and keeps a model of them; all share
 another may need. The seed fixes the choices of each actor and the faults, but not their interleaving.
 
 A new feature joins as an operation of an actor, or as an actor in ACTORS. A new fault is an operation in faults.py."""
+import contextlib
 import shutil
 import tempfile
 import threading
@@ -11,7 +12,7 @@ import time
 
 import caisson
 
-from . import admin, builds, checks, faults, people, shop, teams, world
+from . import admin, builds, checks, faults, people, shop, storage, teams, world
 
 ACTORS = (lambda w: teams.Team(w, "a", ("team", "apps")), lambda w: teams.Team(w, "b", ("team", "other")),
           shop.Shop, builds.Builds, people.People, admin.Admin, faults.Faults)
@@ -37,7 +38,7 @@ def work(week, seconds):
 
 def live(week, seconds):
     week.cli("gc", "settings", "--lease", f"{world.LEASE}s", "--force")
-    for make in ACTORS:
+    for make in ACTORS + ((storage.Storage,) if week.bucket else ()):
         week.actors.append(make(week))
     admin.apply_settings(week, week.random("first settings"))
     before = checks.resources(week)
@@ -59,9 +60,10 @@ def live(week, seconds):
 
 def run(seed, seconds):
     """Returns what went wrong, as a list of texts; then the last one names a copy of the logs."""
-    cluster = caisson.Cluster(extra=SETTINGS)
-    week = world.World(cluster, seed)
-    try:
+    with contextlib.ExitStack() as stack:
+        bucket = storage.start(stack)
+        cluster = stack.enter_context(contextlib.closing(caisson.Cluster(extra=SETTINGS + storage.node_keys(bucket))))
+        week = stack.enter_context(contextlib.closing(world.World(cluster, bucket, seed)))
         week.guarded(live, week, seconds)
         week.guarded(checks.logs_are_clean, week)
         print(f"seed {seed}: {sum(week.counts.values())} operations, {week.n_faults} faults: {dict(week.counts)}")
@@ -72,6 +74,3 @@ def run(seed, seconds):
                 shutil.copy(cluster.data_dir(node) / "caisson.log", f"{kept}/node-{node}.log")
             week.findings.append(f"The trace of all requests and the nodes' logs are in {kept}")
         return week.findings
-    finally:
-        week.close()
-        cluster.close()

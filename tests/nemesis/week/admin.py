@@ -5,7 +5,7 @@ import tempfile
 
 import caisson
 
-from . import images, world
+from . import images, storage, world
 from .actor import Actor, operation
 
 LISTS = ("usage", "board?pipeline=shop", "search?q=t1", "repositories?order=newest", "retention-preview", "gc/preview",
@@ -38,13 +38,22 @@ class Restored:
         done = self.week.try_cli("backup", "restore", self.backups, "--data-dir", data, "--name", "new",
                                  "--listen", client, "--raft-listen", log, "--data-listen", content)
         assert done.returncode == 0, done
-        config = self.week.file("restored.yaml", {"data_dir": data, "listen": client, "log_segment_size": "1MiB"})
+        config = self.week.cluster.dir / "restored.yaml"
+        config.write_text(f"data_dir: {data}\nlisten: {client}\nlog_segment_size: 1MiB\n"
+                          f"{storage.node_keys(self.week.bucket)}")
         self.process = subprocess.Popen([caisson.BINARY, "serve", "--config", config], stdout=self.week.trace,
                                         stderr=subprocess.STDOUT)
         caisson.wait_until(lambda: self.ask("GET", "/readyz").status == 200, 30, "the restored node is ready")
 
     def ask(self, method, path):
-        return caisson.request(f"http://127.0.0.1:{self.base_port + 1}{path}", method, None, world.ACCEPT, self.admin)
+        """Outlasts an outage of the bucket."""
+        def definite():
+            url = f"http://127.0.0.1:{self.base_port + 1}{path}"
+            answer = caisson.request(url, method, None, world.ACCEPT, self.admin)
+            if answer.status == 503:
+                raise caisson.Unavailable(answer)
+            return answer
+        return caisson.wait_until(definite, 30, f"the restored node answers {path}")
 
     def close(self):
         if self.process:
@@ -82,6 +91,7 @@ class Admin(Actor):
         """What had to be there before and after the backup is in it."""
         def kept():
             return set().union(*(actor.kept() for actor in self.week.actors))
+        storage.keep_deleted(self.week, "1h")  # The restored cluster reads the same objects.
         backups, before = self.week.cluster.dir / "backups", kept()
         self.week.cli("backup", "create", "--to", backups, "--keep", 2)
         needed = before & kept()
@@ -94,3 +104,4 @@ class Admin(Actor):
                 assert not wrong, f"in the restored cluster: {wrong}"
         finally:
             restored.close()
+        storage.keep_deleted(self.week, "0s")

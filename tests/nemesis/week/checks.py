@@ -5,7 +5,7 @@ import re
 
 import caisson
 
-from . import images, world
+from . import images, storage, world
 
 
 def on_disk(week, node):
@@ -25,8 +25,8 @@ def settles(find_wrong, seconds):
 
 
 def wrong_books(week):
-    """Returns where usage, quotas and the files on the disks differ from what the repositories list."""
-    wrong, needed = [], set()
+    """Returns where usage, quotas, the files on the disks and the objects differ from what the repositories list."""
+    wrong, needed, in_bucket = [], set(), set()
     usage = {row["name"]: (row["bytes"], row["tags"]) for row in week.api("GET", "usage?n=1000")["repositories"]}
     for repository in (name for name in images.repositories(week) if not name.startswith("hub/")):
         n_tags, manifests = images.listed(week, repository)
@@ -34,14 +34,19 @@ def wrong_books(week):
         if usage.get(repository) != (sum(sizes.values()), n_tags):
             wrong.append(("usage", repository, usage.get(repository), sum(sizes.values()), n_tags))
         if not repository.startswith("cache/"):
-            needed |= set(sizes)
+            stores = {digest: storage.store_of(week, repository, size) for digest, size in sizes.items()}
+            needed |= {digest for digest, store in stores.items() if store != "bucket"}
+            in_bucket |= {digest for digest, store in stores.items() if store != "disk"}
     for limit in limits(week):
         rows = [row for name, row in usage.items() if name.startswith(limit["repositories"].split("*")[0])]
         if (limit["bytes"], limit["tags"]) != (sum(row[0] for row in rows), sum(row[1] for row in rows)):
             wrong.append(("quota", limit, rows))
     disks = [on_disk(week, node) for node in world.NODES]
     wrong += [("a copy is missing", digest) for digest in needed if not all(digest in disk for disk in disks)]
-    for digest in set().union(*disks) - needed if not wrong else ():
+    objects = storage.objects(week)
+    wrong += [("no object has it", digest) for digest in in_bucket
+              if not any(caisson.digest_of(week.bucket.get(key) or b"") == digest for key in objects[digest])]
+    for digest in in_bucket.union(*disks) - needed if not wrong else ():
         answer = week.ask("GET", f"/api/v1/blobs/{digest}")
         if answer.status != 200 or len(answer.json()["holders"]) != sum(digest in disk for disk in disks):
             wrong.append(("files and holders differ", digest, answer))
@@ -60,8 +65,15 @@ def audit_trail_has_no_gaps(week):
     assert numbers and numbers == list(range(1, len(numbers) + 1))
 
 
+def has_object(week, digest):
+    answer = week.ask("GET", f"/api/v1/blobs/{digest}")
+    return answer.status == 200 and (answer.json().get("object") or {}).get("state") == "stored"
+
+
 def nothing_stays(week):
-    """Deletes every image; then disks and books must become empty."""
+    """Deletes every image; then disks, bucket and books must become empty. Only what a writer left behind in a fault
+    may stay in the bucket, for a day."""
+    stored = {keys[0] for digest, keys in storage.objects(week).items() if len(keys) == 1 and has_object(week, digest)}
     for repository in images.repositories(week):
         digests = images.listed(week, repository)[1]
         for digest in sorted(digests, key=lambda one: not week.images[one].children):
@@ -69,6 +81,7 @@ def nothing_stays(week):
             assert answer.status in (202, 404), (repository, digest, answer)
     settles(lambda: [files for node in world.NODES if (files := on_disk(week, node))], 60)
     settles(lambda: images.repositories(week) or [one for one in limits(week) if one["bytes"] or one["tags"]], 15)
+    settles(lambda: stored and stored & set(week.bucket.keys()), 60)
     week.cluster.wait_same_state()
 
 

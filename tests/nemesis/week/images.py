@@ -5,6 +5,8 @@ import time
 import caisson
 from upstream import EMPTY, descriptor
 
+from .storage import SMALL
+
 DATA = {"Content-Type": "application/octet-stream"}
 
 
@@ -28,10 +30,12 @@ class Image:
 
 
 def layers(week, rng):
-    """Shared layers come from a window that moves with time, so that they are collected and come back."""
+    """Shared layers come from a window that moves with time, so that they are collected and come back. Some of both
+    kinds are large enough for the bucket."""
     first = int(time.monotonic() - week.began) // 2
     shared = sorted({(first + rng.randrange(14)) % 100 for _ in range(rng.randint(1, 3))})
-    return [*(week.random(n).randbytes(2000 + 400 * n) for n in shared), rng.randbytes(rng.randint(16, 9000))]
+    return [*(week.random(n).randbytes(2000 + 400 * n + (0 if n % 5 else SMALL)) for n in shared),
+            rng.randbytes(rng.randint(16, 9000) + rng.choice([0, 0, SMALL]))]
 
 
 def image(week, rng):

@@ -25,7 +25,7 @@ class Team(Actor):
 
     def settings(self, rng):
         wide = {"repositories": rng.choice(["**", "*/**", "apps/**", "dev/**"]), "max_bytes": 10**9}
-        tight = {"repositories": "team/**", "max_bytes": rng.choice([900_000, 9_000_000]), "max_tags": 500}
+        tight = {"repositories": "team/**", "max_bytes": rng.choice([3_000_000, 30_000_000]), "max_tags": 500}
         return {"quotas": [wide, tight]} if "apps" in self.prefixes else {}
 
     def kept(self):

@@ -18,8 +18,8 @@ ACCEPT = {"Accept": f"{caisson.MANIFEST}, {caisson.INDEX}"}
 
 
 class World:
-    def __init__(self, cluster, seed):
-        self.cluster, self.seed = cluster, seed
+    def __init__(self, cluster, bucket, seed):
+        self.cluster, self.bucket, self.seed = cluster, bucket, seed  # The bucket may be None.
         self.actors, self.findings = [], []
         self.counts, self.n_faults = collections.Counter(), 0
         self.down = set()  # Nodes that clients have given up on.
