@@ -109,8 +109,9 @@ static void get_done(struct s3_request *request, enum error error, const struct 
     } else if (!read->has_sums && chunk_sums_unpack(buffer_view(&read->bytes), &answer->digest,
                                                     answer->record.size, &read->sums) == OK) {
         read->has_sums = true;
-        read_run(&read->task);
+        /* In this order: read_run() may give the read to the other worker, which frees it. */
         fill_cache(read->reads, answer);
+        read_run(&read->task);
         return;
     } else if (!read->has_sums || !window_is_right(read)) {
         read->error = fail(&read->why, ERROR_CORRUPT, "the object and its sums disagree");

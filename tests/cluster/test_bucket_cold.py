@@ -12,6 +12,7 @@ import pytest
 
 import buckets
 import caisson
+from test_upstreams import make_certificate
 
 pytestmark = pytest.mark.long
 
@@ -258,3 +259,25 @@ def test_others_go_on_from_their_offset_when_the_downloading_node_dies(site):
     assert all(span and not span.startswith("bytes=0-") for span in ranges[1:])
     site.cluster.restart(victim)
     site.cluster.wait_ready()
+
+
+def test_https_with_the_bucket_in_the_host_name(garage, fresh_cluster, tmp_path):
+    """libcurl takes every name below localhost for loopback, and asks no resolver."""
+    host, trusted = f"{buckets.NAME}.localhost", tmp_path / "trusted.pem"
+    make_certificate(tmp_path, f"DNS:{host}")
+    (tmp_path / "crt.pem").rename(trusted)
+    make_certificate(tmp_path, f"DNS:{host}")
+    with buckets.Bucket(garage, (tmp_path / "crt.pem", tmp_path / "key.pem")) as bucket:
+        node = fresh_cluster(nodes=1, extra=f"{bucket.node_keys}bucket_ca: {trusted}\nbucket_cache: 1\n")
+        refused = buckets.run(node, "bucket", "create", *bucket.arguments, "--path-style", "no")
+        assert refused.returncode != 0 and "bucket_ca" in refused.stdout + refused.stderr
+        (tmp_path / "crt.pem").rename(trusted)
+        assert buckets.run(node, "bucket", "create", *bucket.arguments).returncode != 0  # Not the certificate's name.
+        assert bucket.proxy.seen == []
+
+        bucket.arguments += ["--path-style", "no"]
+        site = Site(node, bucket)
+        blob = site.push("https", 2 * MIB)
+        caisson.wait_until(lambda: not site.record(blob)["holders"], 60, "no disk has it")
+        assert blob.pulls() and blob.pulls(1, 900, 1100) and blob.gets() > 0
+        buckets.must(node, "bucket", "verify", "--content")

@@ -20,6 +20,7 @@ import pathlib
 import secrets
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -123,7 +124,7 @@ class Garage(Server):
             f'metadata_dir = "{self.directory}/meta"\ndata_dir = "{self.directory}/data"\ndb_engine = "lmdb"\n'
             f'replication_factor = 1\ncompression_level = "none"\nrpc_secret = "{secrets.token_hex(32)}"\n'
             f'rpc_bind_addr = "127.0.0.1:{PORT + 1}"\nrpc_public_addr = "127.0.0.1:{PORT + 1}"\n'
-            f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{PORT}"\n')
+            f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{PORT}"\nroot_domain = ".localhost"\n')
         return [self.program, "-c", "garage.toml", "server"]
 
     def run(self, *arguments):
@@ -219,13 +220,20 @@ class Proxy(http.server.ThreadingHTTPServer):
     rule, if set, is called with each Request, on a thread of its own. It may wait, and returns None to let the request
     pass, or an answer: error(), or request.forward() with changes. If that has `pieces`, these are sent in place of
     the body, and then the connection ends: [answer.body[:100]] cuts it, and a generator can wait in the middle. A rule
-    that raises OSError ends the connection without an answer."""
+    that raises OSError ends the connection without an answer.
+
+    With tls, the files of a certificate and its key, it speaks HTTPS as localhost."""
     request_queue_size = 128
 
-    def __init__(self, behind):
+    def __init__(self, behind, tls=None):
         super().__init__(("127.0.0.1", 0), Request)
         self.behind, self.rule, self.seen = behind, None, []
         self.url = f"http://127.0.0.1:{self.server_port}"
+        if tls:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*tls)
+            self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+            self.url = f"https://localhost:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def count(self, method, part=""):
@@ -241,8 +249,8 @@ class Proxy(http.server.ThreadingHTTPServer):
 class Bucket:
     """with Bucket(server) as bucket: a prefix of its own, behind a proxy of its own. Keys are without the prefix."""
 
-    def __init__(self, server):
-        self.server, self.prefix, self.proxy = server, f"test-{secrets.token_hex(4)}", Proxy(server)
+    def __init__(self, server, tls=None):
+        self.server, self.prefix, self.proxy = server, f"test-{secrets.token_hex(4)}", Proxy(server, tls)
         self.url = f"s3://{NAME}/{self.prefix}"
         self.arguments = [self.url, "--endpoint", self.proxy.url, "--region", REGION]  # Of `bucket create`.
         self.credentials = server.directory / f"{self.prefix}.credentials"
