@@ -76,8 +76,9 @@ static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
     bool is_expected;
 
     catalog_read(home->catalog, &txn);
-    is_expected = owner == BUCKET_OWNER_SELF ||
-                  (owner == BUCKET_OWNER_OTHER && !catalog_owns_bucket(&txn));
+    is_expected =
+        owner == BUCKET_OWNER_SELF ||
+        (owner == BUCKET_OWNER_OTHER && !catalog_owns_bucket(&txn) && owner_is_named(home->bucket));
     catalog_read_end(&txn);
     if (!is_expected) {
         loss_over(loss);

@@ -176,6 +176,13 @@ void owner_read(struct bucket *bucket, struct owner_wait *wait,
     periodic_soon(&bucket->job, 0);
 }
 
+bool owner_is_named(const struct bucket *bucket)
+{
+    char cluster[OWNER_ID_SIZE];
+
+    return owner_parse(buffer_view(&bucket->watch.file), cluster) == OK;
+}
+
 void owner_cancel(struct owner_wait *wait)
 {
     list_remove(&wait->link);

@@ -33,6 +33,8 @@ struct owner_wait {
  * it after that, when bucket_current() is NULL. */
 void owner_read(struct bucket *bucket, struct owner_wait *wait,
                 void (*cb)(struct owner_wait *wait, enum bucket_owner owner));
+/* In that callback: does the file name a cluster at all? A proxy's page of excuses does not. */
+bool owner_is_named(const struct bucket *bucket);
 /* No callback comes. Only while it waits. */
 void owner_cancel(struct owner_wait *wait);
 

@@ -89,6 +89,12 @@ def test_a_restored_cluster_only_reads(node, bucket, restored, tmp_path):
     (tmp_path / "standby.yaml").write_text(caisson.quick(bucket.node_keys + "collect_interval_ms: 25\n"))
     keys, before = bucket.keys(), len(bucket.proxy.seen)
     standby.serve(options=("--config", tmp_path / "standby.yaml"))
+
+    # A page in the place of every object, and of owner.json, makes nothing lost.
+    bucket.proxy.rule = lambda _: caisson.Answer(200, {}, b"<html>We are back soon.</html>")
+    assert [pull(standby, "app", layer).status for _ in range(2)] == [503] * 2
+    caisson.let_pass(1)
+    bucket.proxy.rule = None
     assert pull(standby, "app", layer).body == layer
 
     own = push(standby, "own", "own")
