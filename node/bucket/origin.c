@@ -8,6 +8,7 @@
 #include "base/piece.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/loss.h"
+#include "node/bucket/private.h"
 #include "node/bucket/reads.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
@@ -27,6 +28,7 @@ struct object_get {
     struct reads *reads;
     struct object_name name;
     uint64_t begun_at;
+    uint64_t moves; /* The bucket's: the place that was asked. */
     struct s3_request request;
 };
 
@@ -76,15 +78,26 @@ static void get_piece(struct s3_request *request, struct bytes piece)
     }
 }
 
+/* A large object may be cut more often than it is tried; and what a former place says, which may be
+ * empty by now, says nothing about the object. */
+static bool is_worth_another_try(const struct object_get *get)
+{
+    struct bucket *bucket = get->reads->home->bucket;
+    const struct source *source = get->source;
+
+    return source->offset < source->size &&
+           ((get->request.result == S3_UNAVAILABLE &&
+             source->offset - get->begun_at >= PIECE_SIZE) ||
+            bucket_current(bucket) == NULL || get->moves != bucket->moves);
+}
+
 static void get_done(struct s3_request *request, enum error error, const struct reason *why)
 {
     struct object_get *get = container_of(request, struct object_get, request);
     struct source *source = get->source;
     struct reason refusal;
 
-    if (request->result == S3_UNAVAILABLE && source->offset - get->begun_at >= PIECE_SIZE &&
-        source->offset <
-            source->size) { /* A large object may be cut more often than it is tried. */
+    if (is_worth_another_try(get)) {
         free(get);
         ask(source);
         return;
@@ -129,6 +142,7 @@ static void ask(struct source *source)
         get_over(get, ERROR_UNAVAILABLE, &why);
         return;
     }
+    get->moves = get->reads->home->bucket->moves;
     s3_send(bucket_s3(get->reads->home->bucket), &get->request,
             &(struct s3_ask){.operation = S3_GET, .key = key, .offset = source->offset}, &events);
     if (source->is_paused) {

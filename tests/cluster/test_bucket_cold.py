@@ -210,6 +210,59 @@ def test_ranges_of_a_large_object_are_checked_by_its_sums(bucket, fresh_cluster)
     assert site.files(blob) == []
 
 
+@pytest.mark.parametrize("ending", ["stop", "delete"])
+def test_reads_end_with_their_client_their_node_or_the_bucket(bucket, fresh_cluster, ending):
+    node = fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 1\ndrain_seconds: 1\n")
+    site, over, stalled = Site(node, bucket), threading.Event(), []
+    blob = site.push("ends", 64 * MIB + 1000)
+    caisson.wait_until(lambda: not site.files(blob), 60, "no disk has it")
+
+    def stall(request):
+        if request.key.endswith(".sums") and ending == "stop":
+            return None
+        stalled.append(request.key)
+        over.wait(120)
+        return None if request.key.endswith(".sums") else buckets.error(503, "SlowDown")
+
+    with site.answering(blob, stall), concurrent.futures.ThreadPoolExecutor(2) as pool:
+        try:
+            for headers in {}, {"Range": "bytes=5-"}:
+                with pytest.raises(OSError):
+                    node.call(1, blob.path, headers=headers, timeout=0.3)
+            pulls = [pool.submit(blob.pulls), pool.submit(blob.pulls, 1, 5, 9 * MIB)]
+            caisson.wait_until(lambda: len(stalled) >= 4, 30, "all have asked")
+            if ending == "delete":
+                buckets.must(node, "bucket", "delete", "--force", "--yes")
+                over.set()
+                assert not any(pull.result() for pull in pulls)
+            node.script("stop")
+        finally:
+            over.set()
+    assert '"msg":"stopped"' in node.log(1)
+
+
+def test_an_answer_from_the_former_place_makes_nothing_lost(bucket, fresh_cluster):
+    site = Site(fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 1\n"), bucket)
+    blob, asked, over = site.push("moved", MIB), threading.Event(), threading.Event()
+    caisson.wait_until(lambda: not site.files(blob), 60, "no disk has it")
+
+    def emptied(_):
+        asked.set()
+        over.wait(120)
+        return buckets.error(404, "NoSuchKey")
+
+    with site.answering(blob, emptied), contextlib.closing(buckets.Proxy(bucket.server)) as new, \
+            concurrent.futures.ThreadPoolExecutor(1) as pool:
+        try:
+            pull = pool.submit(blob.pulls)
+            assert asked.wait(30)
+            buckets.must(site.cluster, "bucket", "update", "--read-only", "yes", "--yes")
+            buckets.must(site.cluster, "bucket", "update", "--endpoint", new.url, "--yes")
+        finally:
+            over.set()
+        assert pull.result() and site.has_object(blob)
+
+
 def test_a_cold_manifest_is_loaded(site):
     config, layer, manifest = site.cluster.image("loaded")
     for data in config, layer:
