@@ -142,8 +142,8 @@ static int prepare_put(struct setting_call *call)
     }
     if (call->verb == SETTING_CREATE) {
         edit_done(call,
-                  "Created the bucket %s. Content goes there after `caisson settings set "
-                  "--store both` or `--store bucket`.",
+                  "Created the bucket %s. Content goes there after `caisson replication "
+                  "update --store both` or `--store bucket`.",
                   call->name);
     }
     warn(call);

@@ -47,6 +47,8 @@ stages:
   - {id: labels, type: annotations, require: {max_age: x}}
   - {id: 4eyes, type: approvals, requester_may_approve: true, rules: [{users: [ann]}]}
 ---
+{kind: bucket, name: "s3://content/hq", endpoint: "https://127.0.0.1:9", region: home}
+---
 {kind: replication, name: "scratch/**", copies: 1, write_quorum: 1}
 ---
 {kind: quota, name: "dev/**", max_bytes: 1TiB}
@@ -148,7 +150,7 @@ def test_the_server_knows_every_key_of_the_schema(node, schema):
         key = {"directory": "directories", "replication": "copies"}.get(kind, kind if kind in settings else kind + "s")
         answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**settings[key][-1], "zzz": 1}]}})
         allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
-        renamed = {"bindings", "pipeline", "link", "retention", "repositories"}
+        renamed = {"bindings", "pipeline", "link", "retention", "repositories", *["url"] * (kind == "bucket")}
         shown = {"remote", "mirror", "state", "changed", "by", "removes", "unranked", "force"}
         ours = {name for name in case["then"]["properties"] if not name.endswith("_file")} - {"kind", "name", "grants"}
         assert allowed - renamed - shown - {"name"} == ours - renamed - shown, kind
@@ -290,7 +292,7 @@ def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):
         kind = document["kind"]
         if kind in ("link", "everybody", "gc"):
             continue
-        show = (kind, "show", document["name"], "-o", "yaml")
+        show = (kind, "show", *[document["name"]] * (kind != "bucket"), "-o", "yaml")  # There is one at most.
         text = ask(node, *show).stdout
         assert yaml.safe_load(text) == document
         is_open = kind in ("pipeline", "quota", "replication", "signing-key")
