@@ -494,8 +494,9 @@ static int report(const struct creation *creation)
     if (creation->n_away > 0) {
         (void)cli_fail(CLI_FAILED,
                        "%zu of them are only at nodes%s that do not answer: run this command "
-                       "again when `caisson status` shows these nodes. No older backup was removed",
-                       creation->n_away, creation->has_bucket ? " or in a bucket" : "");
+                       "again when `caisson status` shows %s. No older backup was removed",
+                       creation->n_away, creation->has_bucket ? " or in a bucket" : "",
+                       creation->has_bucket ? "them as up" : "these nodes");
     }
     return n_missing == 0
                ? CLI_FAILED

@@ -107,7 +107,8 @@ static enum error check_item(void *data, const struct content_item *item, int fd
         return error;
     }
     digest_format(&item->digest, text);
-    if (error == ERROR_NOT_FOUND && is_known(verification, text)) {
+    /* What the bucket had was not lost: a backup from its outage may lack nearly all layers. */
+    if (error == ERROR_NOT_FOUND && !item->has_object && is_known(verification, text)) {
         return OK;
     }
     if (error == ERROR_DIGEST) {

@@ -196,7 +196,7 @@ static int run_show(const struct cli_args *args)
         {"LAST WRITE", "write_failure", .in = "state"},
         {"LAST DELETE", "delete_failure", .in = "state"},
         {"STORED", "stored", cell_amount, .in = "state"},
-        {"ON TOO FEW DISKS", "needed", cell_any, .in = "state"},
+        {"NEEDS THE BUCKET", "needed", cell_any, .in = "state"},
         {"TO WRITE", "waiting", cell_any, .in = "state"},
         {"TO DELETE", "dead", cell_any, .in = "state"},
         {"MISSING", "missing", cell_any, .in = "state"},

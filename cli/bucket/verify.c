@@ -102,7 +102,8 @@ static void print_run(const json_t *run)
             cli_line("%s: %s.", lines[i].text, BUCKET_AMOUNT(json_object_get(run, lines[i].key)));
         }
     }
-    if (!cli_is_quiet()) {
+    /* After a failure, this last line would read as the verdict. */
+    if (!cli_is_quiet() && cli_text(run, "error")[0] == '\0') {
         cli_line("In order: %s.", BUCKET_AMOUNT(json_object_get(run, "good")));
     }
 }

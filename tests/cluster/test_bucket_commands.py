@@ -130,6 +130,15 @@ def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp
     assert "another place" in refused(node, "apply", "-f", path, "--prune")
 
 
+def test_a_backup_from_an_outage_of_the_bucket_is_not_called_good(bucket, node, tmp_path):
+    digest, _ = push(node, 1)
+    wait_cold(node, digest)
+    bucket.proxy.rule = lambda _: buckets.error(503, "ServiceUnavailable")
+    assert digest in refused(node, "backup", "create", tmp_path, code=1)
+    done = run(node, "backup", "verify", tmp_path)
+    assert done.returncode == 1 and f"missing: {digest}" in done.stdout, done
+
+
 def test_objects_that_are_put_back_are_found_again(bucket, node):
     (deleted, first), (flipped, second), (cut, third) = (push(node, seed) for seed in range(3))
     wait_cold(node, deleted, flipped, cut)
@@ -145,7 +154,8 @@ def test_objects_that_are_put_back_are_found_again(bucket, node):
     bucket.proxy.rule = lambda request: buckets.error(403, "InvalidObjectState") if "/blobs/" in request.key else None
     assert findings(bucket, node, "verify", code=1) == {keys[0]: "unreadable", keys[2]: "unreadable"}
     bucket.proxy.rule = lambda request: bucket.delete("owner.json") if "list-type" in request.query else None
-    assert "owner.json" in refused(node, "bucket", "verify", code=1)
+    done = run(node, "bucket", "verify")
+    assert done.returncode == 1 and "owner.json" in done.stderr and "In order" not in done.stdout, done
     bucket.proxy.rule = None
     bucket.put("owner.json", owner)
     assert findings(bucket, node, "prune", "--dry-run") == {keys[0]: "missing", keys[2]: "damaged"}
