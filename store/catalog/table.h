@@ -127,8 +127,7 @@ struct unpacker;
     X(TABLE_SCANS, "scans")                                                                        \
     X(TABLE_STATISTICS, "statistics")                                                              \
     X(TABLE_BUCKET, "bucket")                                                                      \
-    X(TABLE_OBJECTS, "objects")                                                                    \
-    X(TABLE_OBJECTS_WANTED, "objects-wanted")
+    X(TABLE_OBJECTS, "objects")
 
 enum table {
 #define X(id, name) id,
