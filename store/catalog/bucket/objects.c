@@ -131,7 +131,7 @@ static bool wants_object(const struct blob_record *blob)
 static void take_begin(const struct step *step)
 {
     if (step->state == OBJECT_UNKNOWN && step->name.number != OBJECT_ADOPTED &&
-        wants_object(&step->blob)) {
+        wants_object(&step->blob) && catalog_writes_bucket(step->txn)) {
         object_begin(step->txn, &(struct object_record){step->name, step->blob.size, step->time_ms,
                                                         step->member});
     }
@@ -204,11 +204,10 @@ void command_bucket_begin(struct buffer *out, const struct command_id *id, uint6
 void apply_bucket_begin(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
-    if (!catalog_writes_bucket(context->txn)) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "the cluster has no bucket that it may write to");
-        return;
-    }
     names_apply(context, body, outcome, take_begin);
+    if (outcome->error == OK && !catalog_writes_bucket(context->txn)) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "the cluster has no bucket that it may write to");
+    }
 }
 
 void command_bucket_stored(struct buffer *out, const struct command_id *id, uint64_t member,
