@@ -196,8 +196,8 @@ static void send_blob(struct upstream_transfer *transfer)
         transfer->events->header(request);
     }
     transfer->has_header = true;
-    if (request->transfer != transfer || transfer->is_paused) { /* Cancelled or paused. */
-        return;
+    if (uv_is_closing((uv_handle_t *)&transfer->timer) || transfer->is_paused) {
+        return; /* After upstream_cancel(), the request may be freed. */
     }
     if (transfer->offset == transfer->end) {
         transfer_done(transfer, OK, "");
