@@ -39,6 +39,7 @@
 
 _Static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
 _Static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
+/* NOLINTNEXTLINE(misc-redundant-expression): equal today, but set apart. */
 _Static_assert(SCAN_INSTALLED_MAX <= SCAN_NAMES_MAX, "the row keeps them");
 
 /* The state of every route here begins with this. */
