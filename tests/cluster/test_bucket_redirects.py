@@ -1,4 +1,5 @@
 """Clients in redirect_networks fetch large layers that no disk has from the bucket itself."""
+import contextlib
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import caisson
 from clients import Client, host, tar_of
 from test_client_logins import tool
 from test_client_others import Containerd, go_tool, must
+from test_mirrors import Docker
 
 pytestmark = pytest.mark.long
 
@@ -78,7 +80,7 @@ def test_only_plain_gets_of_large_layers_from_the_named_networks_are_redirected(
     assert call({**HERE, "If-Range": f'"{caisson.digest_of(cold.layer)}"'}).body == cold.layer[512:1024]
 
 
-@pytest.mark.parametrize("name", ["skopeo", "podman", "containerd", "crane"])
+@pytest.mark.parametrize("name", ["skopeo", "podman", "containerd", "crane", "docker"])
 def test_clients_follow(cold, name):
     before, home = cold.public.count("GET"), pathlib.Path(tempfile.mkdtemp(prefix="c"))  # Short, for sockets.
     try:
@@ -93,6 +95,12 @@ def test_clients_follow(cold, name):
             must(crane, "auth", "login", "--username", user, "--password-stdin", host(cold.cluster, 1), home=home,
                  text_in=password)
             must(crane, "pull", "--insecure", "--format", "oci", cold.image, home / "copy", home=home)
+        elif name == "docker":
+            with contextlib.closing(Docker(home, "{}")) as docker:
+                user, password = cold.cluster.admin
+                for words in (("login", "-u", user, "-p", password, host(cold.cluster, 1)), ("pull", cold.image)):
+                    done = docker.call("--config", home / "client", *words)
+                    assert done.returncode == 0, done
         else:
             client = Client(name, home, cold.cluster.admin)
             client.log_in(cold.cluster, 1)

@@ -36,11 +36,10 @@ static void keep_live_holders(struct catalog_txn *txn, struct blob_record *blob)
 static bool is_lost_by_cache(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *digest)
 {
-    uint64_t live[HOLDERS_MAX];
     struct blob_record blob;
 
     return catalog_is_cache(txn, repository) && catalog_blob(txn, digest, &blob) == OK &&
-           blob.is_replaceable && catalog_live_holders(txn, &blob, live) == 0;
+           blob.is_replaceable && catalog_blob_is_lost(txn, &blob);
 }
 
 enum error pullable_find(struct worker *worker, struct catalog_txn *txn, struct bytes repository,
