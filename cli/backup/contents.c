@@ -42,8 +42,7 @@ void contents_of(struct catalog *catalog, enum contents_scope scope, struct cont
             capacity = out->n == 0 ? 1024 : 2 * out->n;
             out->items = memory_resize(out->items, capacity * sizeof *out->items);
         }
-        out->items[out->n++] =
-            (struct content_item){digest, blob.size, blob.is_replaceable, blob.has_object};
+        out->items[out->n++] = (struct content_item){digest, blob.size, blob.is_replaceable};
         out->bytes += blob.size;
     }
     catalog_read_end(&txn);

@@ -18,7 +18,6 @@ struct content_item {
     struct digest digest;
     uint64_t size;
     bool is_replaceable; /* Cached from another registry, which has it, too. */
-    bool has_object;     /* The cluster's bucket had it. */
 };
 
 struct contents {

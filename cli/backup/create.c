@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/failpoint.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/backup/backup.h"
@@ -343,7 +344,7 @@ static enum error copy_all(struct creation *creation, struct reason *why)
         size_t *done = creation->needed;
 
         if (i > 0) {
-            uv_sleep(FIRST_WAIT_MS << (i - 1));
+            uv_sleep(FAILPOINT_FAILS("backup.no_waits") ? 0 : FIRST_WAIT_MS << (i - 1));
         }
         creation->n_late = 0;
         error = parallel_run(n, 1, copy_some, creation, why);

@@ -212,10 +212,15 @@ static void print_bucket(const struct cluster_restore *cluster)
 {
     if (cluster->has_bucket) {
         cli_line(
-            "%s are only in the bucket. With bucket_credentials or bucket_role, this cluster "
-            "reads them; it writes and deletes nothing there until `caisson bucket take-over`. "
-            "`caisson bucket verify` tells whether all of it is still there.",
+            "%s are only in the bucket, and were not copied, even if the backup has them. With "
+            "bucket_credentials or bucket_role, this cluster reads them, and finds out which "
+            "are gone; it writes and deletes nothing there until `caisson bucket take-over`.",
             CLI_SIZE(cluster->bytes_in_bucket));
+    }
+    if (cluster->bytes_in_bucket > 0) {
+        cli_line("If the bucket is gone, too: start the node, and run `caisson bucket delete "
+                 "--force`, then `caisson image import --from-backup PLACE --repositories '**'` "
+                 "with a complete backup.");
     }
 }
 

@@ -46,7 +46,7 @@ struct verification {
     struct backup_store *store;
     char name[RESTORE_POINT_NAME_MAX];
     struct contents contents;
-    json_t *known;    /* Digests that the cluster had already lost. */
+    json_t *known;    /* Digests that `backup create` did not get. */
     json_t *left_out; /* What it leaves to the bucket; NULL: it is complete. */
     uv_mutex_t lock;
     json_t *damaged, *missing; /* Guarded by the lock. */
@@ -107,8 +107,8 @@ static enum error check_item(void *data, const struct content_item *item, int fd
         return error;
     }
     digest_format(&item->digest, text);
-    /* What the bucket had was not lost: a backup from its outage may lack nearly all layers. */
-    if (error == ERROR_NOT_FOUND && !item->has_object && is_known(verification, text)) {
+    /* Only a cache can do without content. All else is missing, whatever the cause was. */
+    if (error == ERROR_NOT_FOUND && item->is_replaceable && is_known(verification, text)) {
         return OK;
     }
     if (error == ERROR_DIGEST) {

@@ -375,6 +375,7 @@ def test_a_dead_node_costs_its_time_once(fresh, at, tmp_path):
     result = document(said)
     assert set(result["missing"]) == set(lost) and result["unreachable"] == 40, result
     assert result["copied_blobs"] == result["blobs"] - 40
+    assert at(cluster, "backup", "verify", place, code=1).count("missing: sha256:") == 40
     cluster.resume(dead)
     assert copy(at, cluster, place)["copied_blobs"] == 40
 
