@@ -355,6 +355,13 @@ paths:
       operationId: pruneBucket
       tags: [Storage]
       x-caisson-right: admin
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                other_clusters: {type: boolean, description: Also delete unknown objects that another cluster wrote}
       responses:
         '202':
           description: It has begun at the leader. 409 while another run is under way
@@ -4930,6 +4937,9 @@ components:
         unreadable: {$ref: '#/components/schemas/ObjectCount'}
         pending: {$ref: '#/components/schemas/ObjectCount'}
         unknown: {$ref: '#/components/schemas/ObjectCount'}
+        no_sums: {$ref: '#/components/schemas/ObjectCount'}
+        open_upload: {$ref: '#/components/schemas/ObjectCount'}
+        other_cluster: {$ref: '#/components/schemas/ObjectCount'}
         foreign: {$ref: '#/components/schemas/ObjectCount'}
         deleted: {$ref: '#/components/schemas/ObjectCount'}
         findings:

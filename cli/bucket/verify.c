@@ -22,7 +22,7 @@
 #define POLL_MAX_MS   1000u
 
 static struct {
-    bool content;
+    bool content, other_clusters;
 } given;
 
 const char *bucket_amount(const json_t *count, char text[BUCKET_AMOUNT_MAX])
@@ -84,7 +84,10 @@ static void print_run(const json_t *run)
         {"damaged", "Damaged"},
         {"unreadable", "Refused by the bucket"},
         {"pending", "Being written, or waiting to be deleted"},
+        {"no_sums", "Absent sums, without which a range waits for the whole layer"},
         {"unknown", "Unknown, which `caisson bucket prune` would delete"},
+        {"open_upload", "Forgotten uploads, which `caisson bucket prune` would abort"},
+        {"other_cluster", "Of another cluster, which only `prune --other-clusters` would delete"},
         {"foreign", "Not of Caisson's form"},
         {"deleted", "Deleted"},
     };
@@ -163,17 +166,33 @@ static int preview(const struct cli_args *args, json_t **run)
     return code;
 }
 
+static int confirm_prune(const struct cli_args *args, const json_t *run)
+{
+    int64_t uploads = objects_of(run, "open_upload");
+    const char *others = given.other_clusters
+                             ? CLI_TEXT_OF(", and %s that another cluster may need",
+                                           BUCKET_AMOUNT(json_object_get(run, "other_cluster")))
+                             : "";
+
+    return cli_confirm(args, CLI_TEXT_OF("Delete %s that this cluster does not know, %" PRId64
+                                         " forgotten upload%s%s?",
+                                         BUCKET_AMOUNT(json_object_get(run, "unknown")), uploads,
+                                         cli_plural(uploads), others));
+}
+
 static int run_prune(const struct cli_args *args)
 {
     json_t *run = NULL;
     int code = args->is_dry_run || cli_asks(args) ? preview(args, &run) : CLI_OK;
 
     if (code == CLI_OK && cli_asks(args)) {
-        code = cli_confirm(args, CLI_TEXT_OF("Delete %s that this cluster does not know?",
-                                             BUCKET_AMOUNT(json_object_get(run, "unknown"))));
+        code = confirm_prune(args, run);
     }
     json_decref(run);
-    return code != CLI_OK || args->is_dry_run ? code : run_and_report(args->client, "prune", NULL);
+    return code != CLI_OK || args->is_dry_run
+               ? code
+               : run_and_report(args->client, "prune",
+                                json_pack("{s:b}", "other_clusters", given.other_clusters));
 }
 
 static int run_take_over(const struct cli_args *args)
@@ -193,6 +212,8 @@ static int run_take_over(const struct cli_args *args)
 }
 
 static const struct cli_option verify_options[] = {CLI_OPTION("--content", given.content), {0}};
+static const struct cli_option prune_options[] = {
+    CLI_OPTION("--other-clusters", given.other_clusters), {0}};
 
 #define EXIT_CODES "Exit codes: 0 all objects are in order; 1 not all, or it did not finish.\n"
 
@@ -209,13 +230,16 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "Example:\n  caisson bucket verify --content\n",
      CLI_ACTION(run_verify, .options = verify_options)},
     {"bucket prune", CLI_NEW, "delete objects that the cluster does not know",
-     "Usage: caisson bucket prune\n"
+     "Usage: caisson bucket prune [--other-clusters]\n"
      "\n"
-     "Verifies, and deletes the keys of Caisson's form that no content has: what an\n"
-     "interrupted write left, and after a restore all that is newer than the backup.\n"
+     "  --other-clusters   also delete what another cluster wrote, and loses with it:\n"
+     "                     after a restore, all that is newer than the backup\n"
+     "\n"
+     "Verifies, and deletes the objects and multipart uploads of this cluster that no\n"
+     "content has: what an interrupted write left.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket prune --dry-run\n",
-     CLI_ACTION(run_prune, .changes = true)},
+     CLI_ACTION(run_prune, .options = prune_options, .changes = true)},
     {"bucket take-over", CLI_NEW, "make this cluster the one that writes to the bucket",
      "Usage: caisson bucket take-over\n"
      "\n"

@@ -12,6 +12,7 @@
  *
  *   read owner.json --> list the prefix, and sort its keys --> check each object of the catalog
  *                       (delete the unknown ones)              (propose that it is lost, or found)
+ *   --> list the open uploads (abort the forgotten ones)
  *
  * The list only saves requests: an object that it lacks is asked for. That one is lost if the
  * answer is NoSuchKey while owner.json can be read, or if its digest is wrong twice. A survey needs
@@ -29,10 +30,13 @@ enum survey_class {
     SURVEY_DAMAGED,
     SURVEY_UNREADABLE, /* The bucket refuses to return it. */
     /* Other keys. */
-    SURVEY_PENDING, /* Begun or dead. */
-    SURVEY_UNKNOWN, /* Of Caisson's form. */
+    SURVEY_PENDING,       /* Begun or dead. */
+    SURVEY_NO_SUMS,       /* Those of a good object are absent. */
+    SURVEY_UNKNOWN,       /* This cluster wrote it. */
+    SURVEY_UPLOAD,        /* A multipart upload of this cluster that nobody will finish or abort. */
+    SURVEY_OTHER_CLUSTER, /* Unknown, and another cluster wrote it, which may need it. */
     SURVEY_FOREIGN,
-    SURVEY_DELETED, /* It was unknown. */
+    SURVEY_DELETED, /* By a prune. */
     SURVEY_CLASSES
 };
 
@@ -51,8 +55,9 @@ struct survey_result {
 struct survey_options {
     bool reads_content; /* Check the digest of every object. */
     bool prunes;
-    bool only_reports; /* Propose nothing. */
-    bool is_of_copy;   /* The place is not the cluster's yet. Needs only_reports. */
+    bool prunes_other_clusters; /* Also SURVEY_OTHER_CLUSTER. */
+    bool only_reports;          /* Propose nothing. */
+    bool is_of_copy;            /* The place is not the cluster's yet. Needs only_reports. */
 };
 
 /* The record is copied; result is cleared, and then filled as the survey goes on. cb always comes,

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mailbox.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "node/bucket/bucket.h"
@@ -23,15 +24,22 @@
 
 /* A take-over:
  *
- *   (disown) --> write owner.json --> wait --> survey --> bucket.put
+ *   disown --> write owner.json --> wait --> survey --> bucket.put
  *
  * The former owner may have deleted objects, and a bucket without owner.json may be empty. So this
  * cluster must know what is missing before it lets a copy leave a disk: the record names it only at
  * the end, also if it did so before. A take-over that does not finish leaves a cluster that reads.
- */
+ *
+ * A prune:
+ *
+ *   bucket.prune-began --> survey --> bucket.pruned
+ *
+ * Both are in the audit trail before they change the bucket. */
 
 #define TAKE_OVER_MS (OWNER_TRUST_MS + 30000u)
-#define WEEK_MS      (UINT64_C(7) * 24 * 3600 * 1000)
+#define RETRY_MS     60000u
+#define DAY_MS       (UINT64_C(24) * 3600 * 1000)
+#define WEEK_MS      (7 * DAY_MS)
 
 struct verifier {
     struct bucket *bucket;
@@ -42,12 +50,19 @@ struct verifier {
     struct survey *survey; /* NULL: none is under way. */
     struct survey_result result;
     struct control_propose propose;
+    struct reason why_pruned; /* Why the survey of a prune ended early; "": it did not. */
+    /* See recheck(). */
+    struct survey *recheck;
+    struct survey_result rechecked;
+    uint64_t recheck_ms; /* When the next is due. */
     /* Under the lock. The order does not change until its run is over. */
     uv_mutex_t lock;
     struct survey_options options;
     struct bucket_copy place;
     bool takes_over;
     char *actor;
+    struct task wake;
+    bool is_waking;
     struct verify_report report;
     uint64_t unknown;
 };
@@ -59,7 +74,7 @@ enum error bucket_verify_start(struct bucket *bucket, const struct verify_order 
 {
     struct verifier *verifier = bucket->verifier;
     struct verify_report *report = &verifier->report;
-    bool is_free;
+    bool is_free, wakes;
 
     uv_mutex_lock(&verifier->lock);
     is_free = report->step == VERIFY_OVER;
@@ -68,14 +83,19 @@ enum error bucket_verify_start(struct bucket *bucket, const struct verify_order 
         bucket_copy_set(&verifier->place, order->place);
         verifier->takes_over = order->takes_over;
         free(verifier->actor);
-        verifier->actor = order->takes_over ? bytes_to_string(order->actor) : NULL;
+        verifier->actor = order->actor.size > 0 ? bytes_to_string(order->actor) : NULL;
         *report = (struct verify_report){.step = VERIFY_CHECKING, .started_ms = clock_wall_ms()};
         random_hex(report->id, VERIFY_ID_SIZE / 2);
     }
     if (out != NULL) {
         *out = *report;
     }
+    wakes = is_free && !verifier->is_waking;
+    verifier->is_waking |= wakes;
     uv_mutex_unlock(&verifier->lock);
+    if (wakes) {
+        mailbox_post(&bucket->home->mailbox, &verifier->wake);
+    }
     return is_free ? OK
                    : fail(why, ERROR_BUSY,
                           "a verify, prune or take-over of the bucket is under way: try again when "
@@ -123,7 +143,8 @@ static void finish(struct verifier *verifier, const char *why)
              why != NULL ? why : "");
     verifier->report.finished_ms = clock_wall_ms();
     if (why == NULL && !verifier->options.is_of_copy) {
-        verifier->unknown = counts[SURVEY_UNKNOWN].blobs + counts[SURVEY_FOREIGN].blobs;
+        verifier->unknown = counts[SURVEY_UNKNOWN].blobs + counts[SURVEY_OTHER_CLUSTER].blobs +
+                            counts[SURVEY_FOREIGN].blobs;
     }
     uv_mutex_unlock(&verifier->lock);
     verifier->is_running = false;
@@ -184,8 +205,11 @@ static void seize(struct verifier *verifier)
     trial_start(verifier->bucket->home, &verifier->place.record, TRIAL_SEIZE, seized_cb, verifier);
 }
 
-static void disowned_cb(struct control_propose *request, enum error error,
-                        const struct command_result *result)
+static void survey_now(struct periodic *job);
+
+/* The first command of a take-over or a prune. */
+static void began_cb(struct control_propose *request, enum error error,
+                     const struct command_result *result)
 {
     struct verifier *verifier = container_of(request, struct verifier, propose);
 
@@ -193,8 +217,10 @@ static void disowned_cb(struct control_propose *request, enum error error,
         finish(verifier, "the node stops");
     } else if (error != OK || result->error != OK) {
         finish(verifier, error != OK ? error_text(error) : result->why.text);
-    } else {
+    } else if (verifier->takes_over) {
         seize(verifier);
+    } else {
+        survey_now(&verifier->job);
     }
 }
 
@@ -206,7 +232,35 @@ static void disown(struct verifier *verifier)
     buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
     command_bucket_disown(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor));
     periodic_begin(&verifier->job);
-    control_propose(verifier->bucket->home, &verifier->propose, disowned_cb);
+    control_propose(verifier->bucket->home, &verifier->propose, began_cb);
+}
+
+static void pruned_cb(struct control_propose *request, enum error error,
+                      const struct command_result *result)
+{
+    struct verifier *verifier = container_of(request, struct verifier, propose);
+    struct reason *why = &verifier->why_pruned;
+
+    (void)periodic_end(&verifier->job);
+    if (why->text[0] == '\0' && (error != OK || result->error != OK)) {
+        fail(why, ERROR_UNAVAILABLE, "cannot record what was deleted: %s",
+             error != OK ? error_text(error) : result->why.text);
+    }
+    finish(verifier, why->text[0] != '\0' ? why->text : NULL);
+}
+
+/* deleted NULL: the prune begins. */
+static void record_prune(struct verifier *verifier, const struct blobs_count *deleted)
+{
+    struct command_id id;
+
+    command_id_make(&id);
+    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
+    command_bucket_prune(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor),
+                         verifier->options.prunes_other_clusters, deleted);
+    periodic_begin(&verifier->job);
+    control_propose(verifier->bucket->home, &verifier->propose,
+                    deleted != NULL ? pruned_cb : began_cb);
 }
 
 static void surveyed_cb(void *data, const struct reason *why)
@@ -216,6 +270,9 @@ static void surveyed_cb(void *data, const struct reason *why)
     verifier->survey = NULL;
     if (!periodic_end(&verifier->job)) {
         finish(verifier, "the node stops");
+    } else if (verifier->options.prunes) {
+        verifier->why_pruned = why != NULL ? *why : (struct reason){""};
+        record_prune(verifier, &verifier->result.counts[SURVEY_DELETED]);
     } else if (why != NULL || !verifier->takes_over) {
         finish(verifier, why != NULL ? why->text : NULL);
     } else {
@@ -233,19 +290,35 @@ static void survey_now(struct periodic *job)
     publish(verifier, VERIFY_CHECKING);
 }
 
-static void begin(struct verifier *verifier)
+static void begin_if_ordered(struct verifier *verifier)
 {
-    const char *cluster = verifier->bucket->home->self->cluster;
+    bool is_ordered;
 
+    uv_mutex_lock(&verifier->lock);
+    is_ordered = verifier->report.step != VERIFY_OVER;
+    uv_mutex_unlock(&verifier->lock);
+    if (!is_ordered || verifier->is_running || periodic_is_closing(&verifier->job)) {
+        return;
+    }
     verifier->is_running = true;
     memset(&verifier->result, 0, sizeof verifier->result);
-    if (!verifier->takes_over) {
-        survey_now(&verifier->job);
-    } else if (bytes_equal_string(verifier->place.record.owner, cluster)) {
+    if (verifier->takes_over) {
         disown(verifier);
+    } else if (verifier->options.prunes) {
+        record_prune(verifier, NULL);
     } else {
-        seize(verifier);
+        survey_now(&verifier->job);
     }
+}
+
+static void wake_run(struct task *task)
+{
+    struct verifier *verifier = container_of(task, struct verifier, wake);
+
+    uv_mutex_lock(&verifier->lock);
+    verifier->is_waking = false;
+    uv_mutex_unlock(&verifier->lock);
+    begin_if_ordered(verifier);
 }
 
 /* --- without being asked ---------------------------------------------------------------------- */
@@ -268,6 +341,34 @@ static void verify_weekly(struct verifier *verifier, const struct bucket_record 
                                    NULL);
     }
     verifier->week = week;
+}
+
+static void rechecked_cb(void *data, const struct reason *why)
+{
+    struct verifier *verifier = data;
+
+    verifier->recheck = NULL;
+    verifier->recheck_ms = uv_now(&verifier->bucket->home->loop) +
+                           bucket_time_ms(why != NULL ? RETRY_MS : DAY_MS);
+    if (periodic_end(&verifier->job) && why != NULL) {
+        LOG_WARN("the verify of the bucket did not finish, and is tried again: %s", why->text);
+    }
+}
+
+/* The bucket's owner deletes objects that a restored or recovered cluster still counts on. So that
+ * one looks at once, and then daily. It only reads; and it is no run, so that it keeps nobody from
+ * taking over. */
+static void recheck(struct verifier *verifier, const struct bucket_record *record)
+{
+    struct worker *home = verifier->bucket->home;
+
+    if (verifier->recheck == NULL && uv_now(&home->loop) >= verifier->recheck_ms &&
+        !bytes_equal_string(record->owner, home->self->cluster) && !verifier->is_running &&
+        leads(verifier->bucket)) {
+        periodic_begin(&verifier->job);
+        verifier->recheck = survey_start(home, record, &(struct survey_options){0},
+                                         &verifier->rechecked, rechecked_cb, verifier);
+    }
 }
 
 static void claimed_cb(void *data, const struct trial_outcome *outcome)
@@ -316,19 +417,14 @@ static void claim_if_new(struct verifier *verifier, const struct bucket_record *
 void verifier_tick(struct verifier *verifier)
 {
     const struct bucket_record *record = bucket_current(verifier->bucket);
-    bool is_ordered;
 
     if (record != NULL) {
         claim_if_new(verifier, record);
         verify_weekly(verifier, record);
+        recheck(verifier, record);
     }
-    uv_mutex_lock(&verifier->lock);
-    is_ordered = verifier->report.step != VERIFY_OVER;
-    uv_mutex_unlock(&verifier->lock);
     if (verifier->survey != NULL) {
         publish(verifier, VERIFY_CHECKING);
-    } else if (is_ordered && !verifier->is_running) {
-        begin(verifier);
     }
 }
 
@@ -339,6 +435,7 @@ struct verifier *verifier_open(struct bucket *bucket)
     verifier->bucket = bucket;
     verifier->week = clock_wall_ms() / WEEK_MS;
     verifier->report.step = VERIFY_OVER;
+    verifier->wake.run = wake_run;
     CHECK(uv_mutex_init(&verifier->lock) == 0);
     periodic_init(&verifier->job, &bucket->home->loop, survey_now, NULL);
     return verifier;
@@ -349,6 +446,9 @@ void verifier_close(struct verifier *verifier, void (*closed_cb)(void *data), vo
     periodic_close(&verifier->job, closed_cb, data);
     if (verifier->survey != NULL) {
         survey_stop(verifier->survey);
+    }
+    if (verifier->recheck != NULL) {
+        survey_stop(verifier->recheck);
     }
 }
 

@@ -31,12 +31,12 @@ struct verify_order {
     struct survey_options options;
     const struct bucket_record *place; /* Copied. */
     bool takes_over;
-    struct bytes actor; /* Of the take-over, for the audit trail. */
+    struct bytes actor; /* Of a take-over or a prune, for the audit trail. */
 };
 
 /* --- from any thread --- */
 
-/* The run begins within a second. ERROR_BUSY: another is under way. */
+/* The run begins on the home worker. ERROR_BUSY: another is under way. */
 enum error bucket_verify_start(struct bucket *bucket, const struct verify_order *order,
                                struct verify_report *out, struct reason *why) MUST_USE;
 /* Of the newest run, at most a second old. False: this node has had none. */

@@ -222,9 +222,7 @@ static size_t find(struct writer *writer, struct catalog_txn *txn, const uint64_
                               .name.digest = digest,
                               .size = blob.size,
                               .moves = writer->bucket->moves};
-        while (item->name.number <= OBJECT_ADOPTED) {
-            item->name.number = random_u64();
-        }
+        item->name.number = object_number_make(writer->home->self->cluster, random_u64());
         out[n++] = item->name;
         bytes += blob.size;
         if (n == room || bytes >= BATCH_BYTES) {

@@ -166,6 +166,13 @@ static bool visit_list(struct reading *reading, const char *path, const char *te
     return strcmp(path, "Contents") != 0 || (reading->has_size && add_entry(reading));
 }
 
+static bool is_asked_for(const char *key, const char *asked)
+{
+    return bytes_ends_with(bytes_of_string(asked), BYTES_LITERAL("/"))
+               ? strncmp(key, asked, strlen(asked)) == 0
+               : strcmp(key, asked) == 0;
+}
+
 static bool visit_uploads(struct reading *reading, const char *path, const char *text)
 {
     if (strcmp(path, "Upload/Key") == 0) {
@@ -181,7 +188,7 @@ static bool visit_uploads(struct reading *reading, const char *path, const char 
     if (reading->key == NULL || reading->upload == NULL || reading->upload[0] == '\0') {
         return false;
     }
-    return strcmp(reading->key, reading->reply->key) != 0 || add_entry(reading);
+    return !is_asked_for(reading->key, reading->reply->key) || add_entry(reading);
 }
 
 static bool visit_begin(struct reading *reading, const char *path, const char *text)

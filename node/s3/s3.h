@@ -34,7 +34,7 @@ enum s3_operation {
     S3_PART,       /* key, upload, part, body -> etag. */
     S3_COMPLETE,   /* key, upload, etags. After any failure the object may exist: send S3_HEAD. */
     S3_ABORT,      /* key, upload. OK also if there is none. */
-    S3_UPLOADS,    /* key -> entries: the open uploads of exactly this key; has_more: ask again. */
+    S3_UPLOADS,    /* key, or "PREFIX/" -> entries: its open uploads; has_more: ask again. */
     S3_VERSIONING, /* -> is_set: the bucket keeps, or has kept, versions. */
     S3_LIFECYCLE,  /* key: a prefix -> is_set: a rule expires or archives objects below it. */
     S3_OPERATIONS

@@ -1,5 +1,7 @@
 """`caisson bucket`: giving a cluster a bucket, checking it, and the ways out of it."""
+import contextlib
 import json
+import os
 import random
 
 import pytest
@@ -48,8 +50,19 @@ def findings(bucket, cluster, *arguments, code=0, node=1):
     return {one["key"].removeprefix(bucket.prefix + "/"): one["what"] for one in json.loads(done.stdout)["findings"]}
 
 
-def orphan(number):
-    return f"blobs/sha256/00/{'0' * 64}.{number:016x}"
+def orphan(cluster, number):
+    """Returns a key that this cluster could have written."""
+    return f"blobs/sha256/00/{'0' * 64}.{cluster.status(1)['cluster'][:6]}{number:010x}"
+
+
+def begin_upload(bucket, key):
+    caisson.expect(bucket.server.call("POST", f"{bucket.prefix}/{key}", query={"uploads": ""}), 200)
+
+
+def trail(cluster, action):
+    """Returns (actor, after) of the audit records."""
+    entries = cluster.call(1, f"/api/v1/audit/entries?action={action}").json()["entries"]
+    return [(entry["actor"], entry["after"]) for entry in sorted(entries, key=lambda entry: entry["number"])]
 
 
 @pytest.fixture(name="node")
@@ -60,24 +73,20 @@ def _node(bucket, fresh_cluster):
     return node
 
 
-@pytest.mark.parametrize("kind", [buckets.SeaweedFS, buckets.MinIO])
-def test_other_servers_store_and_return_content(kind, fresh_cluster):
-    try:
-        server = kind()
-    except buckets.conda_tool.CannotRun as why:
-        pytest.skip(str(why))
-    with server, buckets.Bucket(server) as bucket:
-        node = fresh_cluster(nodes=1, extra=bucket.node_keys + NO_CACHE)
-        bucket.give_to(node, store="bucket")
-        (digest, data), (gone, _) = push(node, 1), push(node, 2)
-        parted = random.Random(3).randbytes(1 << 20) * 64 + b"x"
-        large = node.push_blob(1, "app", parted)
-        wait_cold(node, digest, gone, large)
-        assert pull(node, digest).body == data and caisson.digest_of(pull(node, large).body) == large
-        [key] = bucket.objects(gone)
-        bucket.delete(key)
-        bucket.put(orphan(7), b"x")
-        assert findings(bucket, node, "prune", code=1) == {key: "missing", orphan(7): "deleted"}
+@pytest.fixture(name="other_servers", scope="module", autouse=True)
+def _other_servers(request):
+    """{kind: its server, or why it cannot run}, for the chosen tests. SeaweedFS stalls in its first 20 seconds, so
+    these start before all tests of the file, and are used last."""
+    servers = {}
+    with contextlib.ExitStack() as stack:
+        for item in request.session.items:
+            if getattr(item, "originalname", "") == test_other_servers_store_and_return_content.__name__:
+                kind = item.callspec.params["kind"]
+                try:
+                    servers[kind] = stack.enter_context(kind())
+                except buckets.conda_tool.CannotRun as why:
+                    servers[kind] = why
+        yield servers
 
 
 def test_create_names_what_is_wrong_and_changes_nothing(bucket, fresh_cluster):
@@ -130,12 +139,15 @@ def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp
     assert "another place" in refused(node, "apply", "-f", path, "--prune")
 
 
-def test_a_backup_from_an_outage_of_the_bucket_is_not_called_good(bucket, node, tmp_path):
+def test_a_backup_from_an_outage_of_the_bucket_is_not_called_good(short_times, bucket, node, tmp_path):
     digest, _ = push(node, 1)
     wait_cold(node, digest)
     bucket.proxy.rule = lambda _: buckets.error(503, "ServiceUnavailable")
-    assert digest in refused(node, "backup", "create", tmp_path, code=1)
-    done = run(node, "backup", "verify", tmp_path)
+    (tmp_path / "failpoints").write_text("backup.no_waits errors\n")
+    done = run(node, "backup", "create", tmp_path / "backups", CAISSON=os.environ["CAISSON"],
+               CAISSON_FAILPOINTS=str(tmp_path / "failpoints"))
+    assert done.returncode == 1 and digest in done.stderr, done
+    done = run(node, "backup", "verify", tmp_path / "backups")
     assert done.returncode == 1 and f"missing: {digest}" in done.stdout, done
 
 
@@ -172,9 +184,13 @@ def test_objects_that_are_put_back_are_found_again(bucket, node):
 def test_prune_deletes_only_unknown_keys_and_believes_no_list(bucket, node):
     digest, data = push(node, 1)
     wait_cold(node, digest)
-    unknown, foreign = [orphan(5), orphan(5) + ".sums"], ["notes.txt", orphan(1), orphan(6) + ".old"]
+    unknown = [orphan(node, 5), orphan(node, 5) + ".sums"]
+    foreign = ["notes.txt", orphan(node, 0)[:-16] + f"{1:016x}", orphan(node, 6) + ".old"]
     for key in unknown + foreign:
-        bucket.put(key, b"x")
+        bucket.put(key, b"xyz")
+    uploads = [orphan(node, 7), *bucket.objects(digest)]
+    for key in uploads:
+        begin_upload(bucket, key)
     others = dict.fromkeys(foreign, "foreign")
 
     def in_small_pages(request):
@@ -184,11 +200,15 @@ def test_prune_deletes_only_unknown_keys_and_believes_no_list(bucket, node):
         answer.body = answer.body.replace(bucket.objects(digest)[0].encode(), b"owner.json")
         return answer
     bucket.proxy.rule = in_small_pages
-    assert findings(bucket, node, "prune", "--dry-run") == {**dict.fromkeys(unknown, "unknown"), **others}
+    assert findings(bucket, node, "prune", "--dry-run") == {
+        **dict.fromkeys(unknown, "unknown"), **dict.fromkeys(uploads, "open_upload"), **others}
     must(node, "bucket", "update", "--read-only", "yes")
     assert "read-only" in refused(node, "bucket", "prune")
     must(node, "bucket", "update", "--read-only", "no")
-    assert findings(bucket, node, "prune") == {**dict.fromkeys(unknown, "deleted"), **others}
+    assert findings(bucket, node, "prune") == {**dict.fromkeys(unknown + uploads, "deleted"), **others}
+    assert bucket.uploads() == []
+    assert trail(node, "bucket.prune-began") == [("admin", {"other_clusters": False})]
+    assert trail(node, "bucket.pruned") == [("admin", {"objects": 4, "bytes": 6})]
     assert set(bucket.keys()) == {"owner.json", *foreign, *bucket.objects(digest)} and pull(node, digest).body == data
     assert b"caisson_bucket_unknown_objects 3\n" in node.call(1, "/metrics").body
 
@@ -227,22 +247,39 @@ def test_after_a_take_over_the_former_owner_stops(short_times, bucket, node, res
     standby = restored(tmp_path / "backups", tmp_path / "standby")
     standby.admin, standby.dir, standby.logs = node.admin, tmp_path, (tmp_path / "standby.log").read_text
     (tmp_path / "standby.yaml").write_text(caisson.quick(bucket.node_keys))
-    standby.serve(options=("--config", tmp_path / "standby.yaml"))
     [key] = bucket.objects(gone)
     bucket.delete(key)
+    later, later_data = push(node, 5)
+    wait_cold(node, later)
+    others = dict.fromkeys(bucket.objects(later), "other_cluster")
 
+    # Nobody asks it to verify, and its first try fails.
     before = len(bucket.proxy.seen)
+    refusals = [buckets.error(403, "AccessDenied")]
+    bucket.proxy.rule = lambda request: refusals.pop() if refusals and "list-type" in request.query else None
+    standby.serve(options=("--config", tmp_path / "standby.yaml"))
+    wait_until(lambda: count(standby, "missing") == 1, 60, "the standby misses the object")
+    assert standby.call(1, f"/v2/app/blobs/{gone}", "HEAD").status == 404 and not refusals
+
     assert "writes were not tried" in must(standby, "bucket", "test")
     assert "take-over" in refused(standby, "bucket", "prune")
-    assert findings(bucket, standby, "take-over", "--dry-run") == {key: "missing"}
+    assert findings(bucket, standby, "take-over", "--dry-run") == {key: "missing", **others}
     assert {method for method, _, _ in bucket.proxy.seen[before:]} == {"GET"}
 
-    assert findings(bucket, standby, "take-over", code=1) == {key: "missing"}
+    assert findings(bucket, standby, "take-over", code=1) == {key: "missing", **others}
+    assert [(actor, after["owner"]) for actor, after in trail(standby, "bucket.changed")] == [
+        ("admin", "nobody"), ("admin", standby.status(1)["cluster"])]
     assert standby.call(1, "/api/v1/bucket").json()["state"]["owned"] and pull(standby, kept).body == data
     wait_until(lambda: node.status(1)["bucket"]["condition"] == "foreign", 60, "the former owner stops")
     (old, _), (new, _) = push(node, 3), push(standby, 4)
     wait_until(lambda: bucket.objects(new), 60, "the new owner writes")
     assert bucket.objects(old) == [] and "another cluster" in refused(node, "bucket", "prune")
+
+    assert findings(bucket, standby, "prune", code=1) == {key: "missing", **others}
+    assert pull(node, later).body == later_data
+    assert findings(bucket, standby, "prune", "--other-clusters", code=1) == {
+        key: "missing", **dict.fromkeys(others, "deleted")}
+    assert bucket.objects(later) == [] and pull(standby, kept).body == data
 
 
 def test_a_take_over_of_an_emptied_bucket_drops_no_copy(short_times, bucket, node):
@@ -257,3 +294,29 @@ def test_a_take_over_of_an_emptied_bucket_drops_no_copy(short_times, bucket, nod
     assert findings(bucket, node, "take-over", code=1) == {key: "missing"}
     assert pull(node, digest).body == data
     wait_until(lambda: bucket.objects(digest), 60, "it is written again")
+
+
+@pytest.mark.parametrize("kind", [buckets.MinIO, buckets.SeaweedFS])
+def test_other_servers_store_and_return_content(kind, other_servers, fresh_cluster):
+    server = other_servers[kind]
+    if isinstance(server, buckets.conda_tool.CannotRun):
+        pytest.skip(str(server))
+    with buckets.Bucket(server) as bucket:
+        node = fresh_cluster(nodes=1, extra=bucket.node_keys + NO_CACHE)
+        bucket.give_to(node, store="bucket")
+        (digest, data), (gone, _) = push(node, 1), push(node, 2)
+        parted = random.Random(3).randbytes(1 << 20) * 64 + b"x"
+        large = node.push_blob(1, "app", parted)
+        wait_cold(node, digest, gone, large)
+        assert pull(node, digest).body == data and caisson.digest_of(pull(node, large).body) == large
+        [key] = bucket.objects(gone)
+        bucket.delete(key)
+        [whole] = bucket.objects(large)
+        assert findings(bucket, node, "verify", code=1) == {key: "missing"} and not bucket.proxy.count("GET", ".sums")
+        bucket.delete(whole + ".sums")
+        bucket.put(orphan(node, 7), b"x")
+        begin_upload(bucket, orphan(node, 8))
+        upload = {} if kind is buckets.MinIO else {orphan(node, 8): "deleted"}
+        assert findings(bucket, node, "prune", code=1) == {
+            key: "missing", whole + ".sums": "no_sums", orphan(node, 7): "deleted", **upload}
+        assert count(node, "stored") == 2 and bucket.uploads() == []

@@ -52,7 +52,7 @@ def back_up(node, place, *options):
     return json.loads(must(node, "backup", "create", place, "-o", "json", *options))
 
 
-def test_a_backup_has_cold_layers_and_outlives_the_bucket(node, bucket, tmp_path):
+def test_a_backup_has_cold_layers_and_outlives_the_bucket(node, bucket, restored, tmp_path):
     layer = push_cold(node, "app")
     complete = back_up(node, tmp_path)
     assert complete["missing"] == [] and "without_bucket" not in complete
@@ -66,6 +66,15 @@ def test_a_backup_has_cold_layers_and_outlives_the_bucket(node, bucket, tmp_path
     assert [one["backup"] for one in listed] == [quick["backup"], complete["backup"]]
     assert "WITHOUT BUCKET" in must(node, "backup", "list", tmp_path)
     assert "Not checked" in must(node, "backup", "verify", tmp_path)
+
+    # What a restore advises works for a node that cannot reach the bucket.
+    standby = restored(tmp_path, tmp_path / "standby", "--backup", complete["backup"])
+    assert "were not copied" in standby.done.stdout and "bucket delete --force" in standby.done.stdout, standby.done
+    standby.admin, standby.dir = node.admin, tmp_path
+    standby.serve()
+    must(standby, "bucket", "delete", "--force", "--yes")
+    must(standby, "image", "import", "--from-backup", tmp_path, "--backup", complete["backup"], "--repositories", "**")
+    assert pull(standby, "app", layer).body == layer
 
     with buckets.Bucket(bucket.server) as other:
         must(node, "bucket", "delete", "--force", "--yes")
@@ -182,5 +191,8 @@ def test_what_is_not_adopted(node, bucket):
     bucket.proxy.rule = lambda request: buckets.error(403, "AccessDenied") if request.method == "HEAD" else None
     assert adopt() == 403
     bucket.proxy.rule = None
+    must(node, "bucket", "update", "--read-only", "yes")
+    assert adopt() == 403
+    must(node, "bucket", "update", "--read-only", "no")
     assert pull(node, "app", layer).status == 404
     assert adopt() == 204 and pull(node, "app", layer).body == layer

@@ -34,6 +34,7 @@ GOOD = {
     "putGcSettings": {"untagged": "30d", "repositories": "dev/**"},
     "putLease": {"repository": "dev/a", "digest": DIGEST, "holder": "me", "for": "7d"},
     "postConfig": {"settings": {}, "prune": False, "revision": 0},
+    "pruneBucket": {"other_clusters": False},
     "putReadOnly": {"repositories": "dev/**", "text": "x"},
     "putQuotas": {"repositories": "dev/**", "max_bytes": 1, "max_tags": 1},
     "putCache": {"repositories": "nothing/**", "max_bytes": 1, "force": True},

@@ -309,12 +309,13 @@ class Bucket:
         return [row.findtext("{*}Key")[len(self.prefix) + 1:] for row in page.findall("{*}Upload")]
 
 
-def run(cluster, *arguments, node=1):
-    """Runs the command line as the administrator of a cluster; never raises for its exit code."""
+def run(cluster, *arguments, node=1, **more):
+    """Runs the command line as the administrator of a cluster, with more variables, of which CAISSON names another
+    program; never raises for its exit code."""
     variables = {"PATH": os.environ["PATH"], "HOME": str(cluster.dir), "CAISSON_URL": cluster.url(node),
-                 "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]}
-    return subprocess.run([caisson.BINARY, *map(str, arguments)], capture_output=True, text=True, timeout=180,
-                          env=variables, stdin=subprocess.DEVNULL, check=False)
+                 "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1], **more}
+    return subprocess.run([more.get("CAISSON", caisson.BINARY), *map(str, arguments)], capture_output=True, text=True,
+                          timeout=180, env=variables, stdin=subprocess.DEVNULL, check=False)
 
 
 def must(cluster, *arguments, node=1):

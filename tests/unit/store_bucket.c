@@ -449,6 +449,18 @@ static void test_adopt__is_no_reason_to_release_a_push(void **state)
     fixture_end(&fixture);
 }
 
+static void test_number__tells_its_cluster(void **state)
+{
+    static const char one[] = "fedcba98765432100123456789abcdef";
+    static const char other[] = "fedcbb98765432100123456789abcdef";
+
+    (void)state;
+    assert_int_equal(object_number_make(one, UINT64_MAX), 0xfedcbaffffffffff);
+    assert_true(object_number_is_of(one, object_number_make(one, 0)));
+    assert_false(object_number_is_of(other, object_number_make(one, UINT64_MAX)));
+    assert_true(object_number_make("00000000", 0) > OBJECT_ADOPTED);
+}
+
 /* A key with any one byte changed is refused, or is exactly the key of another name. */
 static void test_key__parses_only_itself(void **state)
 {
@@ -498,6 +510,7 @@ int main(void)
         cmocka_unit_test(test_delete__by_force_trusts_no_object),
         cmocka_unit_test(test_adopt__replaces_no_checked_copy),
         cmocka_unit_test(test_adopt__is_no_reason_to_release_a_push),
+        cmocka_unit_test(test_number__tells_its_cluster),
         cmocka_unit_test(test_key__parses_only_itself),
     };
 

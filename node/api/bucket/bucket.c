@@ -16,6 +16,7 @@
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
@@ -103,10 +104,17 @@ enum error bucket_put(struct api_call *call)
     return OK;
 }
 
+/* A forced one answers only when all objects count as lost: until then, a push or an import would
+ * skip the layers that it should bring back. */
 static enum error bucket_delete(struct api_call *call)
 {
-    command_bucket_delete(call->command, call->id, call->actor,
-                          bytes_equal_string(api_query(call, "force"), "true"));
+    if (call->result == NULL) {
+        call->has_more = bytes_equal_string(api_query(call, "force"), "true");
+        command_bucket_delete(call->command, call->id, call->actor, call->has_more);
+    } else if (catalog_copies_are_due(call->txn)) {
+        call->has_more = true;
+        command_blob_copies(call->command, call->id, call->actor);
+    }
     return OK;
 }
 
@@ -187,6 +195,6 @@ static void put_bucket(struct exchange *exchange)
 const struct route routes_bucket[] = {
     API_ROUTE(HTTP_GET_, PATH, ACCESS_ADMIN, .view = bucket_show),
     ROUTE_WITH_DRY_RUN(HTTP_PUT_, PATH, ACCESS_ADMIN, put_bucket),
-    API_ROUTE(HTTP_DELETE_, PATH, ACCESS_ADMIN, .change = bucket_delete),
+    API_ROUTE(HTTP_DELETE_, PATH, ACCESS_ADMIN, .change = bucket_delete, .waits_for_all = true),
     {0},
 };

@@ -19,11 +19,12 @@ static json_t *report_json(const struct verify_report *report)
     static const char *const steps[] = {
         [VERIFY_CHECKING] = "checking", [VERIFY_WAITING] = "waiting", [VERIFY_OVER] = "over"};
     static const char *const classes[SURVEY_CLASSES] = {
-        [SURVEY_GOOD] = "good",       [SURVEY_FOUND] = "found",
-        [SURVEY_MISSING] = "missing", [SURVEY_DAMAGED] = "damaged",
-        [SURVEY_PENDING] = "pending", [SURVEY_UNREADABLE] = "unreadable",
-        [SURVEY_UNKNOWN] = "unknown", [SURVEY_FOREIGN] = "foreign",
-        [SURVEY_DELETED] = "deleted"};
+        [SURVEY_GOOD] = "good",          [SURVEY_FOUND] = "found",
+        [SURVEY_MISSING] = "missing",    [SURVEY_DAMAGED] = "damaged",
+        [SURVEY_PENDING] = "pending",    [SURVEY_UNREADABLE] = "unreadable",
+        [SURVEY_UNKNOWN] = "unknown",    [SURVEY_FOREIGN] = "foreign",
+        [SURVEY_DELETED] = "deleted",    [SURVEY_NO_SUMS] = "no_sums",
+        [SURVEY_UPLOAD] = "open_upload", [SURVEY_OTHER_CLUSTER] = "other_cluster"};
     const struct survey_result *result = &report->result;
     json_t *findings = json_array();
     json_t *object = json_pack(
@@ -112,10 +113,15 @@ static enum error verify_post(struct api_call *call)
 
 static enum error prune_post(struct api_call *call)
 {
-    static const char *const none[] = {NULL};
-    enum error error = api_check_members(call, "the prune", none);
+    static const char *const allowed[] = {"other_clusters", NULL};
+    struct verify_order order = {.options.prunes = true, .actor = call->actor};
+    enum error error = api_check_members(call, "the prune", allowed);
 
-    return error != OK ? error : start(call, (struct verify_order){.options.prunes = true});
+    if (error == OK) {
+        error = document_bool(call->body, "the prune", "other_clusters",
+                              &order.options.prunes_other_clusters, call->why);
+    }
+    return error != OK ? error : start(call, order);
 }
 
 static enum error take_over_post(struct api_call *call)

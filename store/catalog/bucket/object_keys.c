@@ -7,8 +7,30 @@
 #include "store/catalog/bucket/objects.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define NUMBER_DIGITS 16u
+#define RANDOM_BITS   40u
+
+static uint64_t start_of(const char *cluster)
+{
+    char digits[(64 - RANDOM_BITS) / 4 + 1];
+
+    snprintf(digits, sizeof digits, "%.*s", (int)sizeof digits - 1, cluster);
+    return strtoull(digits, NULL, 16);
+}
+
+uint64_t object_number_make(const char *cluster, uint64_t random)
+{
+    uint64_t number = start_of(cluster) << RANDOM_BITS | random >> (64 - RANDOM_BITS);
+
+    return number > OBJECT_ADOPTED ? number : OBJECT_ADOPTED + 1;
+}
+
+bool object_number_is_of(const char *cluster, uint64_t number)
+{
+    return number >> RANDOM_BITS == start_of(cluster);
+}
 
 void object_key(const struct bucket_record *bucket, const struct object_name *name,
                 char out[OBJECT_KEY_MAX])

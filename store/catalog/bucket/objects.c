@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
@@ -264,10 +265,56 @@ void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64
     names_command(out, COMMAND_BUCKET_GONE, id, member, names, n);
 }
 
+/* --- bucket.gone: names, or for a prune [is over, of other clusters, objects, bytes] ---------- */
+
+#define PRUNE_ITEMS 4
+
+void command_bucket_prune(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          bool has_other_clusters, const struct blobs_count *deleted)
+{
+    command_begin(out, COMMAND_BUCKET_GONE, id, actor);
+    pack_array(out, PRUNE_ITEMS);
+    pack_bool(out, deleted != NULL);
+    pack_bool(out, has_other_clusters);
+    pack_uint(out, deleted != NULL ? deleted->blobs : 0);
+    pack_uint(out, deleted != NULL ? deleted->bytes : 0);
+}
+
+static void apply_prune(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    struct bucket_record bucket;
+    bool is_over, has_other_clusters;
+    uint64_t objects, bytes;
+    json_t *after;
+
+    unpack_array_of(body, PRUNE_ITEMS);
+    is_over = unpack_bool(body);
+    has_other_clusters = unpack_bool(body);
+    objects = unpack_uint(body);
+    bytes = unpack_uint(body);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    after = is_over ? json_pack("{s:I, s:I}", "objects", (json_int_t)objects, "bytes",
+                                (json_int_t)bytes)
+                    : json_pack("{s:b}", "other_clusters", has_other_clusters);
+    audit_append_change(context, is_over ? "bucket.pruned" : "bucket.prune-began",
+                        catalog_bucket(context->txn, &bucket) ? bucket.name : BYTES_NONE, NULL,
+                        after);
+    json_decref(after);
+}
+
 void apply_bucket_gone(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
-    names_apply(context, body, outcome, take_gone);
+    struct unpacker ahead = *body;
+
+    if (unpack_array(&ahead) == PRUNE_ITEMS) {
+        apply_prune(context, body, outcome);
+    } else {
+        names_apply(context, body, outcome, take_gone);
+    }
 }
 
 /* --- bucket.adopt: [repository, digest, size] ------------------------------------------------- */
@@ -303,6 +350,12 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
     if (!catalog_bucket(txn, &bucket) || bucket.deletes_adopted) {
         (void)outcome_fail(outcome, ERROR_DENIED,
                            "adopting needs a bucket on which delete_adopted was never set");
+        return;
+    }
+    if (bucket.is_read_only) { /* Its keys are being copied, perhaps without this one. */
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "nothing is adopted while the bucket is read-only: see `caisson bucket "
+                           "update --read-only no`");
         return;
     }
     if (digest.algorithm == 0 || size > ADOPTED_SIZE_MAX) {

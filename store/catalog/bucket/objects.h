@@ -25,6 +25,12 @@ struct command_id;
 #define OBJECT_KEY_MAX     512 /* With the NUL, and with room for OBJECT_SUMS_SUFFIX. */
 #define OBJECT_SUMS_SUFFIX ".sums"
 
+/* The number for a new name: the first 6 hex digits of the cluster's id, and 40 of the random bits.
+ * So a key tells who wrote it. Never 0 or OBJECT_ADOPTED. */
+uint64_t object_number_make(const char *cluster, uint64_t random);
+/* Did the cluster with this id make the number? */
+bool object_number_is_of(const char *cluster, uint64_t number);
+
 /* "PREFIX/blobs/sha256/ab/HEX.NUMBER", with 16 hex digits for the number; if it is adopted,
  * "ADOPT_PREFIX/docker/registry/v2/blobs/sha256/ab/HEX/data". */
 void object_key(const struct bucket_record *bucket, const struct object_name *name,
@@ -85,9 +91,12 @@ void command_bucket_found(struct buffer *out, const struct command_id *id, uint6
 /* The objects, their sums and their multipart uploads are deleted. Dead -> unknown. */
 void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64_t member,
                          const struct object_name *names, size_t n);
+/* Only for the audit trail: a prune begins (deleted NULL), or has ended. */
+void command_bucket_prune(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          bool has_other_clusters, const struct blobs_count *deleted);
 /* Link a blob that is below adopt_prefix to the repository, with the checks of a push. If disks or
  * an object have the content already, it is only linked: nobody has checked the adopted bytes.
- * ERROR_DENIED: there is no bucket, or deletes_adopted is set. */
+ * ERROR_DENIED: there is no bucket, it is read-only, or deletes_adopted is set. */
 void command_bucket_adopt(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes repository, const struct digest *digest, uint64_t size);
 
