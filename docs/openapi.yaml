@@ -4915,6 +4915,7 @@ components:
             why_no_writes: {type: string, nullable: true}
             write_failure: {type: string, nullable: true}
             delete_failure: {type: string, nullable: true}
+            renewal_failure: {type: string, nullable: true, description: Of the credentials}
             stored: {$ref: '#/components/schemas/ObjectCount'}
             cold: {$ref: '#/components/schemas/ObjectCount'}
             needed: {$ref: '#/components/schemas/ObjectCount'}
@@ -5349,8 +5350,15 @@ components:
           properties:
             condition:
               type: string
-              enum: [up, down, foreign, unowned, read-only, failing]
-              description: 'foreign: another cluster owns it; unowned: owner.json is missing; failing: writes or deletes fail'
+              enum: [up, down, foreign, unowned, expiring, read-only, failing]
+              description: 'foreign: another cluster owns it; unowned: owner.json is missing; expiring: the credentials cannot be renewed; failing: writes or deletes fail'
+            members:
+              type: array
+              description: The condition for each member that is reachable and has reported
+              items:
+                type: object
+                required: [name, condition]
+                properties: {name: {type: string}, condition: {type: string}}
             stored_bytes: {type: integer}
             waiting_bytes: {type: integer, description: Content that waits to be written}
             dead_bytes: {type: integer, description: Objects that wait to be deleted}

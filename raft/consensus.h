@@ -239,6 +239,7 @@ struct member_status {
     uint64_t fsync_p99_us; /* Of its log's last 1,024 syncs; 0: none yet, or an old version. */
     int64_t clock_skew_ms; /* Its wall clock less this node's. */
     uint64_t note;         /* consensus_note() there. */
+    uint64_t signs;        /* consensus_signs() there; 0 from an old version. */
     bool is_leaving;       /* consensus_say_leaving() there, told_ms_ago before now. */
 };
 
@@ -260,6 +261,8 @@ struct consensus_status {
 /* Set a number that the other members see in their status of this one; its meaning is up to the
  * caller. From any thread. */
 void consensus_note(struct consensus *consensus, uint64_t note);
+/* The same for a second number. */
+void consensus_signs(struct consensus *consensus, uint64_t signs);
 /* This member is about to stop: the others see it in their status until it has started again. On
  * the loop. */
 void consensus_say_leaving(struct consensus *consensus);

@@ -19,15 +19,15 @@
 
 /* The body of a FRAME_STATE: peer_message with number: wall clock, term, index: last index, and
  * bytes: [commit, applied, snapshot, log bytes, snapshot bytes, free, total, [id, mark, ...],
- * [index, state hash, ...], note, is leaving, time of a slow sync, kept free]. Later versions
- * append to the outer array; early ones end before the hashes, the note, the leaving flag, the time
- * or the last. */
-#define STATE_FIELDS         13u
+ * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs]. Later
+ * versions append to the outer array; early ones end before the hashes, or any later field. */
+#define STATE_FIELDS         14u
 #define STATE_FIELDS_MIN     8u
 #define STATE_FIELDS_HASH    9u
 #define STATE_FIELDS_NOTE    10u
 #define STATE_FIELDS_LEAVING 11u
 #define STATE_FIELDS_SYNC    12u
+#define STATE_FIELDS_KEPT    13u
 #define STATE_SIZE           2048u
 
 static struct gossip_state *find(struct gossip *gossip, uint64_t id)
@@ -150,6 +150,7 @@ static void send_state(struct consensus *consensus, uint64_t to)
     pack_bool(&bytes, gossip->is_leaving);
     pack_uint(&bytes, disk.sync_p99_us);
     pack_uint(&bytes, gossip->kept_free);
+    pack_uint(&bytes, __atomic_load_n(&gossip->signs, __ATOMIC_RELAXED));
     CHECK(buffer_status(&bytes) == OK);
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
@@ -238,6 +239,11 @@ void consensus_note(struct consensus *consensus, uint64_t note)
     __atomic_store_n(&consensus->gossip.note, note, __ATOMIC_RELAXED);
 }
 
+void consensus_signs(struct consensus *consensus, uint64_t signs)
+{
+    __atomic_store_n(&consensus->gossip.signs, signs, __ATOMIC_RELAXED);
+}
+
 void consensus_say_leaving(struct consensus *consensus)
 {
     consensus->gossip.is_leaving = true;
@@ -282,6 +288,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
         heard.fsync_p99_us = unpack_uint(&in);
     }
     heard.kept_free = n_fields > STATE_FIELDS_SYNC ? unpack_uint(&in) : consensus->gossip.kept_free;
+    heard.signs = n_fields > STATE_FIELDS_KEPT ? unpack_uint(&in) : 0;
     if (unpack_status(&in) != OK) {
         return;
     }

@@ -30,7 +30,7 @@ struct gossip_state {
     struct log_progress progress;
     uint64_t free_bytes, total_bytes, kept_free;
     uint64_t fsync_p99_us;
-    uint64_t note;
+    uint64_t note, signs;
     bool is_leaving;
     int64_t clock_skew_ms;
     int64_t clock_offset_ms; /* Its wall clock less this loop's clock: raft/log_clock.h. */
@@ -42,7 +42,7 @@ struct gossip {
     struct gossip_state members[GOSSIP_STATES_MAX];
     uint64_t due_ms;
     uint64_t free_bytes, total_bytes, kept_free;
-    uint64_t note;           /* Atomic: consensus_note(). */
+    uint64_t note, signs;    /* Atomic: consensus_note(), consensus_signs(). */
     bool is_leaving;         /* consensus_say_leaving() */
     int64_t clock_offset_ms; /* This member's own, sampled as often as the others'. */
 };

@@ -84,6 +84,7 @@ static void fill_told(const struct consensus *consensus, struct member_status *o
     out->fsync_p99_us = state->fsync_p99_us;
     out->clock_skew_ms = state->clock_skew_ms;
     out->note = state->note;
+    out->signs = state->signs;
     out->is_leaving = state->is_leaving;
 }
 
@@ -127,6 +128,7 @@ static void fill_self(const struct consensus *consensus, struct consensus_status
             self->kept_free = consensus->gossip.kept_free;
             self->fsync_p99_us = status->fsync_p99_us;
             self->note = __atomic_load_n(&consensus->gossip.note, __ATOMIC_RELAXED);
+            self->signs = __atomic_load_n(&consensus->gossip.signs, __ATOMIC_RELAXED);
             self->is_leaving = consensus->gossip.is_leaving;
         }
     }

@@ -1,5 +1,6 @@
 /* `caisson bucket show | create | update | delete`: the settings of the cluster's one bucket. */
 
+#include "cli/doctor/bucket.h"
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/bucket/checks.h"
@@ -177,6 +178,19 @@ static void cell_any(struct cli_table *table, const json_t *count)
                    json_member_int(count, "objects", 0) > 0 ? BUCKET_AMOUNT(count) : "");
 }
 
+/* Prints nothing for a user who may not see the cluster's status. */
+static void print_members(const struct cli_client *client)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
+    struct cli_reply reply = {0};
+
+    if (!cli_is_quiet() && cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        cli_line("As each node sees it:");
+        bucket_print_members(reply.body);
+    }
+    cli_reply_release(&reply);
+}
+
 static int run_show(const struct cli_args *args)
 {
     static const struct cli_column fields[] = {
@@ -195,6 +209,7 @@ static int run_show(const struct cli_args *args)
         {"NO WRITES", "why_no_writes", .in = "state"},
         {"LAST WRITE", "write_failure", .in = "state"},
         {"LAST DELETE", "delete_failure", .in = "state"},
+        {"LAST RENEWAL", "renewal_failure", .in = "state"},
         {"STORED", "stored", cell_amount, .in = "state"},
         {"NEEDS THE BUCKET", "needed", cell_any, .in = "state"},
         {"TO WRITE", "waiting", cell_any, .in = "state"},
@@ -212,6 +227,7 @@ static int run_show(const struct cli_args *args)
         cli_print_data(bucket);
     } else if (code == CLI_OK) {
         cli_fields_print(fields, bucket);
+        print_members(args->client);
     }
     json_decref(bucket);
     return code;

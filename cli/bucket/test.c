@@ -1,6 +1,8 @@
 /* `caisson bucket test`: every node tries the bucket with its own credentials. */
 
+#include "base/memory.h"
 #include "cli/answers.h"
+#include "cli/backup/parallel.h"
 #include "cli/bucket/checks.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -9,6 +11,7 @@
 #include "cli/report.h"
 #include "cli/table.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define TEST_TIMEOUT_MS 300000
@@ -39,17 +42,50 @@ static int test_node(const struct cli_client *client, const json_t *member, json
     return code;
 }
 
-/* settings NULL: those in force. */
+struct node_test {
+    const struct cli_client *client;
+    const json_t *member;
+    json_t *settings, *results;
+    int code;
+};
+
+static enum error test_some(void *data, size_t from, size_t to, struct reason *why)
+{
+    struct node_test *tests = data;
+
+    (void)why;
+    for (struct node_test *test = tests + from; test < tests + to; test++) {
+        test->code = test_node(test->client, test->member, test->settings, test->results);
+    }
+    return OK;
+}
+
+/* Side by side, or the waits for a bucket that hangs would add up. settings NULL: those in force.
+ */
 static int test_nodes(const struct cli_client *client, json_t *settings, json_t *results)
 {
     json_t *cluster;
     int code =
         cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/cluster"}, &cluster);
     const json_t *members = json_object_get(cluster, "members");
+    size_t n = json_array_size(members);
+    struct node_test *tests = memory_zero((n + 1) * sizeof *tests);
+    struct reason why;
 
-    for (size_t i = 0; i < json_array_size(members) && code == CLI_OK; i++) {
-        code = test_node(client, json_array_get(members, i), settings, results);
+    for (size_t i = 0; i < n; i++) {
+        tests[i] = (struct node_test){client, json_array_get(members, i), json_deep_copy(settings),
+                                      json_array(), CLI_OK};
     }
+    if (parallel_run(n, 1, test_some, tests, &why) != OK) {
+        code = cli_fail(CLI_FAILED, "%s", why.text);
+    }
+    for (size_t i = 0; i < n; i++) {
+        code = code != CLI_OK ? code : tests[i].code;
+        json_array_extend(results, tests[i].results);
+        json_decref(tests[i].results);
+        json_decref(tests[i].settings);
+    }
+    free(tests);
     json_decref(cluster);
     return code;
 }

@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/cluster/members.h"
 #include "cli/doctor/ask.h"
+#include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
 #include "cli/output.h"
@@ -209,6 +210,9 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     }
     print_collection(json_object_get(cluster, "collection"));
     print_bucket(json_object_get(cluster, "bucket"));
+    if (!is_single(cluster)) {
+        bucket_print_members(cluster);
+    }
     json_array_foreach(json_object_get(cluster, "warnings"), i, member)
     {
         cli_line("WARNING: %s", json_string_value(member));

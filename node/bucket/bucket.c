@@ -13,10 +13,12 @@
 #include "node/bucket/verify.h"
 #include "node/bucket/writer.h"
 #include "node/core/config.h"
+#include "node/core/control/control.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/outbound_rules.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/catalog.h"
 
@@ -56,7 +58,8 @@ struct s3 *bucket_client_open(struct worker *worker, const struct bucket_record 
                                         .place = place_of(&copy),
                                         .credentials = config->bucket_credentials,
                                         .role = config->bucket_role,
-                                        .counts = bucket_counts(worker->bucket)});
+                                        .counts = bucket_counts(worker->bucket),
+                                        .again_ms = bucket_time_ms(S3_AGAIN_MS)});
 }
 
 static void point_client(struct bucket *bucket)
@@ -155,14 +158,41 @@ void bucket_note_answer(struct bucket *bucket)
     bucket->failures = 0;
 }
 
-void bucket_note_failure(struct bucket *bucket, const struct reason *why)
+void bucket_note_failure(struct bucket *bucket, const struct s3_request *request,
+                         const struct reason *why)
 {
     bucket->why_failed = *why;
-    bucket->failures += bucket->failures <= FAILURES_DOWN;
+    if (bucket->failures >= FAILURES_DOWN) {
+        return;
+    }
+    bucket->failures = request->is_silent ? FAILURES_DOWN : bucket->failures + 1;
     if (bucket->failures == FAILURES_DOWN) {
         LOG_WARN("the bucket is down: %s", why->text);
-        owner_soon(bucket, TICK_MS);
+        owner_soon(bucket, bucket_time_ms(TICK_MS));
+        if (request->is_silent) {
+            s3_stop_waiting(bucket->s3);
+        }
     }
+}
+
+/* A cold pull asks one node after the other. If each began to wait only then, their times would add
+ * up; so a node probes as soon as another one has trouble. */
+static void heed_others(struct bucket *bucket)
+{
+    struct consensus_status log;
+    unsigned alarms = 0;
+
+    control_status(bucket->home->control, &log);
+    for (size_t i = 0; i < log.n_members; i++) {
+        uint64_t signs = log.members[i].member.id != log.id ? log.members[i].signs : 0;
+
+        alarms += (signs & BUCKET_SIGN_SLOW) != 0;
+        alarms += (signs & BUCKET_SIGN_DOWN) != 0;
+    }
+    if (alarms > bucket->alarms) {
+        owner_soon(bucket, 0);
+    }
+    bucket->alarms = alarms;
 }
 
 void setback_note(struct bucket *bucket, struct setback *setback, const char *what,
@@ -175,7 +205,8 @@ void setback_note(struct bucket *bucket, struct setback *setback, const char *wh
         return; /* Requests that ran side by side count once. */
     }
     LOG_WARN("%s the bucket failed, and is tried again: %s", what, why->text);
-    setback->wait_ms = setback->wait_ms == 0 ? SETBACK_MIN_MS : setback->wait_ms * 2;
+    setback->wait_ms = setback->wait_ms == 0 ? bucket_time_ms(SETBACK_MIN_MS)
+                                             : setback->wait_ms * 2;
     setback->wait_ms = setback->wait_ms < most_ms ? setback->wait_ms : most_ms;
     setback->until_ms = uv_now(&bucket->home->loop) + setback->wait_ms -
                         random_u64() % (setback->wait_ms / 2);
@@ -241,6 +272,19 @@ bool bucket_may_write(struct bucket *bucket, struct reason *why)
 
 /* --- status ----------------------------------------------------------------------------------- */
 
+uint64_t bucket_signs(const struct bucket_status *status)
+{
+    int signs = BUCKET_SIGN_EXISTS | (status->is_up ? 0 : BUCKET_SIGN_DOWN) |
+                (status->is_slow ? BUCKET_SIGN_SLOW : 0) |
+                (status->owner == BUCKET_OWNER_OTHER ? BUCKET_SIGN_FOREIGN : 0) |
+                (status->owner == BUCKET_OWNER_MISSING ? BUCKET_SIGN_UNOWNED : 0) |
+                (status->write_failure.text[0] != '\0' ? BUCKET_SIGN_NO_WRITE : 0) |
+                (status->delete_failure.text[0] != '\0' ? BUCKET_SIGN_NO_DELETE : 0) |
+                (status->renewal_failure.text[0] != '\0' ? BUCKET_SIGN_NO_RENEWAL : 0);
+
+    return status->exists ? (uint64_t)signs : 0;
+}
+
 static void publish(struct bucket *bucket)
 {
     struct bucket_status status = {.exists = bucket->exists,
@@ -250,6 +294,11 @@ static void publish(struct bucket *bucket)
 
     status.is_up = bucket_check_up(bucket, &status.why_down) == OK;
     status.may_write = bucket_may_write(bucket, &status.why_no_writes);
+    if (bucket->s3 != NULL) {
+        status.is_slow = s3_is_kept_waiting(bucket->s3);
+        status.renewal_failure = *s3_renewal_failure(bucket->s3);
+    }
+    control_signs(bucket->home->control, bucket_signs(&status));
     uv_mutex_lock(&bucket->lock);
     bucket->status = status;
     uv_mutex_unlock(&bucket->lock);
@@ -268,9 +317,10 @@ static void tick(struct periodic *job)
 {
     struct bucket *bucket = container_of(job, struct bucket, job);
 
-    periodic_after(job, TICK_MS);
+    periodic_after(job, bucket_time_ms(TICK_MS));
     owner_tick(bucket);
     if (bucket->exists) {
+        heed_others(bucket);
         writer_tick(bucket->writer);
         remover_tick(bucket->remover);
         cache_evictor_wake(bucket->evictor);

@@ -15,6 +15,7 @@ struct bucket;
 struct bucket_record;
 struct s3;
 struct s3_counts;
+struct s3_request;
 struct worker;
 
 struct bucket *bucket_open(struct worker *home);
@@ -43,14 +44,15 @@ uint64_t bucket_time_ms(uint64_t ms);
 
 /* --- up or down ---
  *
- * After three failures in a row the bucket is down. One request, for owner.json, then probes until
- * it answers. */
+ * After three failures in a row the bucket is down, or after one read that it let wait in vain. One
+ * request, for owner.json, then probes until it answers. */
 
 /* May a read be sent? ERROR_UNAVAILABLE: there is no bucket, or it is down, with its own reason. */
 enum error bucket_check_up(struct bucket *bucket, struct reason *why) MUST_USE;
 /* Report how a read ended. An answer about one object, such as "no such key", is no failure. */
 void bucket_note_answer(struct bucket *bucket);
-void bucket_note_failure(struct bucket *bucket, const struct reason *why);
+void bucket_note_failure(struct bucket *bucket, const struct s3_request *request,
+                         const struct reason *why);
 
 /* --- whose it is (node/bucket/owner.h) --- */
 
@@ -74,13 +76,30 @@ enum bucket_owner {
 struct bucket_status {
     bool exists; /* The catalog has a bucket. */
     bool is_up;
+    bool is_slow; /* A request has waited in vain, and is being tried again. */
     struct reason why_down;
     enum bucket_owner owner;
     bool may_write;
     struct reason why_no_writes;
-    /* Why the last write or delete failed; "": it did not. */
-    struct reason write_failure, delete_failure;
+    /* Why the last write, delete or renewal of credentials failed; "": it did not. */
+    struct reason write_failure, delete_failure, renewal_failure;
 };
+
+/* What a node tells the other members of its status, as a sum. Other versions read these numbers.
+ */
+enum bucket_sign {
+    BUCKET_SIGN_EXISTS = 1,
+    BUCKET_SIGN_DOWN = 2,
+    BUCKET_SIGN_FOREIGN = 4,
+    BUCKET_SIGN_UNOWNED = 8,
+    BUCKET_SIGN_NO_WRITE = 16,
+    BUCKET_SIGN_NO_DELETE = 32,
+    BUCKET_SIGN_NO_RENEWAL = 64,
+    BUCKET_SIGN_SLOW = 128,
+};
+
+/* The sum for this status; 0: there is no bucket. Pure. */
+uint64_t bucket_signs(const struct bucket_status *status);
 
 /* At most a second old. Any thread. */
 void bucket_status(struct bucket *bucket, struct bucket_status *out);

@@ -111,7 +111,7 @@ static void read_cb(struct s3_request *request, enum error error, const struct r
     if (is_answer) {
         learn(bucket);
     } else {
-        bucket_note_failure(bucket, why);
+        bucket_note_failure(bucket, request, why);
     }
     if (!is_answer && !was_known) {
         fail(&watch->why, error, OWNER_FILE " cannot be read: %s", why->text);

@@ -43,6 +43,7 @@ struct bucket {
     struct s3_counts counts;
     unsigned failures; /* In a row. */
     struct reason why_failed;
+    unsigned alarms; /* Signs of other members that it is slow or down, at the last tick. */
     struct owner_watch watch;
     struct setback writes, deletes;
     /* The jobs. */

@@ -56,7 +56,7 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
         strstr(why->text, "InvalidObjectState") != NULL) {
         bucket_note_answer(reads->home->bucket);
     } else {
-        bucket_note_failure(reads->home->bucket, why);
+        bucket_note_failure(reads->home->bucket, request, why);
     }
 }
 

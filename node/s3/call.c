@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "base/base64.h"
 #include "base/clock.h"
-#include "base/controls.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
@@ -36,6 +35,8 @@
 #define PROGRESS_SIZE (UINT64_C(1024) * 1024)
 /* A bucket answers a write only when it is durable: it gets this many times the usual wait. */
 #define WRITE_PATIENCE 4
+/* Other calls end after this many tries in a row that got no answer in time. */
+#define SILENCES 2
 
 struct s3_call {
     struct list link;
@@ -48,9 +49,9 @@ struct s3_call {
     char *key;
     struct buffer query;
     struct payload *payload; /* NULL: no body. */
-    unsigned tries, failures;
+    unsigned tries, failures, silences;
     uint64_t next_ms;
-    bool is_paused, is_failing;
+    bool is_paused, is_failing, is_hopeless;
     /* The try that is under way, or the last one. */
     struct hop *hop;
     struct sign_keys *keys;
@@ -64,34 +65,6 @@ struct s3_call {
     uint64_t try_position;
     bool is_content, has_begun;
 };
-
-static const struct {
-    const char *name;
-    enum error error;
-} results[S3_RESULTS] = {
-    [S3_OK] = {"ok", OK},
-    [S3_NO_KEY] = {"no_key", ERROR_NOT_FOUND},
-    [S3_BARE_404] = {"not_found", ERROR_PEER},
-    [S3_NO_UPLOAD] = {"no_upload", ERROR_UPLOAD_UNKNOWN},
-    [S3_REFUSED] = {"refused", ERROR_DENIED},
-    [S3_WRONG_CLOCK] = {"wrong_clock", ERROR_DENIED},
-    [S3_WRONG_REGION] = {"wrong_region", ERROR_DENIED},
-    [S3_WRONG_MD5] = {"wrong_md5", ERROR_DIGEST},
-    [S3_WRONG_RANGE] = {"wrong_range", ERROR_RANGE},
-    [S3_UNAVAILABLE] = {"unavailable", ERROR_UNAVAILABLE},
-    [S3_UNREADABLE] = {"unreadable", ERROR_IO},
-};
-
-const char *s3_operation_name(enum s3_operation operation)
-{
-    return s3_form_of(operation)->name;
-}
-
-const char *s3_result_name(enum s3_result result)
-{
-    PRE(result < S3_RESULTS);
-    return results[result].name;
-}
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
@@ -118,6 +91,7 @@ static void finish(struct s3_call *call, enum s3_result result)
 
     s3_cancel(request);
     request->result = result;
+    request->is_silent = result == S3_UNAVAILABLE && call->silences > 0;
     request->upload = call->answer.upload;
     request->entries = call->answer.entries;
     request->n_entries = call->answer.n_entries;
@@ -128,7 +102,7 @@ static void finish(struct s3_call *call, enum s3_result result)
         call->why.text[0] = '\0';
     }
     log_origin_set(&call->origin);
-    call->events->done(request, results[result].error, &call->why);
+    call->events->done(request, s3_result_error(result), &call->why);
     log_origin_set(&origin);
 }
 
@@ -308,7 +282,12 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
         call->failures = 0;
         call->has_doubted = false;
     }
-    if (call->result == S3_UNAVAILABLE && ++call->failures < call->tries) {
+    if (error != ERROR_TIMEOUT || call->position > call->try_position) {
+        call->silences = 0;
+    }
+    call->silences += error == ERROR_TIMEOUT;
+    if (call->result == S3_UNAVAILABLE && ++call->failures < call->tries &&
+        (call->silences < SILENCES || s3_form_of(call->operation)->has_body)) {
         call->next_ms = clock_monotonic_ms() + wait_ms(call, hop_retry_after_ms(hop));
     } else if (call->result == S3_REFUSED && error == OK && !call->has_doubted) {
         call->is_doubting = call->has_doubted = true;
@@ -373,6 +352,28 @@ static void sign(const struct s3_call *call, struct buffer *url, struct buffer *
     buffer_release(&md5);
 }
 
+static bool is_read(const struct s3_call *call)
+{
+    return call->operation == S3_GET || call->operation == S3_HEAD;
+}
+
+/* How long a try waits for its answer to begin. Somebody waits for a read, so its two tries share
+ * the usual wait: a short one, in case only the connection is dead, and a long one for a slow
+ * bucket. */
+static uint64_t patience_ms(const struct s3_call *call)
+{
+    uint64_t usual_ms = call->s3->hops.header_ms;
+
+    if (s3_form_of(call->operation)->has_body) {
+        return WRITE_PATIENCE * usual_ms;
+    }
+    if (!is_read(call)) {
+        return usual_ms;
+    }
+    return call->silences == 0 && call->failures + 1 < call->tries ? usual_ms / 4
+                                                                   : usual_ms * 2 / 3;
+}
+
 static void try_start(struct s3_call *call)
 {
     static const struct hop_events events = {
@@ -396,14 +397,13 @@ static void try_start(struct s3_call *call)
     }
     call->hop =
         hop_start(&call->s3->hops,
-                  &(struct hop_ask){
-                      .url = buffer_string(&url),
-                      .headers = headers,
-                      .is_head = call->operation == S3_HEAD,
-                      .method = form->method,
-                      .has_body = form->has_body,
-                      .body_size = form->has_body ? payload_size(call->payload) : 0,
-                      .header_ms = form->has_body ? WRITE_PATIENCE * call->s3->hops.header_ms : 0},
+                  &(struct hop_ask){.url = buffer_string(&url),
+                                    .headers = headers,
+                                    .is_head = call->operation == S3_HEAD,
+                                    .method = form->method,
+                                    .has_body = form->has_body,
+                                    .body_size = form->has_body ? payload_size(call->payload) : 0,
+                                    .header_ms = patience_ms(call)},
                   &events, call);
     if (call->is_paused) {
         hop_pause(call->hop);
@@ -422,6 +422,13 @@ static void call_kick(struct s3_call *call)
         finish(call, S3_UNREADABLE);
         return;
     }
+    if (call->is_hopeless && call->request->status == 0) {
+        call->silences++;
+        (void)fail(&call->why, ERROR_TIMEOUT, "it answers no request");
+        finish(call, S3_UNAVAILABLE);
+        return;
+    }
+    call->is_hopeless = false;
     if (error != OK || call->hop != NULL || clock_monotonic_ms() < call->next_ms) {
         return;
     }
@@ -433,7 +440,6 @@ static void call_kick(struct s3_call *call)
         try_start(call);
     } else if (error != ERROR_BUSY) {
         call->why = why;
-        controls_hide(call->why.text);
         finish(call,
                error == ERROR_UNAVAILABLE || error == ERROR_TIMEOUT ? S3_UNAVAILABLE : S3_REFUSED);
     }
@@ -539,6 +545,28 @@ void s3_calls_kick(struct s3 *s3)
             break;
         }
     }
+}
+
+bool s3_is_kept_waiting(struct s3 *s3)
+{
+    LIST_FOR_EACH (item, &s3->calls) {
+        const struct s3_call *call = container_of(item, struct s3_call, link);
+
+        if (call->request != NULL && call->silences > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void s3_stop_waiting(struct s3 *s3)
+{
+    LIST_FOR_EACH (item, &s3->calls) {
+        struct s3_call *call = container_of(item, struct s3_call, link);
+
+        call->is_hopeless = is_read(call);
+    }
+    s3_kick(s3);
 }
 
 void s3_fail_all(struct s3 *s3)

@@ -1,6 +1,8 @@
 #include "node/s3/credentials.h"
 
 #include "base/clock.h"
+#include "base/controls.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "node/core/secret_file.h"
 #include "node/core/secret_program.h"
@@ -37,6 +39,7 @@ static void note_failure(struct s3_credentials *credentials, enum error error,
                          const struct reason *why)
 {
     uint64_t now = clock_monotonic_ms();
+    bool is_news = credentials->error == OK;
 
     credentials->error = error;
     credentials->why = *why;
@@ -46,6 +49,19 @@ static void note_failure(struct s3_credentials *credentials, enum error error,
     } else {
         reason_prefix(&credentials->why, "bucket_credentials");
     }
+    controls_hide(credentials->why.text);
+    if (is_news) {
+        LOG_WARN("the credentials for the bucket cannot be renewed: %s", credentials->why.text);
+    }
+}
+
+static void note_success(struct s3_credentials *credentials)
+{
+    if (credentials->error != OK) {
+        LOG_INFO("the credentials for the bucket are renewed again");
+    }
+    credentials->error = OK;
+    credentials->why.text[0] = '\0';
 }
 
 static void renewed_cb(void *data, enum error error, const struct s3_keys *keys,
@@ -66,7 +82,7 @@ static void renewed_cb(void *data, enum error error, const struct s3_keys *keys,
     } else {
         uint64_t life_ms = keys->end_wall_ms != 0 ? keys->end_wall_ms - wall_ms : LIFE_MS;
 
-        credentials->error = OK;
+        note_success(credentials);
         credentials->keys = keys->keys;
         credentials->do_end = keys->end_wall_ms != 0;
         credentials->end_ms = now + life_ms;
@@ -103,7 +119,7 @@ static void read_file(struct s3_credentials *credentials)
         error = s3_keys_of_line(buffer_view(&text), &keys, &why);
     }
     if (error == OK) {
-        credentials->error = OK;
+        note_success(credentials);
         credentials->keys = keys.keys;
         credentials->do_end = false;
         credentials->end_ms = clock_monotonic_ms() + FILE_LIFE_MS;
@@ -160,6 +176,11 @@ enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least
         return fail(why, ERROR_BUSY, "the credentials are being renewed");
     }
     return fail(why, credentials->error, "%s", credentials->why.text);
+}
+
+const struct reason *s3_credentials_failure(const struct s3_credentials *credentials)
+{
+    return &credentials->why;
 }
 
 void s3_credentials_doubt(struct s3_credentials *credentials)

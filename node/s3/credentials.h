@@ -22,6 +22,8 @@ void s3_credentials_close(struct s3_credentials *credentials);
  * source has failed. Others: it is set up wrongly. */
 enum error s3_credentials_get(struct s3_credentials *credentials, uint64_t least_ms,
                               const struct sign_keys **out, struct reason *why) MUST_USE;
+/* Why the last renewal failed; "": it did not. */
+const struct reason *s3_credentials_failure(const struct s3_credentials *credentials);
 /* The bucket has refused the current keys: ask the source again, unless that was just done. */
 void s3_credentials_doubt(struct s3_credentials *credentials);
 

@@ -11,7 +11,7 @@
  *   s3.c           its life and its loop: work that must not run inside libcurl's callbacks
  *   call.c         one request of a caller, with all its tries; payload.c has its body
  *   credentials.c  the keys; roles.c fetches those of pods and machines
- *   sign.c, question.c, answer.c, keys.c, xml.c: pure */
+ *   sign.c, question.c, answer.c, keys.c, result.c, role_url.c, xml.c: pure */
 
 struct s3 {
     struct s3_options options; /* With the defaults, these rules and a place of its own. */
@@ -31,6 +31,9 @@ static inline void s3_kick(struct s3 *s3)
 {
     s3->hops.wake(&s3->hops);
 }
+
+/* What done() gets for this result. */
+enum error s3_result_error(enum s3_result result);
 
 /* For s3.c: let each call take its next step, and free those that are over; cancel all. */
 void s3_calls_kick(struct s3 *s3);

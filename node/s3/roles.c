@@ -9,6 +9,7 @@
 #include "node/core/peers/outbound.h"
 #include "node/core/secret_file.h"
 #include "node/s3/keys.h"
+#include "node/s3/role_url.h"
 #include "node/s3/s3.h"
 #include "node/s3/sign.h"
 
@@ -51,17 +52,14 @@ static enum error need(const char *name, const char **out, struct reason *why)
                              : fail(why, ERROR_INVALID, "set %s in the node's environment", name);
 }
 
-/* Begin the URL with the variable's value, without a slash at its end if a path follows. */
-static enum error set_url(struct s3_role *role, const char *name, const char *path,
-                          struct reason *why)
+static enum error set_url(struct s3_role *role, const char *path, struct reason *why)
 {
-    const char *start;
-    enum error error = need(name, &start, why);
-    struct bytes text = bytes_of_string(start);
+    enum error error;
 
-    text.size -= path[0] != '\0' && bytes_ends_with(text, BYTES_LITERAL("/")) ? 1 : 0;
     buffer_clear(&role->url);
-    buffer_print(&role->url, BYTES_FMT "%s", BYTES_ARG(text), path);
+    error =
+        s3_role_url(role->options->role, role->options->place.region, variable, &role->url, why);
+    buffer_append_string(&role->url, path);
     return error;
 }
 
@@ -133,7 +131,7 @@ static void ask(struct s3_role *role, enum step step)
 static enum error ask_web_identity(struct s3_role *role, struct reason *why)
 {
     const char *arn = "", *path = "", *session = variable("AWS_ROLE_SESSION_NAME");
-    enum error error = set_url(role, "AWS_ENDPOINT_URL_STS", "/", why);
+    enum error error = set_url(role, "/", why);
     struct buffer token;
 
     if (error == OK) {
@@ -165,8 +163,7 @@ static enum error ask_container(struct s3_role *role, struct reason *why)
 {
     const char *path = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
     const char *given = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-    enum error error = set_url(role, "AWS_CONTAINER_CREDENTIALS_FULL_URI",
-                               variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), why);
+    enum error error = set_url(role, "", why);
     struct buffer token;
 
     if (error == OK && path[0] != '\0') {
@@ -190,8 +187,7 @@ static enum error ask_instance(struct s3_role *role, enum step step, struct reas
     static const char name_letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+=,.@_-";
     const char *answer = buffer_string(&role->answer);
-    enum error error = set_url(role, "AWS_EC2_METADATA_SERVICE_ENDPOINT",
-                               step == STEP_SESSION ? "/latest/api/token" : ROLES_PATH, why);
+    enum error error = set_url(role, step == STEP_SESSION ? "/latest/api/token" : ROLES_PATH, why);
     size_t size = strcspn(answer, "\r\n");
 
     if (error != OK) {

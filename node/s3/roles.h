@@ -3,13 +3,12 @@
 
 #include "base/error.h"
 
-/* Fetches the credentials of a pod or machine, as the variables of Amazon's libraries say. No
- * address is built in: a node asks only where its operator's environment points.
+/* Fetches the credentials of a pod or machine, as the variables of Amazon's libraries say. The
+ * address of the service comes from node/s3/role_url.h.
  *
- *   web-identity  AWS_ENDPOINT_URL_STS, AWS_ROLE_ARN, AWS_WEB_IDENTITY_TOKEN_FILE
- *   container     AWS_CONTAINER_CREDENTIALS_FULL_URI, and after it any ..._RELATIVE_URI;
- *                 perhaps AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE or ..._TOKEN
- *   instance      AWS_EC2_METADATA_SERVICE_ENDPOINT; only IMDSv2
+ *   web-identity  AWS_ROLE_ARN, AWS_WEB_IDENTITY_TOKEN_FILE
+ *   container     perhaps AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE or ..._TOKEN
+ *   instance      only IMDSv2
  *
  * The first is bound by the bucket's rules. The others are local services: they are asked without
  * the proxy, and may have any address but this cluster's, also a link-local one. */

@@ -12,7 +12,6 @@
 
 #define TICK_MS     50
 #define IDLE_MS     15000
-#define AGAIN_MS    200
 #define CONNECTIONS 32L /* Kept for later requests. */
 
 /* --- the loop --------------------------------------------------------------------------------- */
@@ -60,6 +59,11 @@ static void credentials_cb(void *data)
     s3_kick(data);
 }
 
+const struct reason *s3_renewal_failure(const struct s3 *s3)
+{
+    return s3_credentials_failure(s3->credentials);
+}
+
 /* --- places and links ------------------------------------------------------------------------- */
 
 void s3_move(struct s3 *s3, const struct s3_place *place)
@@ -98,7 +102,7 @@ struct s3 *s3_open(const struct s3_options *options)
     s3->options = *options;
     s3->options.rules = &s3->rules;
     s3->options.place = s3_place_copy(&options->place);
-    s3->options.again_ms = options->again_ms != 0 ? options->again_ms : AGAIN_MS;
+    s3->options.again_ms = options->again_ms != 0 ? options->again_ms : S3_AGAIN_MS;
     s3->credentials = s3_credentials_open(&s3->options, credentials_cb, s3);
     list_init(&s3->calls);
     s3->hops =

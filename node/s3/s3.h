@@ -23,6 +23,7 @@ struct s3_call;
 #define S3_MD5_SIZE   16
 #define S3_PARTS_MAX  10000
 #define S3_PAGE_MAX   1000 /* Entries in one page of a list. */
+#define S3_AGAIN_MS   200  /* The first wait before a retry, by default. */
 
 enum s3_operation {
     S3_GET,        /* key; offset and size for a range. The content goes to piece(). */
@@ -91,6 +92,13 @@ void s3_move(struct s3 *s3, const struct s3_place *place);
 /* End all requests with S3_UNAVAILABLE. done() runs inside this call; requests that it sends are
  * not ended. */
 void s3_fail_all(struct s3 *s3);
+/* Has a request that is under way waited in vain once? */
+bool s3_is_kept_waiting(struct s3 *s3);
+/* The bucket is known to hang: reads that have no answer yet end soon, as if they had timed out. */
+void s3_stop_waiting(struct s3 *s3);
+/* Why the last renewal of the credentials failed, even if the old ones still last; "": it did not.
+ * Valid until the loop's next turn. */
+const struct reason *s3_renewal_failure(const struct s3 *s3);
 /* Cancels the requests that are left. closed_cb (may be NULL) runs from the loop. */
 void s3_close(struct s3 *s3, void (*closed_cb)(void *data), void *data);
 
@@ -117,7 +125,8 @@ struct s3_ask {
     size_t n_etags;
     const char *token; /* S3_LIST: that of the page before; NULL or "": the first page. */
     /* Tries in all while the result is S3_UNAVAILABLE, with growing waits; 0: three. S3_GET goes on
-     * where it was cut, so piece() sees each byte once. */
+     * where it was cut, so piece() sees each byte once. Only writes go on after two tries in a row
+     * that timed out. */
     unsigned tries;
 };
 
@@ -132,6 +141,7 @@ struct s3_request {
     void *data; /* The owner's. */
     /* The answer. Pointers are valid during done(), also after the request is sent anew. */
     enum s3_result result;
+    bool is_silent;  /* S3_UNAVAILABLE because the bucket let it wait for too long. */
     unsigned status; /* Of HTTP; 0: no answer. */
     uint64_t size;   /* S3_HEAD, S3_GET (from begin() on): of the whole object. */
     struct s3_etag etag;

@@ -91,3 +91,38 @@ def test_an_upload_outlives_its_credentials(service, bucket, fresh_cluster, tmp_
     texts = [cluster.call(1, path).body for path in ("/api/v1/bucket", "/api/v1/cluster", "/metrics")]
     for text in texts + [path.read_bytes() for path in files if path.stat().st_size < 32 << 20]:
         assert not any(secret.encode() in text for secret in (buckets.SECRET, "session+token", IDENTITY))
+
+
+def test_every_node_tells_which_one_has_trouble_with_its_credentials(bucket, short_times, fresh_cluster, tmp_path):
+    def give(name, secret):
+        (tmp_path / name).write_text(json.dumps({"AccessKeyId": buckets.KEY, "SecretAccessKey": secret}))
+
+    def wait_for(second, what):
+        wait_until(lambda: [member["condition"] for member in cluster.status(1)["bucket"]["members"]]
+                   == ["up", second, "up"], 40, what)
+
+    program = tmp_path / "keys"  # A node that has a file of its own gets that.
+    program.write_text(f"#!/bin/sh\ncd {tmp_path}\n[ -e $PPID ] && exec grep Key $PPID\nexec cat all\n")
+    program.chmod(0o700)
+    give("all", buckets.SECRET)
+    cluster = fresh_cluster(extra=f"bucket_credentials: {program}\nbucket_networks: [127.0.0.0/8]\n")
+    bucket.give_to(cluster)
+    wait_for("up", "all nodes have told")
+    wait_until(lambda: all(cluster.call(node, "/api/v1/bucket").json()["state"]["why_no_writes"] is None
+                           for node in (1, 2, 3)), 15, "all nodes have credentials")
+    name = cluster.status(2)["node"]["name"]
+
+    (tmp_path / str(cluster.pid(2))).touch()
+    bucket.proxy.rule = lambda _: buckets.error(403, "AccessDenied")  # Makes them renew.
+    wait_until(lambda: "cannot be renewed" in cluster.log(2), 15, "the renewal fails")
+    bucket.proxy.rule = None
+    wait_for("expiring", "the old credentials are used on")
+    assert f"for {name}, the bucket will soon be out of reach" in buckets.run(cluster, "doctor").stdout
+    assert "failed with status 1" in buckets.must(cluster, "bucket", "show", node=2)
+
+    give(str(cluster.pid(2)), "wrong")
+    wait_for("down", "the wrong key is refused")
+    for command in ("cluster", "status"), ("bucket", "show"):
+        assert f"  down for {name}\n" in buckets.run(cluster, *command).stdout
+    assert f"for {name}, the bucket is down" in buckets.run(cluster, "doctor").stdout
+    assert cluster.log(2).count("cannot be renewed") == 1 and buckets.SECRET not in cluster.log(2)

@@ -273,7 +273,7 @@ def test_of_two_clusters_that_race_for_a_prefix_one_stops(bucket, short_times, f
 
     collect(loser, content(1))
     unwritten = loser.push_blob(1, "app", content(2))
-    caisson.let_pass(2)
+    caisson.let_pass(0.5)  # Many ticks, in short times.
     assert bucket.objects(digest) == both and bucket.objects(unwritten) == []
     collect(winner, content(1))
     wait_settled(winner)

@@ -43,6 +43,7 @@ static void write_file(const char *text, mode_t mode)
     CHECK(chmod(world.file, mode) == 0);
 }
 
+/* If the first row never answers, the client has little patience. */
 static void start(const char *role, const struct small_reply *replies)
 {
     memset(&world, 0, sizeof world);
@@ -55,6 +56,10 @@ static void start(const char *role, const struct small_reply *replies)
     write_file("first:secret\n", 0600);
     buffer_init(&world.content, 100);
     assert_int_equal(clearenv(), 0); /* The machine's own role is none of this test's business. */
+    /* Without these, a role would ask its standard address. */
+    assert_int_equal(setenv("AWS_ENDPOINT_URL_STS", world.url, 1), 0);
+    assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", world.url, 1), 0);
+    assert_int_equal(setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", world.url, 1), 0);
     world.s3 = s3_open(&(struct s3_options){
         .loop = &world.loop,
         .rules = &(struct outbound_rules){.networks = &world.loopback,
@@ -65,6 +70,7 @@ static void start(const char *role, const struct small_reply *replies)
         .credentials = role[0] == '\0' ? world.file : "",
         .role = role,
         .counts = &world.counts,
+        .idle_ms = replies[0].request != NULL && replies[0].status == NULL ? 200 : 0,
         .again_ms = 1});
 }
 
@@ -179,6 +185,15 @@ static void test_send__repeats_only_what_may_pass(void **state)
     assert_int_equal(world.request.result, S3_UNAVAILABLE);
 }
 
+static void test_get__gives_up_after_two_silences(void **state)
+{
+    (void)state;
+    start("", (const struct small_reply[]){{"GET /b/", NULL, NULL, NULL, 0}, {0}});
+    assert_int_equal(get("k", 0, 0), S3_UNAVAILABLE);
+    assert_true(world.request.is_silent);
+    assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 2);
+}
+
 static void test_credentials__of_a_file_count_from_the_next_request_on(void **state)
 {
     static const struct small_reply replies[] = {
@@ -239,7 +254,6 @@ static void test_role__of_an_instance_takes_a_session(void **state)
 
     (void)state;
     start("instance", replies);
-    assert_int_equal(setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", world.url, 1), 0);
     assert_int_equal(get("k", 0, 0), S3_OK);
     assert_int_equal(get("k", 0, 0), S3_OK);
     assert_int_equal(asked("/latest/"), 3);
@@ -256,7 +270,6 @@ static void test_role__of_a_container_is_renewed(void **state)
 
     (void)state;
     start("container", replies);
-    assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", world.url, 1), 0);
     assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/keys", 1), 0);
     assert_int_equal(setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", world.file, 1), 0);
     while (asked("/v2/keys") < 2) {
@@ -274,9 +287,8 @@ static void test_role__without_its_variables_asks_nobody(void **state)
     (void)state;
     start("web-identity", (const struct small_reply[]){{0}});
     assert_int_equal(get("k", 0, 0), S3_REFUSED);
-    assert_string_equal(
-        world.why.text,
-        "bucket_role web-identity: set AWS_ENDPOINT_URL_STS in the node's environment");
+    assert_string_equal(world.why.text,
+                        "bucket_role web-identity: set AWS_ROLE_ARN in the node's environment");
 }
 
 int main(void)
@@ -285,6 +297,7 @@ int main(void)
         cmocka_unit_test_teardown(test_get__goes_on_where_it_was_cut_but_only_in_the_same_object,
                                   stop),
         cmocka_unit_test_teardown(test_get__passes_on_no_byte_outside_of_its_range, stop),
+        cmocka_unit_test_teardown(test_get__gives_up_after_two_silences, stop),
         cmocka_unit_test_teardown(test_send__repeats_only_what_may_pass, stop),
         cmocka_unit_test_teardown(test_credentials__of_a_file_count_from_the_next_request_on, stop),
         cmocka_unit_test_teardown(test_credentials__of_a_program_are_kept_until_they_are_refused,

@@ -1,9 +1,10 @@
-/* The bucket as this node sees it. /api/v1/cluster and /metrics may be public, so neither has the
+/* The bucket as the nodes see it. /api/v1/cluster and /metrics may be public, so neither has the
  * bucket's address or its own words, which can name accounts. */
 
 #include "node/api/cluster/cluster.h"
 
 #include "base/bytes.h"
+#include "node/api/cluster/cluster_view.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/evictor.h"
 #include "node/bucket/verify.h"
@@ -23,7 +24,7 @@ struct bucket_view {
     struct objects_count objects;
     struct blobs_count cache;
     uint64_t cache_limit, unknown_objects;
-    bool is_read_only;
+    bool is_read_only, is_owned;
 };
 
 /* False: there is no bucket. */
@@ -43,39 +44,60 @@ static bool view_take(struct worker *worker, struct bucket_view *view)
         view->unknown_objects = bucket_unknown_objects(worker->bucket);
         view->is_read_only = record.is_read_only;
         if (!view->status.exists) { /* It was created this second: nothing has failed yet. */
-            view->status = (struct bucket_status){.is_up = true};
+            view->status = (struct bucket_status){.exists = true, .is_up = true};
         }
-        if (!catalog_owns_bucket(&txn)) {
-            view->status.owner = BUCKET_OWNER_OTHER;
-        }
+        view->is_owned = catalog_owns_bucket(&txn);
     }
     catalog_read_end(&txn);
     view->cache_limit = exists ? cache_limit(worker) : 0;
     return exists;
 }
 
-/* The worst that is true of it. */
-static const char *condition_of(const struct bucket_view *view)
+/* The worst that is true of it for a node with these signs. */
+static const char *condition_of(const struct bucket_view *view, uint64_t signs)
 {
-    const struct bucket_status *status = &view->status;
-
-    if (!status->is_up) {
+    if ((signs & BUCKET_SIGN_DOWN) != 0) {
         return "down";
     }
-    if (status->owner == BUCKET_OWNER_OTHER || status->owner == BUCKET_OWNER_MISSING) {
-        return status->owner == BUCKET_OWNER_OTHER ? "foreign" : "unowned";
+    if (!view->is_owned || (signs & BUCKET_SIGN_FOREIGN) != 0) {
+        return "foreign";
+    }
+    if ((signs & BUCKET_SIGN_UNOWNED) != 0) {
+        return "unowned";
+    }
+    if ((signs & BUCKET_SIGN_NO_RENEWAL) != 0) {
+        return "expiring";
     }
     if (view->is_read_only) {
         return "read-only";
     }
-    if ((status->write_failure.text[0] != '\0' && view->objects.waiting.blobs > 0) ||
-        (status->delete_failure.text[0] != '\0' && view->objects.dead.blobs > 0)) {
+    if (((signs & BUCKET_SIGN_NO_WRITE) != 0 && view->objects.waiting.blobs > 0) ||
+        ((signs & BUCKET_SIGN_NO_DELETE) != 0 && view->objects.dead.blobs > 0)) {
         return "failing";
     }
     return "up";
 }
 
-json_t *bucket_view_json(struct worker *worker)
+/* Leaves out members that are away or have not told yet. */
+static json_t *members_json(const struct bucket_view *view, const struct cluster_view *cluster)
+{
+    json_t *members = json_array();
+
+    for (size_t i = 0; i < cluster->n_members; i++) {
+        const struct member_view *member = &cluster->members[i];
+        const struct member_status *told = view_status(cluster, member->id);
+        uint64_t signs = told != NULL && member->reachable ? told->signs : 0;
+
+        signs = member->id == cluster->log.id ? bucket_signs(&view->status) : signs;
+        if (signs != 0) {
+            json_array_append_new(members, json_pack("{s:s, s:s}", "name", member->name,
+                                                     "condition", condition_of(view, signs)));
+        }
+    }
+    return members;
+}
+
+json_t *bucket_view_json(struct worker *worker, const struct cluster_view *cluster)
 {
     struct bucket_view view;
 
@@ -83,8 +105,9 @@ json_t *bucket_view_json(struct worker *worker)
         return NULL;
     }
     return json_pack(
-        "{s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "condition", condition_of(&view), "stored_bytes",
-        (json_int_t)view.objects.stored.bytes, "waiting_bytes",
+        "{s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:I}", "condition",
+        condition_of(&view, bucket_signs(&view.status)), "members", members_json(&view, cluster),
+        "stored_bytes", (json_int_t)view.objects.stored.bytes, "waiting_bytes",
         (json_int_t)view.objects.waiting.bytes, "dead_bytes", (json_int_t)view.objects.dead.bytes,
         "missing_objects", (json_int_t)view.objects.missing.blobs, "cache_bytes",
         (json_int_t)view.cache.bytes, "cache_limit_bytes", (json_int_t)view.cache_limit);

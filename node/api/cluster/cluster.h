@@ -13,6 +13,7 @@ struct buffer;
 struct catalog_txn;
 struct cluster_view;
 struct member_record;
+struct cluster_view;
 struct worker;
 
 /* /healthz, /readyz, /metrics and /api/v1/cluster. */
@@ -73,7 +74,7 @@ void webhook_metrics(struct worker *worker, struct buffer *out);
 void scan_metrics(struct worker *worker, struct buffer *out);
 
 /* "bucket" of /api/v1/cluster; NULL: there is none. */
-json_t *bucket_view_json(struct worker *worker);
+json_t *bucket_view_json(struct worker *worker, const struct cluster_view *cluster);
 /* Metrics of the bucket, for /metrics. Without one, there are no samples. */
 void bucket_metrics(struct worker *worker, struct buffer *out);
 

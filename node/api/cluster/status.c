@@ -42,11 +42,12 @@ void status_answer_ready(struct exchange *exchange)
 
 static void handle_cluster(struct exchange *exchange)
 {
-    json_t *answer, *bucket = bucket_view_json(exchange_worker(exchange));
+    json_t *answer, *bucket;
     struct cluster_view view;
 
     cluster_view_take(exchange_worker(exchange), &view);
     answer = cluster_view_json(&view);
+    bucket = bucket_view_json(exchange_worker(exchange), &view);
     if (bucket != NULL) {
         json_object_set_new(answer, "bucket", bucket);
     }

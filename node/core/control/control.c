@@ -165,6 +165,12 @@ void control_note(struct control *control, uint64_t waits_ms)
     consensus_note(control->consensus, waits_ms);
 }
 
+void control_signs(struct control *control, uint64_t signs)
+{
+    PRE(control->consensus != NULL);
+    consensus_signs(control->consensus, signs);
+}
+
 void control_status(struct control *control, struct consensus_status *out)
 {
     PRE(control->consensus != NULL);

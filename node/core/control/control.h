@@ -38,6 +38,8 @@ void control_release(struct control *control);
 /* Tell the other members how long this member's collector still waits before it collects content
  * that is due. Thread-safe, like the functions below. */
 void control_note(struct control *control, uint64_t waits_ms);
+/* Tell the other members how the bucket treats this one: enum bucket_sign. */
+void control_signs(struct control *control, uint64_t signs);
 /* The newest status of the log. */
 void control_status(struct control *control, struct consensus_status *out);
 
