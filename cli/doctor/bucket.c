@@ -19,7 +19,7 @@ static const struct condition {
 } conditions[] = {
     {"up", FINDING_GOOD, "answers", NULL},
     {"down", FINDING_BAD, "is down: layers that no disk has cannot be pulled",
-     "caisson bucket test tries it from every node, and says why."},
+     "caisson bucket show at that node says why, and caisson bucket test tries it from all."},
     {"unowned", FINDING_BAD, "has no owner.json: nothing is written, deleted or evicted",
      "If it was emptied or moved, put its objects back. Then: caisson bucket take-over."},
     {"foreign", FINDING_SOON, "belongs to another cluster: this one only reads, so its disks fill",
