@@ -28,11 +28,14 @@
 #include "store/blobs/chunk_sums.h"
 #include "store/catalog/bucket/objects.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 /* The first window is one chunk, for an early first byte. */
 #define WINDOW_MAX (4 * CHUNK_SIZE)
+/* Bounds the memory of all windows. Further ranges wait for the whole, which is on the disk. */
+#define READS_MAX 64u
 
 struct range_read {
     struct reads *reads;
@@ -163,6 +166,7 @@ static void read_over(struct range_read *read)
 
     chunk_sums_release(&read->sums);
     buffer_release(&read->bytes);
+    atomic_fetch_sub(&read->reads->n_ranges, 1);
     free(read);
     exchange_release(exchange);
 }
@@ -233,9 +237,15 @@ static void write_run(struct task *task)
 
 void range_serve(struct reads *reads, const struct blob_answer *answer)
 {
-    struct range_read *read = memory_zero(sizeof *read);
+    struct range_read *read;
 
     PRE(answer->parts == NULL && answer->range.length > 0);
+    if (atomic_fetch_add(&reads->n_ranges, 1) >= READS_MAX) {
+        atomic_fetch_sub(&reads->n_ranges, 1);
+        reads_follow(reads, answer);
+        return;
+    }
+    read = memory_zero(sizeof *read);
     read->reads = reads;
     read->answer = *answer;
     read->offset = answer->range.first;

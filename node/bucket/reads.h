@@ -7,6 +7,7 @@
 #include "node/download/downloads.h"
 #include "store/catalog/bucket/objects.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -25,6 +26,7 @@ struct reads {
     struct cold cold;
     struct worker *home;
     struct downloads *downloads;
+    atomic_uint n_ranges; /* Of ranges.c: those under way, on all workers. */
     /* Of loss.c. */
     struct list losses;
     struct object_name suspects[SUSPECTS_MAX]; /* Were read with wrong content once. */

@@ -197,6 +197,21 @@ def test_ranges_of_a_large_object_are_checked_by_its_sums(bucket, fresh_cluster)
     assert blob.pulls(1, 57 * MIB - 1, len(blob.data) - 1)
     assert blob.pulls() and site.files(blob) == []  # It is too large for the cache.
 
+    def hold_sums(request):
+        if request.key.endswith(".sums"):
+            over.wait(120)
+
+    over = threading.Event()
+    site.proxy.seen.clear()
+    with site.answering(blob, hold_sums), concurrent.futures.ThreadPoolExecutor(64) as pool:
+        try:
+            pulls = [pool.submit(blob.pulls, 1, 64 * MIB, 64 * MIB + i) for i in range(64)]
+            caisson.wait_until(lambda: blob.gets() >= 64, 30, "as many ranges as may hold memory are under way")
+            assert blob.pulls(1, 5, 50) and not any(pull.done() for pull in pulls), "one more gets it from the whole"
+        finally:
+            over.set()
+        assert all(pull.result() for pull in pulls)
+
     def flip_windows(request):
         answer = request.forward()
         if not request.key.endswith(".sums") and not request.headers["Range"].startswith("bytes=0-"):
