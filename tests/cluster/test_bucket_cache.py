@@ -118,25 +118,29 @@ def test_what_was_read_last_stays_and_the_scrub_is_no_reader(bucket, fresh_clust
     assert now[1, 'caisson_bucket_bytes_total{direction="sent"}'][1] >= 500 * KIB
 
 
-@pytest.mark.parametrize("condition", ["unowned", "foreign"])
-def test_a_cache_keeps_its_copies_while_the_bucket_is_in_doubt(bucket, fresh_cluster, condition):
+def test_a_cache_keeps_its_copies_while_the_bucket_is_in_doubt(bucket, fresh_cluster):
     cluster = fresh_cluster(nodes=1, extra=bucket.node_keys)
     bucket.give_to(cluster, store="bucket")
-    path = file_of(cluster, 1, cluster.push_blob(1, "app", content(condition, 100 * KIB)))
+    digest = cluster.push_blob(1, "app", content("doubt", 100 * KIB))
+    path = file_of(cluster, 1, digest)
     wait_written(cluster)
     owner = bucket.get("owner.json")
-    if condition == "unowned":
-        bucket.delete("owner.json")
-    else:
-        bucket.put("owner.json", owner.replace(cluster.status()["cluster"].encode(), b"0" * 32))
+    foreign = owner.replace(cluster.status()["cluster"].encode(), b"0" * 32)
     with open(cluster.dir / "node-1.yaml", "a", encoding="utf-8") as config:
         config.write("bucket_cache: 1\n")
-    cluster.restart(1)
-    cluster.wait_ready()
-    caisson.wait_until(lambda: state(cluster)["condition"] == condition, 30, condition)
-    assert "the bucket" in buckets.run(cluster, "status").stdout.splitlines()[0].lower()
-    caisson.let_pass(2)
-    assert path.exists()
+
+    def is_kept_as(condition):
+        cluster.restart(1)
+        cluster.wait_ready()
+        caisson.wait_until(lambda: state(cluster)["condition"] == condition, 30, condition)
+        assert "the bucket" in buckets.run(cluster, "status").stdout.splitlines()[0].lower()
+        caisson.let_pass(2)
+        return path.exists() and record(cluster, digest)["holders"]
+
+    bucket.delete("owner.json")
+    assert is_kept_as("unowned")
+    bucket.put("owner.json", foreign)
+    assert is_kept_as("foreign")
 
     bucket.put("owner.json", owner)
     cluster.restart(1)
@@ -181,10 +185,9 @@ def test_the_bucket_is_down_until_the_disk_is_full(bucket, fresh_cluster):
             return cluster.call(1, f"/v2/app/blobs/uploads/?digest={caisson.digest_of(data)}", "POST", data)
 
         def is_refused():
-            data = content(len(waiting), MIB)
-            answer = push(data)
-            if answer.status == 201:
+            while (answer := push(data := content(len(waiting), MIB))).status == 201:
                 waiting.append(caisson.digest_of(data))
+                assert len(waiting) < 30, "the disk is smaller than that"
             return answer.status == 507 and not record(cluster, cached)["holders"] and answer
         message = caisson.wait_until(is_refused, 30, "507, after the cache has made room").error()[1]
         assert "to the bucket" in message and "closed for repairs" in message, message
