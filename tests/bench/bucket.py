@@ -82,6 +82,21 @@ def far_away(server):
         yield f"http://127.0.0.1:{port}"
 
 
+@contextlib.contextmanager
+def slow_link(server):
+    """Garage sends at 1 Gbit/s. All else in its namespace stays as fast as it was."""
+    def tc(words):
+        server.inside.submit(subprocess.run, [rivals.need("tc", "iproute2"), *words.split()], check=True).result()
+
+    tc("qdisc add dev lo root handle 1: htb")
+    try:
+        tc("class add dev lo parent 1: classid 1:1 htb rate 1gbit burst 256k cburst 256k quantum 65536")
+        tc(f"filter add dev lo parent 1: protocol ip u32 match ip sport {buckets.PORT} 0xffff flowid 1:1")
+        yield
+    finally:
+        tc("qdisc del dev lo root")
+
+
 def state(cluster):
     return cluster.call(1, "/api/v1/cluster", auth=None).json()["bucket"]
 
@@ -95,6 +110,7 @@ def set_cache(cluster, size):
         path = cluster.dir / f"node-{node}.yaml"
         path.write_text(re.sub(r"bucket_cache: .*\n", "", path.read_text()) + f"bucket_cache: {size}\n")
         cluster.restart(node)
+    for node in range(1, cluster.nodes + 1):
         caisson.wait_until(lambda: cluster.status(node)["bucket"]["condition"] == "up", 60, "it has the bucket")
     cluster.wait_ready()
 
@@ -229,38 +245,56 @@ def slow_or_down(options, server):
 
 
 def cold_pulls(options, server):
-    """Each pull is the first of its layer."""
-    size = int(SHARES[0] * options.bucket_mb * 1e6)
+    """Each pull finds its layer on no disk. One node, which the digest chooses, asks the bucket for all of them."""
+    size, nodes = int(SHARES[0] * options.bucket_mb * 1e6), (1, 2, 3)
     with site(server, GARAGE) as (cluster, bucket), registry(bucket, GARAGE) as theirs:
-        port, span = cluster.base_port + 1, f"{size * 9 // 10}-{size * 9 // 10 + 999}"
-        digests = [cluster.push_blob(1, REPOSITORY, content(size)) for _ in range(2 * (options.turns + 1))]
-        chill(cluster, digests)
+        digests = [cluster.push_blob(1, REPOSITORY, content(size)) for _ in range(options.turns + 1)]
+        wait_written(cluster)
         key, = bucket.objects(digests[0])
         Pusher(theirs).blob(bucket.get(key), digests[0])
-        their_url = blob_url(theirs, digests[0])
 
         def plain(*more):
             return curl(f"{GARAGE}/{buckets.NAME}/{bucket.prefix}/{key}", "--aws-sigv4", f"aws:amz:{buckets.REGION}:s3",
                         "--user", f"{buckets.KEY}:{buckets.SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                         *more)
 
-        def ours(*more):
-            times = curl(blob_url(port, digest := digests.pop()), *more)
-            caisson.wait_until(lambda: holders(cluster, digest), 60, "the download has ended")
+        def has(node, digest):
+            return (cluster.data_dir(node) / "blobs" / "sha256" / digest[7:9] / digest[7:]).exists()
+
+        def ours(node, digest, *more):
+            times = curl(blob_url(cluster.base_port + node, digest), *more)
+            caisson.wait_until(lambda: has(node, digest) and not any(cluster.dir.glob("node-*/uploads/*")), 60,
+                               "the downloads have ended")
             return times
 
-        def medians(*more):
-            """(First byte, last byte) of each of the three; the first turn warms up."""
-            turns = [(plain(*more), ours(*more), curl(their_url, *more)) for _ in range(options.turns + 1)][1:]
+        def medians(node_for, *more):
+            """(First byte, last byte) of a plain GET, Caisson and docker-registry; the first turn warms up."""
+            chill(cluster, digests)
+            turns = [(plain(*more), ours(node_for(digest), digest, *more), curl(blob_url(theirs, digests[0]), *more))
+                     for digest in digests][1:]
             return [[statistics.median(column) for column in zip(*times)] for times in zip(*turns)]
 
-        whole, part = medians(), medians("--range", span)
-    rates = [f"{size / 1e6 / last:,.0f} ({whole[0][1] / last:.2f})" for _, last in whole]
-    return [[f"MB/s of a cold layer; a plain GET has {size / 1e6 / whole[0][1]:,.0f}", rates[1], "0.90", rates[2]],
-            *([f"ms until {what}; a plain GET takes {get * 1000:.0f}", f"{own * 1000:.0f}",
-               f"{2 * get * 1000 + 20:.0f}", f"{other * 1000:.0f}"]
-              for what, (get, own, other) in (("its first byte", [first for first, _ in whole]),
-                                              ("1 kB near its end is there", [last for _, last in part])))]
+        part = medians(lambda _: 1, "--range", f"{size * 9 // 10}-{size * 9 // 10 + 999}")
+        asks = {digest: max(node for node in nodes if has(node, digest)) for digest in digests}  # It kept a copy, too.
+        direct = medians(asks.get)
+        relayed = medians(lambda digest: asks[digest] % 3 + 1)
+        with slow_link(server):
+            linked = medians(lambda digest: asks[digest] % 3 + 1)
+
+    def speed(what, times):
+        get, own, other = (size / 1e6 / last for _, last in times)
+        return [f"{what}; a plain GET has {get:,.0f}", f"{own:,.0f} ({own / get:.2f})", "0.90",
+                f"{other:,.0f} ({other / get:.2f})"]
+
+    def wait(what, get, own, other):
+        return [f"ms until {what}; a plain GET takes {get * 1000:.0f}", f"{own * 1000:.0f}",
+                f"{2 * get * 1000 + 20:.0f}", f"{other * 1000:.0f}"]
+
+    return [speed("MB/s of a cold layer, at the node that asks the bucket", direct),
+            speed("the same, at another node", relayed),
+            speed("the same, at another node, bucket at 1 Gbit/s", linked),
+            wait("its first byte, at another node", *(first for first, _ in relayed)),
+            wait("1 kB near its end is there", *(last for _, last in part))]
 
 
 def upkeep(options, server):
@@ -285,7 +319,7 @@ def upkeep(options, server):
             time.sleep(0.05)
         rate = n / (time.monotonic() - begun)
     return [[f"requests to verify {n:,} objects", str(verify), "1,300 for a million", ""],
-            ["objects deleted a second", f"{rate:,.0f}", "200", ""]]
+            ["objects deleted a second, with up to 1 s until that begins", f"{rate:,.0f}", "200", ""]]
 
 
 def memory(options, server):
@@ -293,15 +327,18 @@ def memory(options, server):
     def kib(name):
         return int(re.search(rf"{name}:\s*(\d+)", (process / "status").read_text())[1])
 
+    def push(piece):
+        digest = hashlib.sha256()
+        for _ in range(n):
+            digest.update(piece)
+        Pusher(cluster.base_port + 1).call(
+            "POST", f"/v2/{REPOSITORY}/blobs/uploads/?digest=sha256:{digest.hexdigest()}", [piece] * n,
+            {"Content-Type": "application/octet-stream", "Content-Length": str(n * MIB)}, (201,))
+
     n = max(1, round(options.written_gb * 1e9 / 4 / MIB))
     with site(server, GARAGE, nodes=1, store="disk") as (cluster, _):
-        for piece in (os.urandom(MIB) for _ in range(4)):
-            digest = hashlib.sha256()
-            for _ in range(n):
-                digest.update(piece)
-            Pusher(cluster.base_port + 1).call(
-                "POST", f"/v2/{REPOSITORY}/blobs/uploads/?digest=sha256:{digest.hexdigest()}", [piece] * n,
-                {"Content-Type": "application/octet-stream", "Content-Length": str(n * MIB)}, (201,))
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            list(pool.map(push, [os.urandom(MIB) for _ in range(4)]))
         cluster.restart(1)  # Or it would use again what the pushes have left.
         cluster.wait_ready()
         process = pathlib.Path(f"/proc/{cluster.pid(1)}")
@@ -310,11 +347,13 @@ def memory(options, server):
         before = kib("VmRSS")
         must(cluster, "replication", "update", "--store", "both")
         caisson.wait_until(lambda: state(cluster)["stored_bytes"] == 4 * n * MIB, 1200, "all is in the bucket")
-        return [[f"MiB more memory while a node writes {4 * n * MIB / 1e9:.2g} GB",
+        return [[f"MiB more memory while a node writes {4 * n * MIB / 1e9:.3g} GB",
                  f"{(kib('VmHWM') - before) / 1024:.1f}", "16", ""]]
 
 
 def bench_bucket(options, say):
+    for program, package in ("docker-registry", "docker-registry"), ("haproxy", "haproxy"), ("tc", "iproute2"):
+        rivals.need(program, package)
     try:
         server = buckets.Garage()
     except buckets.conda_tool.CannotRun as why:
@@ -330,7 +369,11 @@ def bench_bucket(options, say):
     say()
     say(f"Three nodes with `--store bucket`, and docker-registry without redirects, on one Garage {server.tool[1]} "
         f"that shares their cores and disk. The image has five layers and {options.bucket_mb:g} MB; the cold layer is "
-        f"its largest. The last four rows are of one node. Caisson's times are medians of {options.turns} runs by "
-        f"turns, with ratios in brackets; {options.busy()}.")
+        "its largest. A proxy counts the requests, without those for `owner.json` except in the last row. HAProxy "
+        "holds each request for 50 ms, and `tc` limits what Garage sends. A plain GET is `curl` asking Garage. One "
+        "node asks the bucket for a cold layer, so two of three pulls go through a second one. The last four rows are "
+        f"of one node; its memory is the resident peak. Times are medians of {options.turns} runs by turns, with "
+        "ratios in brackets, but docker-registry's push and pull at 50 ms are single runs; "
+        f"{options.busy()}.")
     say()
     table(say, ["", "Caisson", "aim", "docker-registry"], lines)
