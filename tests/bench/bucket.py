@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import ctypes
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -17,7 +18,7 @@ import buckets
 import caisson
 import rivals
 from buckets import must
-from distribution import REPOSITORY, Pusher, rounds, table
+from distribution import REPOSITORY, Pusher, table
 
 SHARES = 80 / 126, 30 / 126, 12 / 126, 4 / 126  # Of the image's large layers. A fifth has 10 kB.
 CLIENTS = 50
@@ -209,6 +210,13 @@ def requests(options, server):
             [f"requests for a cold pull by {CLIENTS} clients", str(cold), str(len(SHARES)), f"{their_pull} for each"]]
 
 
+def by_turns(options, names, measure):
+    """{name: median}. The first round warms up. Each has another order, or one would always follow the same other."""
+    orders = itertools.cycle(itertools.permutations(names))
+    turns = [{name: measure(name) for name in next(orders)} for _ in range(options.turns + 1)][1:]
+    return {name: statistics.median(turn[name] for turn in turns) for name in names}
+
+
 def slow_or_down(options, server):
     """A turn ends when its layers are written, so that this work does not fall into the next one's time."""
     with rivals.cluster(3) as plain, far_away(server) as endpoint, site(server, endpoint) as (far, _), \
@@ -235,7 +243,7 @@ def slow_or_down(options, server):
 
         lines = []
         for what, measure in (("push", push), ("warm pull", pull)):
-            took = rounds(options, {name: lambda name=name: measure(name) for name in clusters})
+            took = by_turns(options, clusters, measure)
             ms = {name: f"{value * 1000:,.0f} ({value / took['plain']:.2f})" for name, value in took.items()}
             lines += [[f"ms for a {what}, without a bucket", f"{took['plain'] * 1000:,.0f}", "", ""],
                       ["the same, bucket 50 ms away", ms["far"], "1.05", f"{measure('theirs') * 1000:,.0f}"],
