@@ -6,6 +6,7 @@
 #include "node/content/blob_answer.h"
 #include "node/core/worker.h"
 #include "node/download/follow.h"
+#include "node/s3/answer.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -34,6 +35,7 @@ enum error reads_find(struct reads *reads, const struct digest *digest, struct o
     enum error error = bucket_check_up(bucket, why);
 
     if (error != OK) {
+        s3_cut_message(why);
         return error;
     }
     if (!reads_name(reads, digest, name)) {
@@ -50,6 +52,7 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
 
     if (result != S3_OK) {
         fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s", why->text);
+        s3_cut_message(out);
     }
     /* An archived object says nothing about the others. */
     if (result == S3_OK || result == S3_NO_KEY || result == S3_WRONG_RANGE ||

@@ -335,8 +335,13 @@ static bool leads(const struct bucket *bucket)
 static void verify_weekly(struct verifier *verifier, const struct bucket_record *record)
 {
     uint64_t week = clock_wall_ms() / WEEK_MS;
+    struct consensus_status status;
 
-    if (week != verifier->week && leads(verifier->bucket)) {
+    control_status(verifier->bucket->home->control, &status);
+    if (!status.has_quorum) { /* The next leader begins it. */
+        return;
+    }
+    if (week != verifier->week && status.role == ROLE_LEADER) {
         (void)!bucket_verify_start(verifier->bucket, &(struct verify_order){.place = record}, NULL,
                                    NULL);
     }

@@ -11,8 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLOCK_OFF_S INT64_C(840) /* S3 allows 15 minutes. */
-#define TOKEN_MAX   4096
+#define CLOCK_OFF_S    INT64_C(840) /* S3 allows 15 minutes. */
+#define BEFORE_MESSAGE ", saying: "
+#define TOKEN_MAX      4096
 
 /* --- refusals --------------------------------------------------------------------------------- */
 
@@ -106,10 +107,19 @@ static enum s3_result refuse(const struct s3_reply *reply, const struct refusal 
         snprintf(hint, sizeof hint, " (its region is %.63s)", region);
     }
     (void)fail(why, ERROR_PEER, "it answered %u%s%s%s%s%s", reply->status,
-               refusal->code[0] != '\0' ? " " : "", refusal->code,
-               refusal->message[0] != '\0' ? ": " : "", refusal->message, hint);
+               refusal->code[0] != '\0' ? " " : "", refusal->code, hint,
+               refusal->message[0] != '\0' ? BEFORE_MESSAGE : "", refusal->message);
     controls_hide(why->text);
     return result;
+}
+
+void s3_cut_message(struct reason *why)
+{
+    char *message = strstr(why->text, BEFORE_MESSAGE);
+
+    if (message != NULL) {
+        *message = '\0';
+    }
 }
 
 /* --- documents -------------------------------------------------------------------------------- */

@@ -29,5 +29,8 @@ enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *ou
                               struct reason *why);
 /* Leaves it zeroed. */
 void s3_answer_release(struct s3_answer *answer);
+/* Shorten a reason to the status and the code, for people who may only pull: the server's own
+ * sentence may name accounts and policies. */
+void s3_cut_message(struct reason *why);
 
 #endif

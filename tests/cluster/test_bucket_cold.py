@@ -176,6 +176,7 @@ def test_a_bucket_that_gives_nothing_makes_nothing_lost(site, status, code):
     def says_why(node):
         answer = blob.get(node)
         assert answer.status == 503 and answer.headers["Retry-After"], answer
+        assert "the test says so" not in answer.error()[1]  # The server's sentence is for administrators.
         return code in answer.error()[1]
 
     blob = site.cold(code, 100_000)
