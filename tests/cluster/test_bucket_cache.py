@@ -64,8 +64,12 @@ def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh
     digests = []
 
     def are_bounded():
-        return all(sum(size for digest in digests if file_of(cluster, node, digest).exists()) <= limit and
-                   state(cluster, node)["cache_bytes"] <= limit for node in (1, 2, 3))
+        for node in (1, 2, 3):
+            files = [i for i, digest in enumerate(digests) if file_of(cluster, node, digest).exists()]
+            now = state(cluster, node)
+            if max(size * len(files), now["cache_bytes"]) > limit:  # wait_until() tries again, and tells the last.
+                raise OSError(f"node {node} has the files {files} and {now}: {cluster.log(node)[-3000:]}")
+        return True
 
     for i in range(10 * 3 * limit // size):
         if i == 50:
