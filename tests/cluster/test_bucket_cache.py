@@ -61,11 +61,19 @@ def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh
     limit, size = MIB, 200 * KIB
     cluster = fresh_cluster(extra=bucket.node_keys + f"bucket_cache: {limit}\n")
     bucket.give_to(cluster, store="bucket")
-    digests = []
+    digests, unreported = [], set()
+
+    def files_of(node):
+        return {(node, i) for i, digest in enumerate(digests) if file_of(cluster, node, digest).exists()}
+
+    def kill(node, last):
+        """Its newest copies may not be in the log yet. Only the slow walk over all files finds those."""
+        cluster.kill(node)
+        unreported.update(one for one in files_of(node) if last - 5 <= one[1] <= last)
 
     def are_bounded():
         for node in (1, 2, 3):
-            files = [i for i, digest in enumerate(digests) if file_of(cluster, node, digest).exists()]
+            files = files_of(node) - unreported
             now = state(cluster, node)
             if max(size * len(files), now["cache_bytes"]) > limit:  # wait_until() tries again, and tells the last.
                 raise OSError(f"node {node} has the files {files} and {now}: {cluster.log(node)[-3000:]}")
@@ -73,7 +81,7 @@ def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh
 
     for i in range(10 * 3 * limit // size):
         if i == 50:
-            cluster.kill(3)
+            kill(3, i)
         if i == 100:
             cluster.restart(3)
         digests.append(caisson.wait_until(lambda: cluster.push_blob(1 + i % 2, "big/app", content(i, size)), 30, "201"))
@@ -82,7 +90,7 @@ def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh
     caisson.wait_until(are_bounded, 30, "the caches are within their bound")
     for i, digest in enumerate(digests):
         if i == 70:
-            cluster.kill(1)
+            kill(1, i)
         caisson.wait_until(lambda: pull(cluster, 2 + i % 2, "big/app", digest), 30, "a pull")
     cluster.restart(1)
     cluster.wait_ready()

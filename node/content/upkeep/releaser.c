@@ -8,8 +8,8 @@
  *     +---- refused, no quorum ----+
  *
  * A file is removed only if the record says that this node released its copy, and no push has
- * claimed it since (blob_collect()). At the start, all records are examined once for files that an
- * earlier run did not remove. */
+ * claimed it since (blob_collect()). At the start, and after a proposal with an unknown outcome,
+ * the node catches up with the log and examines all records for files that were not removed. */
 
 #include "node/content/upkeep/releaser.h"
 
@@ -62,6 +62,7 @@ struct releaser {
     enum releaser_state state;
     struct periodic job;
     struct control_propose propose;
+    struct control_read read;
     uv_work_t work;
     struct release batch[RELEASE_BATCH];
     size_t n;
@@ -70,6 +71,7 @@ struct releaser {
     uint64_t as_of_ms; /* The time as of which copies that were claimed again exist. */
     struct digest cursor;
     uint64_t idle_index; /* The catalog's index when there was nothing to release. */
+    bool is_caught_up;   /* The catalog has all releases that this node has asked for. */
     bool is_swept;       /* All records were examined. */
 };
 
@@ -179,6 +181,9 @@ static void told_cb(struct control_propose *propose, enum error error,
 
     releaser->state = is_told ? RELEASER_WAITING : RELEASER_IDLE;
     releaser->index = is_told ? result->index : 0;
+    if (error != OK && releaser->n > 0) {
+        releaser->is_caught_up = false;
+    }
     if (!periodic_end(&releaser->job)) {
         return; /* The next start removes the released copies. */
     }
@@ -227,6 +232,26 @@ static void poll_due(struct releaser *releaser)
     }
     releaser->idle_index = releaser->n == 0 ? catalog_txn_index(&txn) : 0;
     catalog_read_end(&txn);
+}
+
+static void caught_up_cb(struct control_read *read, enum error error)
+{
+    struct releaser *releaser = container_of(read, struct releaser, read);
+
+    releaser->state = RELEASER_IDLE;
+    releaser->is_caught_up = error == OK;
+    if (periodic_end(&releaser->job)) {
+        periodic_after(&releaser->job, error == OK ? 0 : RELEASE_POLL_MS);
+    }
+}
+
+static void catch_up(struct releaser *releaser)
+{
+    releaser->is_swept = false;
+    releaser->cursor = (struct digest){0};
+    releaser->state = RELEASER_TELLING;
+    periodic_begin(&releaser->job);
+    control_read(releaser->worker, &releaser->read, caught_up_cb);
 }
 
 static void sweep(struct releaser *releaser)
@@ -297,6 +322,13 @@ static void tick(struct periodic *job)
 
     switch (releaser->state) {
     case RELEASER_IDLE:
+        if (!releaser->is_caught_up) {
+            if (releaser->worker->self->is_stopping) {
+                break;
+            }
+            catch_up(releaser);
+            return;
+        }
         if (!releaser->is_swept) {
             sweep(releaser);
             remove_start(releaser);
