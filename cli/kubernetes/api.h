@@ -1,0 +1,26 @@
+#ifndef CLI_KUBERNETES_API_H
+#define CLI_KUBERNETES_API_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* The API server of the Kubernetes in which this program runs, as its pod's service account.
+ * Blocking. */
+
+struct kubernetes;
+
+/* Reads the environment and the account's files; sends nothing. ERROR_NOT_FOUND: this is no pod, or
+ * it has no token. */
+enum error kubernetes_open(struct kubernetes **out, struct reason *why) MUST_USE;
+void kubernetes_close(struct kubernetes *api);
+/* The pod's own. */
+const char *kubernetes_namespace(const struct kubernetes *api);
+
+/* path: such as "/api/v1/pods?limit=500", already escaped. The caller releases *out.
+ * ERROR_NOT_FOUND: the server says that there is no such object; ERROR_DENIED: the account lacks a
+ * right; ERROR_UNAVAILABLE: no answer, or one that may be different later. */
+enum error kubernetes_get(struct kubernetes *api, const char *path, json_t **out,
+                          struct reason *why) MUST_USE;
+
+#endif

@@ -1,0 +1,35 @@
+#ifndef NODE_CLUSTER_DISCOVERY_H
+#define NODE_CLUSTER_DISCOVERY_H
+
+#include "base/error.h"
+#include "node/cluster/join_token.h"
+
+#include <stdbool.h>
+
+/* How an empty node learns what lives at another node's data address, without trusting it yet
+ * (docs/decisions/0068-kubernetes.md). Blocking. */
+
+#define SHARED_SECRET_MIN 32
+#define SHARED_SECRET_MAX 256
+
+enum peer_state {
+    PEER_SILENT, /* No usable answer: it may have anything on its disk. */
+    PEER_EMPTY,  /* It says that it has no node (node/cluster/vacancy.h). */
+    PEER_MEMBER,
+};
+
+struct discovered {
+    enum peer_state state;
+    char name[64];    /* Unless silent. */
+    char cluster[33]; /* Of a member. */
+    /* The member knows the shared secret, and token joins its cluster. The caller wipes it. */
+    bool is_proven;
+    char token[JOIN_TOKEN_MAX];
+    struct reason why; /* Why it is silent, or not proven. */
+};
+
+/* Ask the node at address ("host:port"); takes a few seconds at most. secret NULL: ask for no
+ * proof. */
+void discovery_ask(const char *address, const char *secret, struct discovered *out);
+
+#endif

@@ -1,0 +1,21 @@
+#ifndef NODE_CLUSTER_VACANCY_H
+#define NODE_CLUSTER_VACANCY_H
+
+#include "base/error.h"
+
+/* What answers at a node's ports while its data directory is empty, so that "empty" does not look
+ * like "unreachable". At data_listen it tells its peers so (node/cluster/discovery.h). At listen,
+ * /healthz succeeds, and all else gets 503 with what the node waits for. It has its own thread. */
+
+struct config;
+struct vacancy;
+
+/* config is borrowed until the close. Fails if a port is taken. */
+enum error vacancy_open(const struct config *config, struct vacancy **out,
+                        struct reason *why) MUST_USE;
+/* Set the sentence about what the node waits for; it is copied. */
+void vacancy_tell(struct vacancy *vacancy, const char *text);
+/* The ports are free afterwards. vacancy may be NULL. */
+void vacancy_close(struct vacancy *vacancy);
+
+#endif
