@@ -13,14 +13,21 @@ struct kubernetes;
 /* Reads the environment and the account's files; sends nothing. ERROR_NOT_FOUND: this is no pod, or
  * it has no token. */
 enum error kubernetes_open(struct kubernetes **out, struct reason *why) MUST_USE;
+/* api may be NULL. */
 void kubernetes_close(struct kubernetes *api);
 /* The pod's own. */
 const char *kubernetes_namespace(const struct kubernetes *api);
 
 /* path: such as "/api/v1/pods?limit=500", already escaped. The caller releases *out.
  * ERROR_NOT_FOUND: the server says that there is no such object; ERROR_DENIED: the account lacks a
- * right; ERROR_UNAVAILABLE: no answer, or one that may be different later. */
+ * right; ERROR_UNAVAILABLE: no answer, or one that may be different later;
+ * ERROR_TOO_LARGE: over 64 MiB, so ask for lists in pages. */
 enum error kubernetes_get(struct kubernetes *api, const char *path, json_t **out,
                           struct reason *why) MUST_USE;
+/* Create or change the object at path by server-side apply: the only way to create an object with a
+ * role that is limited to its name. ERROR_CONFLICT: it exists, and has another
+ * metadata.resourceVersion than object. Other errors as above. */
+enum error kubernetes_apply(struct kubernetes *api, const char *path, const json_t *object,
+                            struct reason *why) MUST_USE;
 
 #endif
