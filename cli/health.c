@@ -1,21 +1,25 @@
+#include "base/clock.h"
 #include "base/error.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
 #include "cli/output.h"
+#include "cli/place.h"
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <uv.h>
 
 /* `caisson health`: the node's /readyz as an exit code, for the program that restarts the node. */
 
 #define TIMEOUT_MS 3000
+#define POLL_MS    500
 
 static struct {
-    const char *config, *server, *ca_file;
+    const char *config, *server, *ca_file, *wait;
 } given;
 
 static const char *const usage =
@@ -24,6 +28,7 @@ static const char *const usage =
     "  --config FILE     check the node on this machine that has this configuration\n"
     "  --server URL      check this node; default: CAISSON_URL, or the last login's\n"
     "  --ca-file FILE    the CA of the server's certificate; default: CAISSON_CA_FILE\n"
+    "  --wait DURATION   first wait up to this long for it to become ready\n"
     "\n"
     "Reports in one line whether the node is ready to serve clients. Takes at most 3\n"
     "seconds, and needs no login. Exit codes: 0 ready, 1 not ready, 5 no quorum, or\n"
@@ -74,10 +79,32 @@ static int judge(const struct cli_client *client, const struct cli_reply *reply)
                     client->server, (int)strcspn(reply->text, "\r\n"), reply->text);
 }
 
+/* Silent: the check that follows says why the node is not ready. */
+static int wait_for(const struct cli_client *client, struct cli_call call)
+{
+    uint64_t began_ms = clock_monotonic_ms(), wait_ms;
+    bool is_ready = false;
+    struct reason why;
+
+    if (cli_parse_duration(given.wait, &wait_ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "--wait: %s", why.text);
+    }
+    call.is_quiet = true;
+    while (!is_ready && clock_monotonic_ms() - began_ms < wait_ms) {
+        struct cli_reply reply;
+
+        is_ready = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200;
+        cli_reply_release(&reply);
+        uv_sleep(is_ready ? 0 : POLL_MS);
+    }
+    return CLI_OK;
+}
+
 static const struct cli_option options[] = {
     CLI_OPTION("--config", given.config),
     CLI_OPTION("--server", given.server),
     CLI_OPTION("--ca-file", given.ca_file),
+    CLI_OPTION("--wait", given.wait),
     {0},
 };
 
@@ -110,6 +137,9 @@ static int run_health(const struct cli_args *args)
     /* /readyz needs no login, so ignore one in the environment. */
     (void)unsetenv("CAISSON_USER");
     code = cli_client_ready(&client);
+    if (code == CLI_OK && given.wait != NULL) {
+        code = wait_for(&client, call);
+    }
     if (code == CLI_OK) {
         code = cli_request(&client, &call, &reply);
     }

@@ -48,14 +48,13 @@ def test_the_configuration_says_where_the_node_is(binary, run, tmp_path, host, t
                        capture_output=True)
         text += f"tls: {{certificate: {certificate}, key: {key}}}\n"
     config.write_text(text)
-    done = run("health", "--config", config)
+    done = run("health", "--config", config, "--wait", "100ms")
     assert done.returncode == 5 and "does not answer" in line_of(done)
+    assert run("health", "--config", config, "--wait", "ever").returncode == 64
     with subprocess.Popen([binary, "serve", "--init", "--config", config],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
-            caisson.wait_until(lambda: run("health", "--config", config).returncode == 0, 30,
-                               "it is ready")
-            done = run("health", "--config", config)
+            done = run("health", "--config", config, "--wait", "30s")
             scheme = "https" if tls else "http"
             assert line_of(done) == f"{scheme}://127.0.0.1:{base + 1} is ready"
             assert "node" not in run("doctor", "-q", "--config", config).stdout.split()
