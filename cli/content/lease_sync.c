@@ -25,6 +25,7 @@
 static struct {
     const char *holder, *lifetime, *file;
     struct cli_list registries;
+    bool is_in_cluster;
 } given;
 
 struct sync {
@@ -367,8 +368,21 @@ static int take_options(const struct cli_args *args)
     return CLI_OK;
 }
 
-/* The pods before a fault in the input get their leases all the same. */
-static int sync_file(const struct cli_args *args, FILE *file)
+static int refuse_input(const struct pods *pods, enum error error, const struct reason *why)
+{
+    if (!given.is_in_cluster) {
+        return cli_fail(CLI_USAGE, "the input, after %zu pod%s: %s", pods->n_pods,
+                        cli_plural((int64_t)pods->n_pods), why->text);
+    }
+    return error == ERROR_DENIED
+               ? cli_fail(CLI_BLOCKED, "%s; the service account must list pods in all namespaces",
+                          why->text)
+               : cli_fail(CLI_FAILED, "cannot list %s pods: %s", pods->n_pods > 0 ? "all" : "the",
+                          why->text);
+}
+
+/* file NULL: ask the API server. The pods before a fault get their leases all the same. */
+static int sync_pods(const struct cli_args *args, FILE *file)
 {
     struct sync sync = {.args = args,
                         .leases = json_array(),
@@ -378,7 +392,7 @@ static int sync_file(const struct cli_args *args, FILE *file)
                         .other_registries = json_object()};
     struct reason why = {""};
     struct pods pods;
-    enum error error = pods_read(file, &pods, &why);
+    enum error error = file != NULL ? pods_read(file, &pods, &why) : pods_list(&pods, &why);
     int code;
 
     for (size_t i = 0; i < json_array_size(pods.images) && !sync.is_stopped; i++) {
@@ -388,9 +402,7 @@ static int sync_file(const struct cli_args *args, FILE *file)
         print_result(&sync, &pods);
         (void)fflush(stdout);
     }
-    code = error == OK ? judge(&sync, &pods)
-                       : cli_fail(CLI_USAGE, "the input, after %zu pod%s: %s", pods.n_pods,
-                                  cli_plural((int64_t)pods.n_pods), why.text);
+    code = error == OK ? judge(&sync, &pods) : refuse_input(&pods, error, &why);
     json_decref(pods.images);
     json_decref(sync.leases);
     json_decref(sync.leased);
@@ -408,25 +420,34 @@ static int run_sync(const struct cli_args *args)
     if (code != CLI_OK) {
         return code;
     }
+    if (given.is_in_cluster) {
+        return given.file == NULL
+                   ? sync_pods(args, NULL)
+                   : cli_fail(CLI_USAGE, "--in-cluster and --file both say which pods: give one");
+    }
     if (given.file == NULL || strcmp(given.file, "-") == 0) {
         return isatty(STDIN_FILENO)
                    ? cli_fail(CLI_USAGE,
                               "it reads pods: kubectl get pods -A -o json | caisson lease sync")
-                   : sync_file(args, stdin);
+                   : sync_pods(args, stdin);
     }
     file = fopen(given.file, "re");
     if (file == NULL) {
         return cli_fail(CLI_USAGE, "cannot open %s: %m", given.file);
     }
-    code = sync_file(args, file);
+    code = sync_pods(args, file);
     fclose(file);
     return code;
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--holder", given.holder), CLI_OPTION("--registry", given.registries),
-    CLI_OPTION("--for", given.lifetime),  CLI_OPTION("-f", given.file),
-    CLI_OPTION("--file", given.file),     {0},
+    CLI_OPTION("--holder", given.holder),
+    CLI_OPTION("--registry", given.registries),
+    CLI_OPTION("--for", given.lifetime),
+    CLI_OPTION("-f", given.file),
+    CLI_OPTION("--file", given.file),
+    CLI_OPTION("--in-cluster", given.is_in_cluster),
+    {0},
 };
 
 const struct cli_command cli_lease_sync_commands[] = {
@@ -439,6 +460,7 @@ const struct cli_command cli_lease_sync_commands[] = {
      "                   images of docker.io through the remote hub\n"
      "  --for DURATION   how long a lease lasts; default: 3d\n"
      "  -f, --file FILE  the pods as JSON; default: standard input\n"
+     "  --in-cluster     in a pod: ask its API server for the pods of all namespaces\n"
      "\n"
      "Takes the leases that are missing, and renews those that are half over. It\n"
      "never ends or shortens one. It needs the action lease.\n"

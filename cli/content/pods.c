@@ -2,12 +2,16 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/escape.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/kubernetes/api.h"
 
 #include <string.h>
 
 #define POD_VALUES_MAX 1000000u
+#define PAGE_PODS      200u
+#define PAGE_PATH_MAX  8192u
 
 struct reader {
     struct pods *out;
@@ -112,14 +116,19 @@ static enum error add_images(struct reader *reader, const json_t *pod, struct re
     return error;
 }
 
+/* Where the page after this one begins; "": there is none. */
+static const char *next_position(const json_t *list)
+{
+    return cli_text(json_object_get(list, "metadata"), "continue");
+}
+
 /* The elements of a PodList have no kind. */
 static enum error take_object(struct reader *reader, const json_t *object, struct reason *why)
 {
     const char *phase = cli_text(json_object_get(object, "status"), "phase");
 
     if (json_object_get(object, "items") != NULL) {
-        reader->out->is_partial |= cli_text(json_object_get(object, "metadata"), "continue")[0] !=
-                                   '\0';
+        reader->out->is_partial |= next_position(object)[0] != '\0';
         return OK;
     }
     if (strcmp(cli_text_or(object, "kind", "Pod"), "Pod") != 0 ||
@@ -251,6 +260,71 @@ enum error pods_read(FILE *file, struct pods *out, struct reason *why)
     error = take_file(&reader, file, why);
     buffer_release(&reader.outer);
     buffer_release(&reader.item);
+    json_decref(reader.seen);
+    return error;
+}
+
+/* --- asking the API server -------------------------------------------------------------------- */
+
+/* previous: the page before, or NULL. A page of large pods is asked for again, with fewer. */
+static enum error get_page(struct kubernetes *api, const json_t *previous, json_t **out,
+                           struct reason *why)
+{
+    enum error error = ERROR_TOO_LARGE;
+
+    for (unsigned limit = PAGE_PODS; limit > 0 && error == ERROR_TOO_LARGE; limit /= 5) {
+        struct buffer path;
+
+        buffer_init(&path, PAGE_PATH_MAX);
+        buffer_print(&path, "/api/v1/pods?limit=%u&continue=", limit);
+        escape_form(&path, bytes_of_string(next_position(previous)));
+        error = buffer_status(&path) == OK
+                    ? kubernetes_get(api, buffer_string(&path), out, why)
+                    : fail(why, ERROR_INVALID, "the position of the next page is too long");
+        buffer_release(&path);
+    }
+    return error;
+}
+
+static enum error take_page(struct reader *reader, const json_t *page, struct reason *why)
+{
+    const json_t *items = json_object_get(page, "items");
+    enum error error = OK;
+
+    for (size_t i = 0; i < json_array_size(items) && error == OK; i++) {
+        error = take_object(reader, json_array_get(items, i), why);
+    }
+    return error;
+}
+
+static enum error take_pages(struct reader *reader, struct kubernetes *api, struct reason *why)
+{
+    json_t *page = NULL;
+    enum error error;
+
+    do {
+        json_t *next = NULL;
+
+        error = get_page(api, page, &next, why);
+        json_decref(page);
+        page = next;
+        error = error != OK ? error : take_page(reader, page, why);
+    } while (error == OK && next_position(page)[0] != '\0');
+    json_decref(page);
+    return error;
+}
+
+enum error pods_list(struct pods *out, struct reason *why)
+{
+    struct reader reader = {.out = out, .seen = json_object()};
+    struct kubernetes *api;
+    enum error error = kubernetes_open(&api, why);
+
+    *out = (struct pods){.images = json_array()};
+    if (error == OK) {
+        error = take_pages(&reader, api, why);
+        kubernetes_close(api);
+    }
     json_decref(reader.seen);
     return error;
 }
