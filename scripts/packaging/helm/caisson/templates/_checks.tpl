@@ -1,0 +1,66 @@
+{{/* Refuses values that the schema allows one by one, but that cannot work together. */}}
+{{- define "caisson.check" -}}
+{{- $name := include "caisson.fullname" . -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" $name) -}}
+{{- fail (printf "%s cannot name a service, which begins with a letter and has no dots: set fullnameOverride" $name) -}}
+{{- end -}}
+
+{{- range $key := list "data_dir" "name" "address" "listen" "raft_listen" "data_listen" "advertise" "join" -}}
+{{- if hasKey $.Values.config $key -}}
+{{- fail (printf "config.%s is set by the chart: remove it" $key) -}}
+{{- end -}}
+{{- end -}}
+{{- if hasKey .Values.config "tls" -}}
+{{- fail "config.tls is set by the chart: name the certificate's secret in tls.existingSecret" -}}
+{{- end -}}
+{{- if hasKey .Values.config "acme" -}}
+{{- fail "config.acme does not work with the chart: let cert-manager write the secret of tls.existingSecret" -}}
+{{- end -}}
+{{- range $label, $_ := include "caisson.selectorLabels" . | fromYaml -}}
+{{- if hasKey $.Values.podLabels $label -}}
+{{- fail (printf "podLabels cannot change %s, by which the services find the nodes: remove it" $label) -}}
+{{- end -}}
+{{- end -}}
+
+{{- if and .Values.cluster.found (not .Values.identity.existingSecret) -}}
+{{- fail "cluster.found is only for identity.existingSecret: without that, the first install founds the cluster" -}}
+{{- end -}}
+{{- if and .Values.cluster.found .Values.cluster.id -}}
+{{- fail "cluster.id says that the cluster exists: remove cluster.found" -}}
+{{- end -}}
+
+{{- with .Values.recovery -}}
+{{- if and (or .of .node .backup .backupClaim) (not (and .of .node)) -}}
+{{- fail "a recovery needs both recovery.of, the id of the lost cluster, and recovery.node, the pod to begin with" -}}
+{{- end -}}
+{{- $pods := list -}}
+{{- range until (int $.Values.replicaCount) -}}
+{{- $pods = append $pods (printf "%s-%d" $name .) -}}
+{{- end -}}
+{{- if and .node (not (has .node $pods)) -}}
+{{- fail (printf "recovery.node is %s, but must be one of the pods: %s" .node (join ", " $pods)) -}}
+{{- end -}}
+{{- end -}}
+
+{{- if and .Values.tls.serverName (not .Values.tls.existingSecret) -}}
+{{- fail "tls.serverName is a name in the nodes' certificate: set tls.existingSecret, too" -}}
+{{- end -}}
+{{- with .Values.service -}}
+{{- if and (eq .type "ClusterIP") (or .nodePort .externalTrafficPolicy) -}}
+{{- fail "service.nodePort and service.externalTrafficPolicy need service.type NodePort or LoadBalancer" -}}
+{{- end -}}
+{{- end -}}
+{{- with .Values.ingress -}}
+{{- if and .enabled (not .host) -}}
+{{- fail "ingress.enabled needs ingress.host, the registry's name, such as registry.example" -}}
+{{- end -}}
+{{- if and .tlsSecret (not .tls) -}}
+{{- fail "ingress.tlsSecret would not be used: remove it, or set ingress.tls to true" -}}
+{{- end -}}
+{{- end -}}
+{{- with .Values.metrics.serviceMonitor -}}
+{{- if and .enabled (eq (toString $.Values.config.metrics_login) "true") (not .loginSecret) -}}
+{{- fail "with config.metrics_login, Prometheus needs a login: set metrics.serviceMonitor.loginSecret" -}}
+{{- end -}}
+{{- end -}}
+{{- end }}

@@ -1,0 +1,90 @@
+{{/*
+The nodes' configuration: `config` and the chart's own keys, but for join.peers. Peers count only at a start, so the
+pods' checksum leaves them out, and a change of replicaCount restarts no node.
+*/}}
+{{- define "caisson.config" -}}
+{{- $config := deepCopy .Values.config -}}
+{{- toYaml (mergeOverwrite $config (include "caisson.ownConfig" . | fromYaml)) -}}
+{{- end }}
+
+{{- define "caisson.ownConfig" -}}
+data_dir: /var/lib/caisson/data
+listen: 0.0.0.0:5000
+raft_listen: 0.0.0.0:5100
+data_listen: 0.0.0.0:5200
+join:
+  {{- if .Values.identity.existingSecret }}
+  secret_file: /run/secrets/caisson/identity/join-secret
+  {{- else }}
+  secret_file: /var/lib/caisson/join-secret
+  {{- end }}
+{{- if .Values.tls.existingSecret }}
+tls:
+  certificate: /run/secrets/caisson/tls/tls.crt
+  key: /run/secrets/caisson/tls/tls.key
+{{- end }}
+{{- end }}
+
+{{/* The seconds of a key such as drain_seconds, which is a number or a duration such as 1m30s. */}}
+{{- define "caisson.seconds" -}}
+{{- $units := dict "" 1000 "ms" 1 "s" 1000 "m" 60000 "h" 3600000 -}}
+{{- $ms := 0 -}}
+{{- range regexFindAll "[0-9]+[a-z]*" (toString .) -1 -}}
+{{- $ms = add $ms (mul (regexFind "[0-9]+" . | atoi) (get $units (regexFind "[a-z]+" .))) -}}
+{{- end -}}
+{{- div $ms 1000 -}}
+{{- end }}
+
+{{/* A stopping node gives notice, lets requests end, and then closes its files. */}}
+{{- define "caisson.gracePeriod" -}}
+{{- $notice := include "caisson.seconds" (dig "notice_seconds" 2 .Values.config) -}}
+{{- $drain := include "caisson.seconds" (dig "drain_seconds" 8 .Values.config) -}}
+{{- add $notice $drain 20 -}}
+{{- end }}
+
+{{- define "caisson.affinity" -}}
+{{- $nodes := dict "matchLabels" (include "caisson.selectorLabels" . | fromYaml) -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $nodes -}}
+{{- $rule := dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) -}}
+{{- if eq .Values.podAntiAffinity "preferred" -}}
+{{- $rule = dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) -}}
+{{- end -}}
+{{- $affinity := deepCopy .Values.affinity -}}
+{{- toYaml (set $affinity "podAntiAffinity" (dig "podAntiAffinity" $rule $affinity)) -}}
+{{- end }}
+
+{{/* What `cluster prepare` and `serve` have in common: fields of the container, and items of args and volumeMounts. */}}
+{{- define "caisson.nodeContainer" -}}
+image: {{ include "caisson.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  {{- include "caisson.containerSecurityContext" . | nindent 2 }}
+resources:
+  {{- toYaml .Values.resources | nindent 2 }}
+env:
+  - name: POD_NAME
+    valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+  {{- with .Values.extraEnv }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{- define "caisson.nodeArgs" -}}
+- --config=/etc/caisson/caisson.yaml
+- --name=$(POD_NAME)
+- --address=$(POD_NAME)-node
+{{- end }}
+
+{{- define "caisson.nodeMounts" -}}
+- {name: data, mountPath: /var/lib/caisson}
+- {name: config, mountPath: /etc/caisson, readOnly: true}
+{{- if .Values.identity.existingSecret }}
+- {name: identity, mountPath: /run/secrets/caisson/identity, readOnly: true}
+{{- end }}
+{{- if .Values.tls.existingSecret }}
+- {name: tls, mountPath: /run/secrets/caisson/tls, readOnly: true}
+{{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}

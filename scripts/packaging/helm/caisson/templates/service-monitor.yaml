@@ -1,0 +1,37 @@
+{{- with .Values.metrics.serviceMonitor }}
+{{- if .enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ include "caisson.fullname" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- toYaml (merge (include "caisson.labels" $ | fromYaml) .labels) | nindent 4 }}
+spec:
+  # The job is "caisson", as the alert rules expect.
+  jobLabel: app.kubernetes.io/name
+  # The service of each node, which also lists a node that is not ready.
+  selector:
+    matchLabels:
+      {{- include "caisson.selectorLabels" $ | nindent 6 }}
+  endpoints:
+    - port: registry
+      interval: {{ .interval }}
+      scheme: {{ include "caisson.scheme" $ }}
+      # A pod's IP address changes with each start.
+      relabelings:
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+      {{- if $.Values.tls.existingSecret }}
+      tlsConfig:
+        serverName: {{ include "caisson.host" $ | quote }}
+        {{- with $.Values.tls.caKey }}
+        ca: {secret: {name: {{ quote $.Values.tls.existingSecret }}, key: {{ quote . }}}}
+        {{- end }}
+      {{- end }}
+      {{- with .loginSecret }}
+      basicAuth:
+        username: {name: {{ quote . }}, key: username}
+        password: {name: {{ quote . }}, key: password}
+      {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,133 @@
+# The manual explains these values: docs/install/kubernetes.md.
+
+image:
+  # No image is published. `scripts/chart --image REPOSITORY` puts yours here.
+  repository: registry.example/caisson
+  # Empty: the chart's appVersion.
+  tag: ""
+  # sha256:..., which counts in place of the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+# Such as [{name: pull-secret}].
+imagePullSecrets: []
+
+# In place of RELEASE-caisson, as the start of all names. Never change it: it names the nodes and their claims.
+fullnameOverride: ""
+
+# 1, 3 or 5 nodes. Before you lower it, remove the last nodes with `caisson node delete`.
+replicaCount: 3
+
+# Each node's volume. Kubernetes allows no change of these after the install.
+persistence:
+  # Empty: the default StorageClass.
+  storageClass: ""
+  size: 100Gi
+
+cluster:
+  # Set it after the install, in quotes, and keep it in Git. If the volumes and the identity secret are ever lost
+  # together, the nodes then wait for a restore, and do not found an empty registry.
+  id: ""
+  # Only with identity.existingSecret: true for the first install.
+  found: false
+
+identity:
+  # Your own secret in place of the one that the first node writes; the pods then get no rights in Kubernetes.
+  # Its keys: join-secret (32 random characters or more) and, without admin.existingSecret, admin-password.
+  existingSecret: ""
+
+admin:
+  # A secret with the password that the user admin gets when the cluster is founded. Empty: a random password.
+  existingSecret: ""
+  key: admin-password
+
+# After the majority of the volumes was lost: docs/install/kubernetes-recovery.md.
+recovery:
+  # The id of the lost cluster. Nothing happens once the cluster has another.
+  of: ""
+  # The pod that becomes the new cluster's first node.
+  node: ""
+  # Restore the backup on this claim, in place of that pod's own data.
+  backupClaim: ""
+  # The backup's folder on that claim or, without a claim, its address in a bucket.
+  backup: ""
+
+# Keys of the nodes' configuration file (docs/reference/configuration.md), such as {log_level: debug}.
+config: {}
+
+tls:
+  # A secret with tls.crt and tls.key: the nodes then speak HTTPS. They notice when it is renewed.
+  existingSecret: ""
+  # The key in that secret with the CA that jobs and Prometheus trust. Empty: the public CAs.
+  caKey: ca.crt
+  # A name in the certificate that leads pods to the service. Empty: FULLNAME.NAMESPACE.svc.
+  serverName: ""
+
+service:
+  type: ClusterIP
+  port: 5000
+  # For the types NodePort and LoadBalancer; 0: any.
+  nodePort: 0
+  # For the same types. Local keeps the clients' addresses, by which wrong passwords are counted.
+  externalTrafficPolicy: ""
+  annotations: {}
+
+# Also set config.trusted_proxies to the network of the controller's pods, or all clients share one address.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  # Without HTTPS, container engines refuse the registry, and nobody can log in to the web page.
+  tls: true
+  # The secret with the host's certificate. Empty: the controller's own.
+  tlsSecret: ""
+  # The chart adds those that ingress-nginx needs for large layers. Yours count first.
+  annotations: {}
+
+# Only the nodes may reach each other's ports for the log and content.
+networkPolicy:
+  enabled: false
+  # Who may reach the registry besides the release's own pods, as `from` of a NetworkPolicy. Empty: everybody.
+  from: []
+
+metrics:
+  serviceMonitor:
+    # Needs the Prometheus Operator.
+    enabled: false
+    interval: 30s
+    # Those by which your Prometheus selects monitors.
+    labels: {}
+    # With config.metrics_login: a secret with the keys username and password.
+    loginSecret: ""
+
+serviceAccount:
+  # Of the nodes' account, such as a cloud's role for a bucket.
+  annotations: {}
+
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+
+# required: each node needs a machine of its own. preferred: nodes may share one, as in a trial.
+podAntiAffinity: required
+# With a podAntiAffinity of its own, it replaces the rule above.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# OpenShift assigns the ids itself: set runAsUser, runAsGroup and fsGroup to null there.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  # Saves a walk over all blobs at each start.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# For the nodes, such as the files that `config` names.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
