@@ -17,6 +17,9 @@ GRYPE = ("grype", "0.110.0", "grype")
 GARAGE = ("garage", "2.2.0", "garage")
 SEAWEEDFS = ("seaweedfs", "4.18", "weed")
 MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")
+KUBERNETES = ("kubernetes-server", "1.34.3", "kube-apiserver")  # With the kubelet and kube-proxy.
+KUBECTL = ("kubernetes-client", "1.34.3", "kubectl")
+COREDNS = ("coredns", "1.8.4", "coredns")
 
 
 class CannotRun(Exception):
@@ -48,7 +51,8 @@ def install(package, version, program):
 
 
 if __name__ == "__main__":
-    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE, GARAGE, SEAWEEDFS, MINIO):
+    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE, GARAGE, SEAWEEDFS, MINIO, KUBERNETES, KUBECTL,
+                 COREDNS):
         try:
             print(install(*tool))
         except CannotRun as why:

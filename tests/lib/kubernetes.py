@@ -1,0 +1,278 @@
+"""A real Kubernetes of three machines for tests (tests/lib/kube), and releases of the chart in it.
+
+    with kubernetes.Cluster() as k, k.namespace() as namespace:
+        release = kubernetes.install(k, namespace, {"replicaCount": 1})
+        release.caisson("cluster", "status")
+
+Services and their names work only inside: in run(), start() and on(). Each machine has its own cache of names. The
+machines have IMAGE and BUSYBOX, and their kubelets ask caisson-credential-provider for images of registry.example,
+which route_registry() leads to a release.
+
+With CAISSON_KUBE=DIR, Cluster() uses the Kubernetes that runs there, with the images that it has. To start one:
+`python3 tests/lib/kubernetes.py DIR`; to stop it: `tests/lib/kube down DIR`."""
+import base64
+import contextlib
+import ctypes
+import hashlib
+import json
+import os
+import pathlib
+import re
+import runpy
+import shutil
+import subprocess
+import sys
+import tempfile
+import uuid
+
+import conda_tool
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
+import caisson  # noqa: E402 pylint: disable=wrong-import-position
+
+KUBE = pathlib.Path(__file__).with_name("kube")
+CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
+IMAGE = "registry.example/caisson:1.0"
+BUSYBOX = "localhost/busybox:1"
+NODES = ("worker-1", "worker-2", "worker-3")
+PROVIDER = "caisson-credential-provider"
+SECONDS = 120 * caisson.BUSY  # The limit for a command.
+CLONE_NEWNET = 0x40000000
+
+
+def _environment():
+    """Returns what tests/lib/kube needs to start, or raises CannotRun."""
+    if os.geteuid() != 0:
+        raise conda_tool.CannotRun("a Kubernetes needs root")
+    if not os.path.isdir("/sys/fs/cgroup/memory"):
+        raise conda_tool.CannotRun("the Kubernetes of the tests needs cgroups of version 1")
+    if not os.access("/sys/fs/cgroup/memory", os.W_OK):
+        raise conda_tool.CannotRun("a Kubernetes needs cgroups of its own, and they are read-only here")
+    for program in ("etcd", "containerd", "ctr", "runc", "iptables", "ip", "busybox", "/usr/lib/cni/ptp"):
+        if not shutil.which(program):
+            raise conda_tool.CannotRun(f"a Kubernetes needs {program}: scripts/setup --long installs it")
+    tried = subprocess.run(["unshare", "--net", "--mount", "--pid", "--cgroup", "--fork", "--mount-proc", "true"],
+                           capture_output=True, text=True, timeout=60, check=False)
+    if tried.returncode != 0:
+        raise conda_tool.CannotRun(f"a Kubernetes needs namespaces: {tried.stderr.strip()}")
+    folders = [str(conda_tool.install(*tool).resolve().parent)
+               for tool in (conda_tool.KUBERNETES, conda_tool.KUBECTL, conda_tool.COREDNS, conda_tool.HELM)]
+    return {**os.environ, "PATH": ":".join([*folders, os.environ["PATH"]]),
+            "KUBE_PROVIDER": str(caisson.BINARY.with_name(PROVIDER))}
+
+
+def _image_archive(binary, name):
+    """As scripts/image, but in a moment: with this machine's libraries, and not compressed."""
+    image = runpy.run_path(str(caisson.ROOT / "scripts" / "image"))
+    libraries, archive = image["Tree"](), image["Tree"]()
+    needed = subprocess.run(["ldd", binary], capture_output=True, text=True, timeout=60, check=True).stdout
+    for path in sorted(re.findall(r"(/\S+) \(0x", needed)):
+        libraries.file(path[1:], pathlib.Path(path).read_bytes(), 0o755)
+    authorities = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
+    libraries.file(str(authorities)[1:], authorities.read_bytes())
+    program = image["program_layer"](binary.read_bytes(), caisson.BINARY.with_name(PROVIDER).read_bytes())
+    layers = {"libraries.tar": libraries.pack(), "program.tar": program.pack()}
+    config = {"architecture": image["native"](), "os": "linux", "config": image["CONFIG"],
+              "rootfs": {"type": "layers", "diff_ids": [caisson.digest_of(layer) for layer in layers.values()]}}
+    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": list(layers)}]
+    for file, data in {**layers, "config.json": json.dumps(config).encode(),
+                       "manifest.json": json.dumps(manifest).encode()}.items():
+        archive.file(file, data)
+    return archive.pack()
+
+
+def _finish(command, input=None, check=True, timeout=SECONDS, **more):  # pylint: disable=redefined-builtin
+    done = subprocess.run([str(word) for word in command], input=input or "", capture_output=True, text=True,
+                          timeout=timeout, check=False, **more)
+    assert not check or done.returncode == 0, f"{' '.join(done.args[3:])}:\n{done.stdout}{done.stderr}"
+    return done
+
+
+class Cluster:
+    """Raises conda_tool.CannotRun with the reason where no Kubernetes can run."""
+
+    def __init__(self, directory=None):
+        self.holder = None
+        if directory := directory or os.environ.get("CAISSON_KUBE"):
+            self.dir = pathlib.Path(directory).resolve()
+            return
+        environment = _environment()
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-kube.", dir=caisson.CLUSTERS)).resolve()
+        # It cleans up when its input ends, so also when this process is killed.
+        self.holder = subprocess.Popen(  # pylint: disable=consider-using-with
+            [KUBE, "hold", self.dir], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            text=True, env=environment, start_new_session=True)
+        try:
+            said = self.holder.stdout.read()
+            assert "kube: up after" in said, said
+            self.load_image(caisson.BINARY, IMAGE)
+        except BaseException:
+            self.close()
+            raise
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def close(self):
+        if self.holder:
+            self.holder.stdin.close()
+            self.holder.wait(SECONDS)
+            self.holder.stdout.close()
+
+    def inside(self, *command):
+        """Returns a command line that runs this one where kubectl, helm, services and their names work."""
+        return [str(word) for word in (KUBE, "run", self.dir, *command)]
+
+    def run(self, *command, **options):
+        """Returns a CompletedProcess with text. Options: input, check (True), timeout, and those of subprocess.run."""
+        return _finish(self.inside(*command), **options)
+
+    def start(self, *command, **options):
+        """Returns a Popen with these options. Signals do not reach the command itself: end it through its input."""
+        return subprocess.Popen(self.inside(*command), **options)
+
+    def on(self, node, *command, **options):
+        """As run(), on a machine, which has its own /srv, /var/lib, /run and /etc."""
+        return _finish([KUBE, "on", self.dir, node, *command], **options)
+
+    @contextlib.contextmanager
+    def network(self):
+        """Meanwhile this thread, and threads that it starts, reach services and pods by their IP addresses."""
+        setns = ctypes.CDLL(None, use_errno=True).setns
+        hub = (self.dir / "hub.pid").read_text().split()[0]
+        with open("/proc/thread-self/ns/net", "rb") as ours, open(f"/proc/{hub}/ns/net", "rb") as theirs:
+            assert setns(theirs.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+            try:
+                yield
+            finally:
+                assert setns(ours.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+
+    def kubectl(self, *arguments, **options):
+        return self.run("kubectl", *arguments, **options).stdout
+
+    def helm(self, *arguments, **options):
+        homes = [f"HELM_{kind}_HOME={self.dir}/helm" for kind in ("CACHE", "CONFIG", "DATA")]
+        return self.run("env", *homes, "helm", *arguments, **options).stdout
+
+    def get(self, kind, name=None, namespace="default"):
+        """Returns an object, or without a name a list, which has "items"."""
+        return json.loads(self.kubectl("get", kind, *([name] if name else []), "-n", namespace, "-o", "json"))
+
+    def apply(self, namespace, *objects):
+        self.kubectl("apply", "-n", namespace, "-f", "-",
+                     input=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+    def halt(self, node):
+        """Ends all processes of a machine at once."""
+        _finish([KUBE, "halt", self.dir, node])
+
+    def boot(self, node):
+        _finish([KUBE, "boot", self.dir, node])
+
+    def load_image(self, binary, name):
+        """Gives all machines an image of that program. Pods that start later get it, also under an old name."""
+        with tempfile.TemporaryDirectory(dir=self.dir) as folder:
+            archive = pathlib.Path(folder, hashlib.sha256(name.encode()).hexdigest()[:16] + ".tar")
+            archive.write_bytes(_image_archive(pathlib.Path(binary), name))
+            _finish([KUBE, "load", self.dir, archive])
+
+    def route_registry(self, url):
+        """From now on the machines pull images of registry.example from there, such as a Release's url."""
+        folder = "/etc/containerd/certs.d/registry.example"
+        for node in NODES:
+            self.on(node, "sh", "-c", f"mkdir -p {folder} && cat >{folder}/hosts.toml",
+                    input=f'server = "{url}"\n[host."{url}"]\nskip_verify = true\n')
+
+    def volume(self, namespace, claim):
+        """Returns the folder of a provisioned claim, as tests see it."""
+        return next(self.dir.glob("worker-*/srv/volumes/" + self.get("pvc", claim, namespace)["spec"]["volumeName"]))
+
+    def describe(self, namespace):
+        """Returns pods, events and the ends of logs."""
+        def ask(*arguments):
+            done = self.run("kubectl", "-n", namespace, *arguments, check=False)
+            return done.stdout + done.stderr
+        logs = [ask("logs", pod, "--all-containers", "--prefix", "--ignore-errors", "--tail=25")
+                for pod in ask("get", "pods", "-o", "name").split() if pod.startswith("pod/")]
+        return "\n".join([ask("get", "pods,pvc", "-o", "wide"), *ask("events").splitlines()[-30:], *logs])
+
+    @contextlib.contextmanager
+    def namespace(self):
+        """Gives the name of a new namespace. Objects of the whole cluster, such as a ClusterRole, outlast it."""
+        name = "test-" + uuid.uuid4().hex[:8]
+        self.kubectl("create", "namespace", name)
+        try:
+            yield name
+        except Exception:
+            print(self.describe(name))
+            raise
+        finally:
+            # The pods end at once; nobody waits for the rest.
+            self.kubectl("delete", "namespace", name, "--wait=false")
+            self.kubectl("delete", "statefulsets,deployments,cronjobs,jobs,pods", "--all", "-n", name, "--wait=false",
+                         "--grace-period=1")
+
+
+def _merged(old, new):
+    return {**old, **{key: _merged(old[key], value) if isinstance(value, dict) and isinstance(old.get(key), dict)
+                      else value for key, value in new.items()}}
+
+
+class Release:
+    """A release of the chart. `name` is Helm's; `full_name` is that of the StatefulSet and the service."""
+
+    def __init__(self, k, namespace, name="caisson", chart=CHART):
+        self.k, self.namespace, self.name, self.chart = k, namespace, name, chart
+        self.full_name = name if "caisson" in name else f"{name}-caisson"
+        repository, tag = IMAGE.rsplit(":", 1)
+        self.values = {"image": {"repository": repository, "tag": tag}}
+
+    @property
+    def url(self):
+        scheme = "https" if self.values.get("tls", {}).get("existingSecret") else "http"
+        return f"{scheme}://{self.full_name}.{self.namespace}.svc.cluster.local:5000"
+
+    @property
+    def password(self):
+        """The admin's first password."""
+        secret = self.k.get("secret", f"{self.full_name}-identity", self.namespace)
+        return base64.b64decode(secret["data"]["admin-password"]).decode().strip()
+
+    def kubectl(self, *arguments, **options):
+        return self.k.kubectl("-n", self.namespace, *arguments, **options)
+
+    def upgrade(self, values=None, wait=True):
+        """Installs or upgrades, with these values on top of the earlier ones. Returns the chart's notes."""
+        self.values = _merged(self.values, values or {})
+        notes = self.k.helm("upgrade", "--install", self.name, self.chart, "-n", self.namespace, "-f", "-",
+                            input=json.dumps(self.values))
+        if wait:
+            self.wait_ready()
+        return notes
+
+    def wait_ready(self):
+        """Waits until all pods are of the newest revision and ready."""
+        self.kubectl("rollout", "status", f"statefulset/{self.full_name}", f"--timeout={SECONDS - 10}s")
+
+    def caisson(self, *arguments, **options):
+        """Runs the command line as the admin; as Cluster.run()."""
+        with tempfile.NamedTemporaryFile("w", dir=self.k.dir) as file:
+            file.write(self.password)
+            file.flush()
+            return self.k.run(caisson.BINARY, *arguments, "--server", self.url, "--user", "admin", "--password-file",
+                              file.name, **options)
+
+
+def install(k, namespace, values=None, release="caisson", wait=True):
+    """Returns a Release of the chart with IMAGE, unless the values name another."""
+    made = Release(k, namespace, release)
+    made.upgrade(values, wait)
+    return made
+
+
+if __name__ == "__main__":
+    subprocess.run([KUBE, "up", sys.argv[1]], env=_environment(), check=True)
+    Cluster(sys.argv[1]).load_image(caisson.BINARY, IMAGE)

@@ -1,0 +1,1 @@
+"""Cases of test_kubernetes.py: installing the chart."""

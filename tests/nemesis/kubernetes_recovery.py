@@ -1,0 +1,1 @@
+"""Cases of test_kubernetes.py: empty volumes, recovery and restore."""

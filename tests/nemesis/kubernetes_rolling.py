@@ -1,0 +1,1 @@
+"""Cases of test_kubernetes.py: upgrades, drains and deleted pods under pushes."""
