@@ -8,8 +8,8 @@ Services and their names work only inside: in run(), start() and on(). Each mach
 machines have IMAGE and BUSYBOX, and their kubelets ask caisson-credential-provider for images of registry.example,
 which route_registry() leads to a release.
 
-With CAISSON_KUBE=DIR, Cluster() uses the Kubernetes that runs there, with the images that it has. To start one:
-`python3 tests/lib/kubernetes.py DIR`; to stop it: `tests/lib/kube down DIR`."""
+With CAISSON_KUBE=DIR, Cluster() uses the Kubernetes that runs there. It keeps its images, unless CAISSON_KUBE_TAG gives
+IMAGE a tag to load it under. To start one: `python3 tests/lib/kubernetes.py DIR`; to stop: `tests/lib/kube down DIR`."""
 import base64
 import contextlib
 import ctypes
@@ -32,7 +32,7 @@ import caisson  # noqa: E402 pylint: disable=wrong-import-position
 
 KUBE = pathlib.Path(__file__).with_name("kube")
 CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
-IMAGE = "registry.example/caisson:1.0"
+IMAGE = "registry.example/caisson:" + os.environ.get("CAISSON_KUBE_TAG", "1.0")
 BUSYBOX = "localhost/busybox:1"
 NODES = ("worker-1", "worker-2", "worker-3")
 PROVIDER = "caisson-credential-provider"
@@ -95,6 +95,8 @@ class Cluster:
         self.holder = None
         if directory := directory or os.environ.get("CAISSON_KUBE"):
             self.dir = pathlib.Path(directory).resolve()
+            if "CAISSON_KUBE_TAG" in os.environ:
+                self.load_image(caisson.BINARY, IMAGE)
             return
         environment = _environment()
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-kube.", dir=caisson.CLUSTERS)).resolve()
