@@ -131,3 +131,89 @@ podSecurityContext:
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+
+# The manual explains the values from here on: docs/install/kubernetes-jobs.md.
+
+# A job runs `caisson apply` after each install and upgrade.
+settings:
+  # Such as [{kind: group, name: web, grants: ["pull,push:dev/web/**"]}].
+  documents: []
+  # Also remove what no document has, of the kinds that the documents have.
+  prune: false
+  # A secret whose keys become files in /run/secrets/caisson/files, for password_file and the like.
+  filesSecret: ""
+  # A secret with the username and password of an administrator. Empty: admin, with the first password.
+  existingSecret: ""
+  # Includes the wait for the nodes.
+  timeoutSeconds: 1800
+  resources: {}
+
+# An S3-compatible bucket for layers. The job of `settings` gives it to the cluster.
+bucket:
+  # s3://NAME/PREFIX
+  url: ""
+  endpoint: ""
+  region: ""
+  # disk, both or bucket, for the whole cluster. Empty: as it is.
+  store: ""
+  # More keys of the bucket's document, such as {path_style: false, keep_deleted: 14d}.
+  settings: {}
+  # The job fails unless every node can use the bucket.
+  test: true
+  # A secret whose key `credentials` is KEY:SECRET.
+  existingSecret: ""
+  # Instead: web-identity, container or instance. See serviceAccount.annotations and extraEnv.
+  role: ""
+  # Those of an endpoint with a private address, such as [10.96.0.0/12].
+  networks: []
+  # Disk space for layers that may leave the disks, such as 50GiB. Empty: half of the volume.
+  cache: ""
+  # A ConfigMap whose key ca.crt has the endpoint's CA. Empty: the public CAs.
+  caConfigMap: ""
+
+backup:
+  enabled: false
+  schedule: "17 2 * * *"
+  keep: 14
+  withoutBucket: false
+  # Bytes in a second, such as 50MB. Empty: no limit.
+  rate: ""
+  # Empty: the chart makes FULLNAME-backup, with the three values below, and never deletes it.
+  existingClaim: ""
+  storageClass: ""
+  size: 100Gi
+  accessMode: ReadWriteOnce
+  # A secret with the username and password of an administrator. Empty: admin, with the first password.
+  existingSecret: ""
+  resources: {}
+
+# Keeps the images that this Kubernetes runs. Its job may list the pods of all namespaces.
+leaseSync:
+  enabled: false
+  schedule: "*/15 * * * *"
+  # Where the pods run, such as cluster/prod-eu.
+  holder: kubernetes
+  for: 3d
+  # The registry's names in the images of pods, then mirrors such as docker.io=hub. Empty: ingress.host.
+  registries: []
+  # Of the token with which the job logs in. Empty: the first of the registries.
+  audience: ""
+  # In place of the token: a secret with the keys username and password.
+  existingSecret: ""
+  resources: {}
+
+scanWorkers:
+  enabled: false
+  replicaCount: 1
+  # Your image with caisson, bubblewrap and the scanner.
+  image: ""
+  # A secret whose key worker.yaml is the file of `caisson scanner create --worker-file`.
+  existingSecret: ""
+  # The sandbox makes namespaces and mounts in them, which the runtimes' default profiles forbid.
+  seccompProfile: {type: Unconfined}
+  appArmorProfile: {type: Unconfined}
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}

@@ -23,6 +23,7 @@ tls:
   certificate: /run/secrets/caisson/tls/tls.crt
   key: /run/secrets/caisson/tls/tls.key
 {{- end }}
+{{- include "caisson.bucketConfig" . }}
 {{- end }}
 
 {{/* The seconds of a key such as drain_seconds, which is a number or a duration such as 1m30s. */}}
@@ -84,6 +85,7 @@ env:
 {{- if .Values.tls.existingSecret }}
 - {name: tls, mountPath: /run/secrets/caisson/tls, readOnly: true}
 {{- end }}
+{{- include "caisson.bucketMounts" . }}
 {{- with .Values.extraVolumeMounts }}
 {{ toYaml . }}
 {{- end }}

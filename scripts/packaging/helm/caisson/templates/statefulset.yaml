@@ -145,6 +145,7 @@ spec:
         - name: backup
           persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
         {{- end }}
+        {{- include "caisson.bucketVolumes" . | indent 8 }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

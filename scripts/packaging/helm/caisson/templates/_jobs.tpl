@@ -1,0 +1,59 @@
+{{/* What the pods beside the nodes have in common. Each of these takes a list, which begins with the chart's dot. */}}
+
+{{/* Name, namespace and labels of an object. Takes the name after FULLNAME-. */}}
+{{- define "caisson.jobMetadata" -}}
+{{- $ := first . -}}
+name: {{ printf "%s-%s" (include "caisson.fullname" $) (last .) | quote }}
+namespace: {{ $.Release.Namespace | quote }}
+labels:
+  {{- include "caisson.labels" $ | nindent 2 }}
+{{- end }}
+
+{{/* The labels of its pods. Takes the component. */}}
+{{- define "caisson.jobLabels" -}}
+{{ include "caisson.releaseLabels" (first .) }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* The start of a job's pod, whose spec the caller continues. Takes the component. */}}
+{{- define "caisson.jobPod" -}}
+{{- $ := first . -}}
+metadata:
+  labels:
+    {{- include "caisson.jobLabels" . | nindent 4 }}
+spec:
+  restartPolicy: Never
+  enableServiceLinks: false
+  securityContext:
+    {{- include "caisson.podSecurityContext" $ | nindent 4 }}
+  {{- range list "imagePullSecrets" "nodeSelector" "tolerations" }}
+  {{- if get $.Values . }}
+  {{- toYaml (pick $.Values .) | nindent 2 }}
+  {{- end }}
+  {{- end }}
+{{- end }}
+
+{{/* Fields of a container of Caisson's image. Takes the job's values. */}}
+{{- define "caisson.jobContainer" -}}
+{{- $ := first . -}}
+image: {{ include "caisson.image" $ | quote }}
+imagePullPolicy: {{ $.Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  {{- include "caisson.containerSecurityContext" $ | nindent 2 }}
+resources:
+  {{- toYaml (last .).resources | nindent 2 }}
+{{- end }}
+
+{{/* Items of env with the registry and a login. Takes the name of a secret; without one, the login is the admin's. */}}
+{{- define "caisson.jobEnv" -}}
+{{ include "caisson.clientEnv" (first .) }}
+{{- with last . }}
+- name: CAISSON_USER
+  valueFrom: {secretKeyRef: {name: {{ quote . }}, key: username}}
+- name: CAISSON_PASSWORD
+  valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
+{{- else }}
+{{ include "caisson.adminEnv" (first .) }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,109 @@
+{{- include "caisson.bucketCheck" . -}}
+{{- $bucket := .Values.bucket -}}
+{{- $documents := deepCopy .Values.settings.documents -}}
+
+{{- /* The bucket's documents are applied apart, so that they never make a kind subject to pruning. */ -}}
+{{- $own := list -}}
+{{- $replication := list -}}
+{{- range $documents -}}
+{{- if and $bucket.url (eq .kind "bucket") -}}
+{{- fail "settings.documents has a bucket, and so has bucket.url: remove one" -}}
+{{- else if eq .kind "replication" -}}
+{{- $replication = append $replication . -}}
+{{- if and $bucket.store (not .name) -}}
+{{- fail "settings.documents has the cluster's replication: move bucket.store into that document" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- with $bucket.url -}}
+{{- $own = list (merge (dict "kind" "bucket" "name" .) (pick $bucket "endpoint" "region") $bucket.settings) -}}
+{{- end -}}
+{{- with $bucket.store -}}
+{{- $store := dict "kind" "replication" "store" . -}}
+{{- if $replication -}}
+{{- $documents = append $documents $store -}}
+{{- else -}}
+{{- $own = append $own $store -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* The image has no shell, so each command is a container. */ -}}
+{{- $steps := list (list "wait" "health" (printf "--wait=%ds" (int .Values.settings.timeoutSeconds))) -}}
+{{- if $own -}}
+{{- $steps = append $steps (list "bucket" "apply" "--yes" "--file=/etc/caisson/bucket.yaml") -}}
+{{- end -}}
+{{- if $documents -}}
+{{- $apply := list "apply" "apply" "--yes" "--file=/etc/caisson/settings.yaml" -}}
+{{- $steps = append $steps (ternary (append $apply "--prune") $apply .Values.settings.prune) -}}
+{{- end -}}
+{{- if and $own $bucket.test -}}
+{{- $steps = append $steps (list "bucket-test" "bucket" "test") -}}
+{{- end -}}
+
+{{- if or $own $documents }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "caisson.jobMetadata" (list . "settings") | nindent 2 }}
+data:
+  {{- range $file, $list := dict "bucket.yaml" $own "settings.yaml" $documents }}
+  {{- if $list }}
+  {{ $file }}: |
+    {{- range $list }}
+    ---
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- end }}
+  {{- end }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "caisson.jobMetadata" (list . "settings") | nindent 2 }}
+  annotations:
+    # Argo CD takes these for PostSync, and runs the job at every sync.
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  activeDeadlineSeconds: {{ int .Values.settings.timeoutSeconds }}
+  # A hook outlasts `helm uninstall`.
+  ttlSecondsAfterFinished: 86400
+  # Other failures may pass: nodes that still restart lack the bucket's key.
+  podFailurePolicy:
+    rules:
+      # Refused, waiting for approval, invalid.
+      - {action: FailJob, onExitCodes: {operator: In, values: [2, 3, 64]}}
+  template:
+    {{- include "caisson.jobPod" (list . "settings") | nindent 4 }}
+      automountServiceAccountToken: false
+      initContainers:
+      {{- range $i, $step := $steps }}
+      {{- if eq (add1 $i) (len $steps) }}
+      containers:
+      {{- end }}
+        - name: {{ first $step }}
+          {{- include "caisson.jobContainer" (list $ $.Values.settings) | nindent 10 }}
+          args: {{ toJson (rest $step) }}
+          env:
+            {{- if eq $i 0 }}
+            {{- /* The admin's secret does not exist before the cluster does. */}}
+            {{- include "caisson.clientEnv" $ | nindent 12 }}
+            {{- else }}
+            {{- include "caisson.jobEnv" (list $ $.Values.settings.existingSecret) | nindent 12 }}
+            {{- end }}
+          volumeMounts:
+            - {name: settings, mountPath: /etc/caisson, readOnly: true}
+            {{- if $.Values.settings.filesSecret }}
+            - {name: files, mountPath: /run/secrets/caisson/files, readOnly: true}
+            {{- end }}
+            {{- include "caisson.clientMounts" $ | nindent 12 }}
+      {{- end }}
+      volumes:
+        - name: settings
+          configMap: {name: {{ printf "%s-settings" (include "caisson.fullname" .) | quote }}}
+        {{- with .Values.settings.filesSecret }}
+        - name: files
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- include "caisson.clientVolumes" . | nindent 8 }}
+{{- end }}
