@@ -3,10 +3,10 @@
 #include "base/tls/tls_context.h"
 #include "cli/cli.h"
 #include "cli/report.h"
+#include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
 #include "node/core/traffic/access_log.h"
-#include "node/serve/client_tls.h"
 #include "node/serve/identity.h"
 #include "node/serve/node.h"
 

@@ -10,9 +10,9 @@
 #include "base/tls/tls_context.h"
 #include "cli/doctor/findings.h"
 #include "cli/report.h"
+#include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
-#include "node/serve/client_tls.h"
 #include "node/serve/identity.h"
 
 #include <errno.h>

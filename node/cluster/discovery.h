@@ -3,14 +3,19 @@
 
 #include "base/error.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/shared_secret.h"
 
 #include <stdbool.h>
 
 /* How an empty node learns what lives at another node's data address, without trusting it yet
- * (docs/decisions/0068-kubernetes.md). Blocking. */
+ * (docs/decisions/0068-kubernetes.md). Blocking.
+ *   GET /internal/v1/discovery[?nonce=HEX]
+ *   200 {"state": "member", "name", "cluster", "ca": SHA-256 of its DER, "proof"}
+ *   200 {"state": "empty" or "stopped", "name"}, from a vacancy
+ * Only the proof can be trusted, and what it covers (node/cluster/shared_secret.h). */
 
-#define SHARED_SECRET_MIN 32
-#define SHARED_SECRET_MAX 256
+#define DISCOVERY_PATH       "/internal/v1/discovery"
+#define DISCOVERY_NONCE_SIZE 32
 
 enum peer_state {
     PEER_SILENT, /* No usable answer: it may have anything on its disk. */
@@ -31,5 +36,8 @@ struct discovered {
 /* Ask the node at address ("host:port"); takes a few seconds at most. secret NULL: ask for no
  * proof. */
 void discovery_ask(const char *address, const char *secret, struct discovered *out);
+/* Its second half: judge the body of the answer to this nonce (in hex). Pure. */
+void discovery_judge(struct bytes answer, const char *nonce, const char *secret,
+                     struct discovered *out);
 
 #endif

@@ -13,6 +13,7 @@
 #include "base/tls/tls_context.h"
 #include "base/tls/tls_expect.h"
 #include "base/tls/tls_names.h"
+#include "node/cluster/discovery.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_request.h"
 #include "node/cluster/join_token.h"
@@ -31,7 +32,8 @@
  *
  * If a peer does not answer, the next one is asked, until the timeout. A refusal ends the join at
  * once, since another member would refuse the same token, too; but if the request is from an
- * earlier start, it is first replaced by a new one. */
+ * earlier start, it is first replaced by a new one. With the shared secret, each attempt begins
+ * with a discovery, since members may differ in secret and CA while these are being replaced. */
 
 #define ANSWER_MAX     (64u * 1024)
 #define CONNECT_MS     5000
@@ -100,11 +102,50 @@ struct join {
     const struct join_options *options;
     struct join_token token;
     struct tls_expected expected; /* Members whose answer is accepted. */
-    char *body;                   /* Of the request. */
+    struct bytes csr;
+    char secret[SHARED_SECRET_MAX + 1]; /* "": the token is the caller's. */
+    bool is_member;                     /* The peer that was asked last said that it is one. */
 };
 
-static void write_body(struct join *join, struct bytes csr)
+static enum error use_token(struct join *join, const char *text, struct reason *why)
 {
+    const struct join_token *token = &join->token;
+    enum error error = join_token_parse(text, &join->token, why);
+
+    if (error == OK) {
+        memcpy(join->files->identity.cluster, token->cluster, sizeof token->cluster);
+        join->expected.is_pinned = true;
+        memcpy(join->expected.cluster, token->cluster, sizeof token->cluster);
+        memcpy(join->expected.ca_sha256, token->ca_sha256, sizeof token->ca_sha256);
+    }
+    return error;
+}
+
+/* No answer ends the join, since anybody may have written it. */
+static enum error discover(struct join *join, const char *address, struct reason *why)
+{
+    const char *wanted = join->options->cluster;
+    struct discovered peer;
+    enum error error;
+
+    discovery_ask(address, join->secret, &peer);
+    join->is_member = peer.state == PEER_MEMBER;
+    if (!peer.is_proven) {
+        error = fail(why, ERROR_UNAVAILABLE, "%s", peer.why.text);
+    } else if (wanted != NULL && strcmp(wanted, peer.cluster) != 0) {
+        error = fail(why, ERROR_UNAVAILABLE, "%s belongs to cluster %s, not to %s", peer.name,
+                     peer.cluster, wanted);
+    } else {
+        error = use_token(join, peer.token, why);
+    }
+    memory_wipe(&peer, sizeof peer);
+    return error;
+}
+
+/* The caller wipes and frees it. */
+static char *write_body(const struct join *join)
+{
+    const struct bytes csr = join->csr;
     const struct node_identity *identity = &join->files->identity;
     const struct command_row *rows[COMMAND_ROWS_MAX];
     size_t n_rows = command_tables(rows, COMMAND_ROWS_MAX);
@@ -113,11 +154,13 @@ static void write_body(struct join *join, struct bytes csr)
                                "raft_address", identity->raft_address, "data_address",
                                identity->data_address, "client_address", identity->client_address,
                                "level", (json_int_t)level_of_rows(rows, n_rows));
+    char *body;
 
     CHECK(object != NULL);
-    join->body = json_dumps(object, JSON_COMPACT);
-    CHECK(join->body != NULL);
+    body = json_dumps(object, JSON_COMPACT);
+    CHECK(body != NULL);
     json_decref(object);
+    return body;
 }
 
 static CURLcode context_cb(CURL *easy, void *context, void *expected)
@@ -162,7 +205,8 @@ static enum error explain(const struct blocking *http, struct reason *why)
 static enum error post(struct join *join, const char *address, long *status, struct buffer *answer,
                        struct reason *why)
 {
-    const struct bytes body = bytes_of_string(join->body);
+    char *text = write_body(join);
+    const struct bytes body = bytes_of_string(text);
     struct blocking *http = blocking_new();
     char url[128];
     const struct blocking_request request = {.url = url,
@@ -181,71 +225,89 @@ static enum error post(struct join *join, const char *address, long *status, str
     error = blocking_run(http, answer) ? OK : explain(http, why);
     *status = http->status;
     blocking_free(http);
+    memory_wipe(text, body.size);
+    free(text);
     return error;
 }
 
 static enum error ask_peer(struct join *join, const char *address, struct reason *why)
 {
+    bool has_secret = join->secret[0] != '\0';
     struct buffer answer;
     json_t *body = NULL;
     long status = 0;
     enum error error;
 
     buffer_init(&answer, ANSWER_MAX);
-    error = post(join, address, &status, &answer, why);
+    error = has_secret ? discover(join, address, why) : OK;
+    if (error == OK) {
+        error = post(join, address, &status, &answer, why);
+    }
     if (error == OK && json_parse(buffer_view(&answer), ANSWER_MAX, &body, NULL) != OK) {
         body = NULL;
     }
     if (error == OK && status == 404 && join->options->is_witness) {
         error = fail(why, ERROR_INVALID, "its version knows no witness: upgrade all members first");
+    } else if (error == OK && status == 403 && has_secret) {
+        error = fail(why, ERROR_UNAVAILABLE, "its join secret has just changed");
     } else if (error == OK) {
         error = status == 201 ? take_answer(join->files, body, why) : refusal(status, body, why);
     }
     json_decref(body);
     buffer_release(&answer);
     if (error != OK) {
-        reason_prefix(why, "member at %s", address);
+        reason_prefix(why, "%s at %s", has_secret ? "node" : "member", address);
     }
     return error;
 }
 
-/* Ask the peers, round after round, until one gives a final answer. */
+/* Ask the peers, round after round, until one gives a final answer. At the timeout, a member's
+ * reason says more than that others are empty or silent. */
 static enum error ask_peers(struct join *join, struct reason *why)
 {
     uint64_t end_ms = clock_monotonic_ms() + join->options->timeout_ms;
-    enum error error = ERROR_UNAVAILABLE;
     bool is_told = false;
 
     for (;;) {
+        bool is_of_member = false;
+
         for (size_t i = 0; i < join->options->n_peers; i++) {
-            error = ask_peer(join, join->options->peers[i], why);
+            struct reason reason = {""};
+            enum error error = ask_peer(join, join->options->peers[i], &reason);
+
+            if (error != ERROR_UNAVAILABLE || join->is_member || !is_of_member) {
+                *why = reason;
+                is_of_member = join->is_member;
+            }
             if (error != ERROR_UNAVAILABLE) {
                 return error;
             }
             if (!is_told) { /* Joining may take long. */
-                LOG_WARN("joining: %s; trying again", why->text);
+                LOG_WARN("joining: %s; trying again", reason.text);
             }
         }
         is_told = true;
         if (clock_monotonic_ms() + ROUND_PAUSE_MS >= end_ms) {
-            return error;
+            return ERROR_UNAVAILABLE;
         }
         usleep(ROUND_PAUSE_MS * 1000);
     }
 }
 
-/* Send the pending request, or a new one. */
+/* Send the pending request, or a new one. One for the shared secret suits any secret and cluster:
+ * with another of either, it gets another member id. */
 static enum error ask(struct join *join, bool *is_old, struct reason *why)
 {
+    const char *token = join->options->token;
     struct buffer csr;
     enum error error;
 
     buffer_init(&csr, ANSWER_MAX);
-    error = join_request_take(join->files, join->options->token, &csr, is_old, why);
+    error =
+        join_request_take(join->files, token != NULL ? token : "shared secret", &csr, is_old, why);
     if (error == OK) {
-        write_body(join, buffer_view(&csr));
+        join->csr = buffer_view(&csr);
         error = ask_peers(join, why);
-        free(join->body);
     }
     buffer_release(&csr);
     return error;
@@ -278,13 +340,28 @@ static enum error ask_and_again(struct join *join, struct reason *why)
     return error;
 }
 
+static enum error take_invitation(struct join *join, struct reason *why)
+{
+    const struct join_options *options = join->options;
+
+    if (options->token != NULL) {
+        return use_token(join, options->token, why);
+    }
+    if (options->secret == NULL) {
+        PRE(options->secret_file != NULL);
+        return shared_secret_read(options->secret_file, join->secret, why);
+    }
+    snprintf(join->secret, sizeof join->secret, "%s", options->secret);
+    return shared_secret_check(bytes_of_string(options->secret), why);
+}
+
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,
                         struct reason *why)
 {
     struct join join = {.files = files, .options = options};
     enum cluster_files_state state;
     struct reason reason = {""};
-    enum error error = join_token_parse(options->token, &join.token, &reason);
+    enum error error = take_invitation(&join, &reason);
 
     PRE(options->n_peers > 0 && files->identity.name[0] != '\0');
     if (error == OK) {
@@ -297,10 +374,6 @@ enum error join_cluster(struct cluster_files *files, const struct join_options *
         error = cluster_files_lock(files, &reason);
     }
     if (error == OK) {
-        memcpy(files->identity.cluster, join.token.cluster, sizeof join.token.cluster);
-        join.expected.is_pinned = true;
-        memcpy(join.expected.cluster, join.token.cluster, sizeof join.token.cluster);
-        memcpy(join.expected.ca_sha256, join.token.ca_sha256, sizeof join.token.ca_sha256);
         error = ask_and_again(&join, &reason);
     }
     if (error == OK) {
@@ -314,6 +387,6 @@ enum error join_cluster(struct cluster_files *files, const struct join_options *
         FAILPOINT("join.before_forget");
         error = join_request_forget(files, &reason);
     }
-    memory_wipe(&join.token, sizeof join.token);
+    memory_wipe(&join, sizeof join);
     return error == OK ? OK : fail(why, error, "%s", reason.text);
 }

@@ -21,7 +21,10 @@
 struct cluster_files;
 
 struct join_options {
-    const char *token;
+    /* The first of these three that is not NULL is used. With the shared secret, each peer is first
+     * asked for a token (node/cluster/discovery.h); one that gives none is passed over. */
+    const char *token, *secret, *secret_file;
+    const char *cluster; /* With the shared secret: join only this one. NULL: any that knows it. */
     const char (*peers)[80]; /* Data addresses of members, asked in turn. */
     size_t n_peers;
     uint64_t timeout_ms; /* For the whole join, with all peers and rounds. */
@@ -31,7 +34,8 @@ struct join_options {
 /* The new node's side, blocking; node/api/cluster/join.c has the member's. Initially, files has the
  * directory and the identity's name and addresses; afterwards it is open and locked (call
  * cluster_files_release() in any case). ERROR_BUSY: another process joins or runs there;
- * ERROR_UNAVAILABLE: no peer answered; ERROR_DENIED: the token is wrong, used up or expired. */
+ * ERROR_UNAVAILABLE: no peer answered, or knew the shared secret; ERROR_DENIED: the token is wrong,
+ * used up or expired. */
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,
                         struct reason *why) MUST_USE;
 

@@ -5,7 +5,8 @@
 
 /* What answers at a node's ports while its data directory is empty, so that "empty" does not look
  * like "unreachable". At data_listen it tells its peers so (node/cluster/discovery.h). At listen,
- * /healthz succeeds, and all else gets 503 with what the node waits for. It has its own thread. */
+ * /healthz succeeds, and all else gets 503 with what the node waits for. It has its own thread.
+ * While data_dir is not empty, as with a damaged node, peers take it for silent. */
 
 struct config;
 struct vacancy;

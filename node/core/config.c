@@ -307,9 +307,15 @@ enum error config_check(struct config *config, struct reason *why)
     if (error != OK) {
         return error;
     }
-    if ((config->join_token[0] == '\0') != (config->join_peers.n == 0)) {
-        return fail(why, ERROR_INVALID, "joining needs both a token and peers: %s missing",
-                    config->join_peers.n == 0 ? "join.peers is" : "join.token is");
+    if (config->join_token[0] != '\0' && config->join_peers.n == 0) {
+        return fail(why, ERROR_INVALID,
+                    "joining needs both a token and peers: join.peers is missing");
+    }
+    if (config->join_peers.n > 0 && config->join_token[0] == '\0' &&
+        config->join_secret_file[0] == '\0') {
+        return fail(why, ERROR_INVALID,
+                    "joining needs both a token and peers: join.token is missing, or "
+                    "join.secret_file in its place");
     }
     if (config->heartbeat_ms * 3 > config->election_timeout_ms) {
         return fail(why, ERROR_INVALID,

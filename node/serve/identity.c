@@ -7,6 +7,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
+#include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
 #include "node/serve/greeting.h"
@@ -29,11 +30,27 @@ static void fill_identity(const struct config *config, struct cluster_files *fil
     addresses_first(config, identity);
 }
 
+static enum error join_vacant(const struct config *config, struct cluster_files *files,
+                              const struct join_options *options, struct reason *why)
+{
+    struct vacancy *vacancy;
+    enum error error = vacancy_open(config, &vacancy, why);
+
+    if (error == OK) {
+        vacancy_tell(vacancy, "this node waits until a member admits it to the cluster: its log "
+                              "says more");
+        error = join_cluster(files, options, why);
+        vacancy_close(vacancy);
+    }
+    return error;
+}
+
 static enum error start_by_joining(const struct config *config, struct cluster_files *files,
                                    struct reason *why)
 {
     const struct join_options options = {
-        .token = config->join_token,
+        .token = config->join_token[0] != '\0' ? config->join_token : NULL,
+        .secret_file = config->join_secret_file,
         .peers = config->join_peers.items,
         .n_peers = config->join_peers.n,
         .timeout_ms = files->gives_up ? AGAIN_TIMEOUT_MS : JOIN_TIMEOUT_MS,
@@ -54,7 +71,8 @@ static enum error start_by_joining(const struct config *config, struct cluster_f
     }
     LOG_INFO("%s is %s: joining a cluster as %s", config->data_dir,
              files->gives_up ? "damaged" : "empty", config->name);
-    error = join_cluster(files, &options, why);
+    error = options.token != NULL ? join_cluster(files, &options, why)
+                                  : join_vacant(config, files, &options, why);
     if (error == OK) {
         LOG_INFO("joined cluster %s as member %016llx", files->identity.cluster,
                  (unsigned long long)files->identity.member);

@@ -4,10 +4,10 @@
 #include "base/mailbox.h"
 #include "base/sha256.h"
 #include "node/content/upkeep/upkeep.h"
+#include "node/core/client_tls.h"
 #include "node/core/control/command_tables.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
-#include "node/serve/client_tls.h"
 #include "node/serve/reload.h"
 #include "node/serve/renewal.h"
 

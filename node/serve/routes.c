@@ -131,5 +131,6 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_failures_of_peers,
                                                routes_refusals_of_peers,
                                                routes_join,
+                                               routes_discovery,
                                                CLIENT_ROUTES,
                                                NULL};

@@ -254,6 +254,7 @@ static const struct expected {
     {GET, "/internal/v1/remote/answers/{question}", ACCESS_PEER},
     {GET, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER},
     {GET, "/internal/v1/bucket/blobs/{digest}", ACCESS_PEER},
+    {GET, "/internal/v1/discovery", ACCESS_JOIN},
     {POST, "/internal/v1/join", ACCESS_JOIN},
     {POST, "/internal/v1/join/witness", ACCESS_JOIN},
 };

@@ -42,6 +42,8 @@ extern const struct route routes_leader[];
 /* The member's side of a join, for the internal listener (node/cluster/join.h). Ends with a row of
  * zeros. */
 extern const struct route routes_join[];
+/* Likewise, what a node asks before it joins by the shared secret (node/cluster/discovery.h). */
+extern const struct route routes_discovery[];
 
 /* Invitations of new members, for administrators. The table ends with a row of zeros.
  *

@@ -7,9 +7,12 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/password.h"
 #include "base/tls/tls_authority.h"
 #include "node/access/access.h"
+#include "node/api/cluster/own_secret.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/shared_secret.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
 #include "node/core/control/control.h"
@@ -41,6 +44,9 @@
  * proposed, since a request that cannot be signed must not use up the token. It is sent only after
  * the entry was applied, which uses up the token.
  *
+ * In place of a token's secret, a node may send the one derived from join.secret_file. The log
+ * knows nothing of that: this member vouches for the new one, as a node may at every level.
+ *
  * If the answer is lost, the node asks again, perhaps another member. The ids of command and member
  * are therefore derived from the secret and the signing request, whose key is new for each join:
  * the log answers a repeated command as before, without using up the token again or adding another
@@ -60,6 +66,7 @@ struct joining {
     struct command_id id;
     uint64_t member;
     bool is_witness;
+    bool has_shared_secret;
     struct buffer certificate, ca;
 };
 
@@ -146,7 +153,8 @@ static void answer(struct joining *joining)
     char member[17];
 
     snprintf(member, sizeof member, "%016llx", (unsigned long long)joining->member);
-    LOG_INFO("%s joins as member %s, its log at %s", joining->name, member, joining->raft_address);
+    LOG_INFO("%s joins as member %s, its log at %s%s", joining->name, member, joining->raft_address,
+             joining->has_shared_secret ? ", by the join secret" : "");
     exchange_answer_json(joining->exchange, 201,
                          json_pack("{s:s, s:s, s:s, s:s}", "cluster", joining->cluster, "member",
                                    member, "certificate", buffer_string(&joining->certificate),
@@ -221,11 +229,18 @@ static void propose_member(struct joining *joining)
         .client_address = bytes_of_string(joining->client_address),
         .is_witness = joining->is_witness,
     };
+    struct bytes token = bytes_of(joining->token_sha256, sizeof joining->token_sha256);
+    char actor[96] = "join";
 
+    if (joining->has_shared_secret) {
+        snprintf(actor, sizeof actor, "node/%s/join-secret",
+                 exchange_worker(joining->exchange)->self->name);
+        token = BYTES_NONE;
+    }
     joining->propose.data = joining;
     buffer_init(&joining->propose.bytes, COMMAND_SIZE_MAX);
-    command_member_put(&joining->propose.bytes, &joining->id, BYTES_LITERAL("join"), &member,
-                       bytes_of(joining->token_sha256, sizeof joining->token_sha256));
+    command_member_put(&joining->propose.bytes, &joining->id, bytes_of_string(actor), &member,
+                       token);
     exchange_hold(joining->exchange);
     exchange_propose(joining->exchange, &joining->propose, propose_cb);
 }
@@ -403,6 +418,26 @@ static void look_further(struct joining *joining)
     control_read(exchange_worker(exchange), &joining->read, read_cb);
 }
 
+static void secret_cb(struct exchange *exchange, const char *secret, void *data)
+{
+    struct joining *joining = data;
+
+    if (secret != NULL) {
+        char invitation[JOIN_SECRET_MAX];
+        uint8_t sha256[32];
+
+        shared_secret_invitation(secret, exchange_worker(exchange)->self->cluster, invitation);
+        join_token_hash(invitation, sha256);
+        memory_wipe(invitation, sizeof invitation);
+        joining->has_shared_secret = password_hash_equal(sha256, joining->token_sha256);
+    }
+    if (joining->has_shared_secret || token_is_good(joining)) {
+        admit(joining);
+    } else {
+        look_further(joining);
+    }
+}
+
 static void join_start(struct exchange *exchange, struct bytes bytes, bool is_witness)
 {
     struct joining *joining = memory_zero(sizeof *joining);
@@ -420,10 +455,8 @@ static void join_start(struct exchange *exchange, struct bytes bytes, bool is_wi
     }
     if (error != OK) {
         exchange_fail(exchange, error, &why);
-    } else if (token_is_good(joining)) {
-        admit(joining);
     } else {
-        look_further(joining);
+        own_secret_read(exchange, secret_cb, joining);
     }
 }
 

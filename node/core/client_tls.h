@@ -1,5 +1,5 @@
-#ifndef NODE_SERVE_CLIENT_TLS_H
-#define NODE_SERVE_CLIENT_TLS_H
+#ifndef NODE_CORE_CLIENT_TLS_H
+#define NODE_CORE_CLIENT_TLS_H
 
 #include "base/error.h"
 #include "base/sha256.h"

@@ -1,4 +1,4 @@
-#include "node/serve/client_tls.h"
+#include "node/core/client_tls.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"

@@ -1,0 +1,351 @@
+#include "node/cluster/vacancy.h"
+
+#include "base/address.h"
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/list.h"
+#include "base/memory.h"
+#include "base/stream/stream.h"
+#include "base/stream/stream_write.h"
+#include "base/tls/tls.h"
+#include "base/tls/tls_authority.h"
+#include "base/tls/tls_context.h"
+#include "node/cluster/discovery.h"
+#include "node/cluster/files.h"
+#include "node/core/client_tls.h"
+#include "node/core/config.h"
+#include "node/core/config_tls.h"
+#include "node/core/secret_file.h"
+#include "node/http/error.h"
+#include "node/http/message.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* The node's HTTP server needs a catalog, so this is a small one of its own: one answer for each
+ * connection, which depends only on the request's head. A connection lasts until the client ends it
+ * or VISITS_MAX newer ones have come, so that idle ones cannot lock out a probe. */
+
+#define VISITS_MAX   128
+#define HANDSHAKE_MS 10000
+#define HEAD_MAX     (32u * 1024)
+#define TEXT_MAX     (16u * 1024)
+
+struct port {
+    struct vacancy *vacancy;
+    struct tls_context *tls; /* NULL: plain. */
+    uv_tcp_t tcp;
+    bool is_open;
+};
+
+struct vacancy {
+    const struct config *config;
+    uv_loop_t loop;
+    uv_thread_t thread;
+    uv_async_t stop;
+    struct port clients, peers;
+    struct list visits; /* The oldest first. */
+    size_t n_visits;
+    uv_mutex_t lock; /* Of text. */
+    char text[1024];
+};
+
+struct visit {
+    struct stream stream;
+    struct list link;
+    struct port *port;
+    struct buffer head;
+    bool is_answered;
+};
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+static void answer(struct visit *visit, unsigned status, bool has_body, json_t *body_taken)
+{
+    struct buffer body, text;
+
+    CHECK(body_taken != NULL);
+    buffer_init(&body, TEXT_MAX);
+    buffer_init(&text, TEXT_MAX);
+    json_write(&body, body_taken);
+    buffer_print(&text,
+                 "HTTP/1.1 %u %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n"
+                 "Cache-Control: no-store\r\nConnection: close\r\n%s\r\n%s",
+                 status, http_status_text(status), body.size,
+                 status == 503 ? "Retry-After: 5\r\n" : "", has_body ? buffer_string(&body) : "");
+    visit->is_answered = true;
+    stream_write(&visit->stream, buffer_view(&text));
+    stream_shutdown(&visit->stream);
+    buffer_release(&text);
+    buffer_release(&body);
+    json_decref(body_taken);
+}
+
+static json_t *error_of(const char *code, const char *text)
+{
+    json_t *message = json_string(text); /* NULL if it was cut inside a character. */
+
+    return json_pack("{s:[{s:s, s:o?}]}", "errors", "code", code, "message", message);
+}
+
+static json_t *waiting(struct vacancy *vacancy)
+{
+    json_t *body;
+
+    uv_mutex_lock(&vacancy->lock);
+    body = error_of("UNAVAILABLE", vacancy->text);
+    uv_mutex_unlock(&vacancy->lock);
+    return body;
+}
+
+/* Peers found a new cluster if all are empty: a damaged node must not say that it is. */
+static json_t *state_of(const struct config *config)
+{
+    enum cluster_files_state state;
+    struct reason why;
+    bool is_empty = cluster_files_state(config->data_dir, &state, &why) == OK &&
+                    state == CLUSTER_FILES_EMPTY;
+
+    return json_pack("{s:s, s:s}", "state", is_empty ? "empty" : "stopped", "name", config->name);
+}
+
+static void answer_request(struct visit *visit, const struct http_message *request)
+{
+    struct vacancy *vacancy = visit->port->vacancy;
+    bool is_peer = visit->port == &vacancy->peers, has_body = request->method != HTTP_HEAD_;
+    bool is_read = request->method == HTTP_GET_ || request->method == HTTP_HEAD_;
+
+    if (is_read && is_peer && bytes_equal_string(request->path, DISCOVERY_PATH)) {
+        answer(visit, 200, has_body, state_of(vacancy->config));
+    } else if (is_read && !is_peer && bytes_equal_string(request->path, "/healthz")) {
+        answer(visit, 200, has_body, json_pack("{s:s}", "status", "ok"));
+    } else {
+        answer(visit, 503, has_body, waiting(vacancy));
+    }
+}
+
+/* --- connections ------------------------------------------------------------------------------ */
+
+static void received_cb(struct stream *stream, struct bytes bytes)
+{
+    struct visit *visit = stream->data;
+    const struct vacancy *vacancy = visit->port->vacancy;
+    size_t size = 0, room = HEAD_MAX - visit->head.size;
+    struct http_message request;
+    struct reason why = {""};
+    unsigned status = 431;
+    enum error error;
+
+    if (visit->is_answered) {
+        return;
+    }
+    buffer_append(&visit->head, bytes_slice(bytes, 0, bytes.size < room ? bytes.size : room));
+    error = http_message_find_head(buffer_view(&visit->head), &size, &status, &why);
+    if (error == OK && size == 0) {
+        if (bytes.size < room) {
+            return;
+        }
+        status = 431;
+        error = fail(&why, ERROR_TOO_LARGE, "the head of the request is too long");
+    }
+    if (error == OK) {
+        error = http_message_open(&request, bytes_slice(buffer_view(&visit->head), 0, size),
+                                  vacancy->config->http_prefix, &status, &why);
+    }
+    if (error != OK) {
+        answer(visit, status, true, error_of("UNSUPPORTED", why.text));
+        return;
+    }
+    answer_request(visit, &request);
+    http_message_release(&request);
+}
+
+static void nothing_cb(struct stream *stream)
+{
+    (void)stream;
+}
+
+static void leave(struct visit *visit)
+{
+    if (!list_is_empty(&visit->link)) {
+        list_remove(&visit->link);
+        visit->port->vacancy->n_visits--;
+    }
+}
+
+static void closed_cb(struct stream *stream, enum error why, const char *text)
+{
+    struct visit *visit = stream->data;
+
+    (void)why, (void)text;
+    leave(visit);
+    buffer_release(&visit->head);
+    free(visit);
+}
+
+static void close_oldest(struct vacancy *vacancy)
+{
+    struct visit *visit = container_of(vacancy->visits.next, struct visit, link);
+
+    leave(visit);
+    stream_close(&visit->stream);
+}
+
+static void connection_cb(uv_stream_t *listener, int status)
+{
+    static const struct stream_events events = {.ready = nothing_cb,
+                                                .received = received_cb,
+                                                .ended = stream_close,
+                                                .drained = nothing_cb,
+                                                .closed = closed_cb};
+    struct port *port = listener->data;
+    struct vacancy *vacancy = port->vacancy;
+    struct visit *visit;
+
+    if (status < 0) {
+        return;
+    }
+    visit = memory_zero(sizeof *visit);
+    if (stream_accept(&visit->stream, &vacancy->loop, listener, port->tls, HANDSHAKE_MS, &events) !=
+        OK) {
+        free(visit);
+        return;
+    }
+    visit->stream.data = visit;
+    visit->port = port;
+    buffer_init(&visit->head, HEAD_MAX);
+    list_append(&vacancy->visits, &visit->link);
+    if (++vacancy->n_visits > VISITS_MAX) {
+        close_oldest(vacancy);
+    }
+}
+
+/* --- ports ------------------------------------------------------------------------------------ */
+
+/* A certificate that proves nothing, for those who check none. */
+static enum error make_tls(struct tls_context **out, struct reason *why)
+{
+    struct buffer certificate, key;
+    enum error error;
+
+    buffer_init(&certificate, TEXT_MAX);
+    buffer_init(&key, TEXT_MAX);
+    error = tls_make_ca("00000000000000000000000000000000", &certificate, &key, why);
+    if (error == OK) {
+        const struct tls_options options = {.role = TLS_CLIENTS,
+                                            .certificate = buffer_view(&certificate),
+                                            .key = buffer_view(&key)};
+
+        error = tls_context_open(&options, out, why);
+    }
+    buffer_release(&certificate);
+    secret_release(&key);
+    return error;
+}
+
+static enum error port_open(struct vacancy *vacancy, struct port *port, const char *address,
+                            struct reason *why)
+{
+    enum error error =
+        stream_listen(&port->tcp, &vacancy->loop, address, false, VISITS_MAX, connection_cb, why);
+
+    port->vacancy = vacancy;
+    port->tcp.data = port;
+    port->is_open = error == OK;
+    return error;
+}
+
+static enum error ports_open(struct vacancy *vacancy, struct reason *why)
+{
+    const struct config *config = vacancy->config;
+    enum error error = config_has_acme(config)
+                           ? make_tls(&vacancy->clients.tls, why)
+                           : client_tls_open(config, &vacancy->clients.tls, why);
+
+    if (error == OK) {
+        error = port_open(vacancy, &vacancy->clients, config->listen, why);
+    }
+    if (error != OK || config->data_listen[0] == '\0') {
+        return error;
+    }
+    error = make_tls(&vacancy->peers.tls, why);
+    return error == OK ? port_open(vacancy, &vacancy->peers, config->data_listen, why) : error;
+}
+
+static void port_close(struct port *port)
+{
+    if (port->is_open) {
+        uv_close((uv_handle_t *)&port->tcp, NULL);
+    }
+    if (port->tls != NULL) { /* Its sessions hold it. */
+        tls_context_release(port->tls);
+    }
+}
+
+/* --- the thread ------------------------------------------------------------------------------- */
+
+static void stop_cb(uv_async_t *stop)
+{
+    struct vacancy *vacancy = stop->data;
+
+    while (vacancy->n_visits > 0) {
+        close_oldest(vacancy);
+    }
+    port_close(&vacancy->clients);
+    port_close(&vacancy->peers);
+    uv_close((uv_handle_t *)stop, NULL);
+}
+
+static void run(void *data)
+{
+    struct vacancy *vacancy = data;
+    sigset_t signals;
+
+    /* Not every command ignores SIGPIPE. */
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGPIPE);
+    CHECK(pthread_sigmask(SIG_BLOCK, &signals, NULL) == 0);
+    CHECK(uv_run(&vacancy->loop, UV_RUN_DEFAULT) == 0);
+}
+
+enum error vacancy_open(const struct config *config, struct vacancy **out, struct reason *why)
+{
+    struct vacancy *vacancy = memory_zero(sizeof *vacancy);
+    enum error error;
+
+    vacancy->config = config;
+    list_init(&vacancy->visits);
+    CHECK(uv_mutex_init(&vacancy->lock) == 0);
+    CHECK(uv_loop_init(&vacancy->loop) == 0);
+    CHECK(uv_async_init(&vacancy->loop, &vacancy->stop, stop_cb) == 0);
+    vacancy->stop.data = vacancy;
+    vacancy_tell(vacancy, "this node is not a member of a cluster yet");
+    error = ports_open(vacancy, why);
+    CHECK(uv_thread_create(&vacancy->thread, run, vacancy) == 0);
+    if (error != OK) {
+        vacancy_close(vacancy);
+        vacancy = NULL;
+    }
+    *out = vacancy;
+    return error;
+}
+
+void vacancy_tell(struct vacancy *vacancy, const char *text)
+{
+    uv_mutex_lock(&vacancy->lock);
+    snprintf(vacancy->text, sizeof vacancy->text, "%s", text);
+    uv_mutex_unlock(&vacancy->lock);
+}
+
+void vacancy_close(struct vacancy *vacancy)
+{
+    if (vacancy == NULL) {
+        return;
+    }
+    CHECK(uv_async_send(&vacancy->stop) == 0);
+    CHECK(uv_thread_join(&vacancy->thread) == 0);
+    CHECK(uv_loop_close(&vacancy->loop) == 0);
+    uv_mutex_destroy(&vacancy->lock);
+    free(vacancy);
+}
