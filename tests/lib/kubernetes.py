@@ -9,7 +9,7 @@ machines have IMAGE and BUSYBOX, and their kubelets ask caisson-credential-provi
 which route_registry() leads to a release.
 
 With CAISSON_KUBE=DIR, Cluster() uses the Kubernetes that runs there. It keeps its images, unless CAISSON_KUBE_TAG gives
-IMAGE a tag to load it under. To start one: `python3 tests/lib/kubernetes.py DIR`; to stop: `tests/lib/kube down DIR`."""
+IMAGE a tag to load it under. `python3 tests/lib/kubernetes.py DIR` starts one, `tests/lib/kube down DIR` stops it."""
 import base64
 import contextlib
 import ctypes
@@ -92,7 +92,7 @@ class Cluster:
     """Raises conda_tool.CannotRun with the reason where no Kubernetes can run."""
 
     def __init__(self, directory=None):
-        self.holder = None
+        self.holder, self.namespaces = None, []
         if directory := directory or os.environ.get("CAISSON_KUBE"):
             self.dir = pathlib.Path(directory).resolve()
             if "CAISSON_KUBE_TAG" in os.environ:
@@ -206,12 +206,14 @@ class Cluster:
         """Gives the name of a new namespace. Objects of the whole cluster, such as a ClusterRole, outlast it."""
         name = "test-" + uuid.uuid4().hex[:8]
         self.kubectl("create", "namespace", name)
+        self.namespaces.append(name)
         try:
             yield name
         except Exception:
             print(self.describe(name))
             raise
         finally:
+            self.namespaces.remove(name)
             # The pods end at once; nobody waits for the rest.
             self.kubectl("delete", "namespace", name, "--wait=false")
             self.kubectl("delete", "statefulsets,deployments,cronjobs,jobs,pods", "--all", "-n", name, "--wait=false",

@@ -23,3 +23,12 @@ def start_kubernetes():
         pytest.skip(str(why))
     with cluster:
         yield cluster
+
+
+@pytest.fixture(autouse=True)
+def describe_after_failure(request, kube):
+    """A namespace that a fixture holds does not see the exception of a test."""
+    failures = request.session.testsfailed
+    yield
+    if request.session.testsfailed > failures:
+        print(*map(kube.describe, kube.namespaces), sep="\n")
