@@ -1,6 +1,7 @@
 /* `caisson backup restore`: create a new cluster from a backup. */
 
-#include "node/cluster/restore.h"
+#include "cli/backup/restore.h"
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -23,6 +24,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/transfer/import.h"
+#include "node/cluster/restore.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/read.h"
 #include "store/blobs/upload.h"
@@ -69,13 +71,6 @@ static const char *const restore_usage =
     "\n"
     "Example:\n"
     "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1\n";
-
-struct restoring {
-    struct backup_store *store;
-    char name[RESTORE_POINT_NAME_MAX];
-    struct cluster_restore cluster;
-    atomic_size_t n_damaged;
-};
 
 /* --- content of a new cluster ----------------------------------------------------------------- */
 
@@ -135,7 +130,7 @@ static enum error put_file(struct upload *upload, uv_loop_t *loop, const struct 
 static enum error put_item(void *data, const struct content_item *item, int fd,
                            struct progress_item *progress, struct reason *why)
 {
-    struct restoring *restoring = data;
+    struct backup_restoring *restoring = data;
     char text[DIGEST_TEXT_MAX];
     struct upload *upload;
     enum error error;
@@ -158,8 +153,8 @@ static enum error put_item(void *data, const struct content_item *item, int fd,
     return error;
 }
 
-static enum error check_room(const struct restoring *restoring, const struct contents *contents,
-                             struct reason *why)
+static enum error check_room(const struct backup_restoring *restoring,
+                             const struct contents *contents, struct reason *why)
 {
     struct blob_store_space space;
     uint64_t needed = ROOM_KEPT;
@@ -176,19 +171,28 @@ static enum error check_room(const struct restoring *restoring, const struct con
     return fail(why, ERROR_FULL,
                 "%s: %s are needed, and the disk has room for %s; make room, and run the same "
                 "command again",
-                given.place.data_dir, CLI_SIZE(needed), CLI_SIZE(space.free_bytes));
+                restoring->cluster.files.directory, CLI_SIZE(needed), CLI_SIZE(space.free_bytes));
 }
 
 static enum error begin(void *data, int fd, struct reason *why)
 {
-    struct restoring *restoring = data;
+    struct backup_restoring *restoring = data;
     struct restore_state state = {.read = restore_point_read, .data = &fd};
     enum error error = restore_point_index(fd, &state.index, why);
 
     return error == OK ? cluster_restore_begin(&restoring->cluster, &state, why) : error;
 }
 
-static enum error make_cluster(struct restoring *restoring, uint64_t *n_missing, struct reason *why)
+enum error backup_restoring_open(struct backup_restoring *restoring, const char *place,
+                                 const char *wanted, struct reason *why)
+{
+    enum error error = backup_store_open(place, &restoring->store, why);
+
+    return error == OK ? restore_point_find(restoring->store, wanted, restoring->name, why) : error;
+}
+
+enum error backup_restoring_run(struct backup_restoring *restoring, uint64_t *n_missing,
+                                struct reason *why)
 {
     struct contents contents = {.n = 0};
     enum error error =
@@ -224,7 +228,15 @@ static void print_bucket(const struct cluster_restore *cluster)
     }
 }
 
-static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
+void backup_restoring_print_notes(const struct backup_restoring *restoring)
+{
+    cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
+             "with --dry-run, it shows what they would remove.");
+    cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
+    print_bucket(&restoring->cluster);
+}
+
+static void print_cluster(const struct backup_restoring *restoring, uint64_t n_missing)
 {
     const struct cluster_files *files = &restoring->cluster.files;
 
@@ -252,13 +264,10 @@ static void print_cluster(const struct restoring *restoring, uint64_t n_missing)
     printf("Join token:       %s\n", restoring->cluster.token);
     printf("It is not shown again. ");
     cli_place_print_start(files);
-    cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
-             "with --dry-run, it shows what they would remove.");
-    cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
-    print_bucket(&restoring->cluster);
+    backup_restoring_print_notes(restoring);
 }
 
-static int show_dry_run(const struct restoring *restoring)
+static int show_dry_run(const struct backup_restoring *restoring)
 {
     struct reason why = {""};
     struct restore_point_state state = {.catalog = NULL};
@@ -287,11 +296,11 @@ static int show_dry_run(const struct restoring *restoring)
     return CLI_OK;
 }
 
-static int run_new(struct restoring *restoring)
+static int run_new(struct backup_restoring *restoring)
 {
     struct reason why = {""};
     uint64_t n_missing = 0;
-    enum error error = make_cluster(restoring, &n_missing, &why);
+    enum error error = backup_restoring_run(restoring, &n_missing, &why);
 
     if (error != OK) {
         return cli_fail_with(error, &why);
@@ -308,7 +317,7 @@ static int run_new(struct restoring *restoring)
                           atomic_load(&restoring->n_damaged));
 }
 
-static int start_new(struct restoring *restoring, bool is_dry_run)
+static int start_new(struct backup_restoring *restoring, bool is_dry_run)
 {
     struct reason why = {""};
     char *password = NULL;
@@ -388,7 +397,7 @@ static int run_images(const struct cli_args *args)
 
 static int run_restore(const struct cli_args *args)
 {
-    struct restoring restoring = {.store = NULL};
+    struct backup_restoring restoring = {.store = NULL};
     struct reason why = {""};
     int code = check_options();
     enum error error;
@@ -400,10 +409,7 @@ static int run_restore(const struct cli_args *args)
         return run_images(args);
     }
     (void)signal(SIGPIPE, SIG_IGN);
-    error = backup_store_open(args->items[0], &restoring.store, &why);
-    if (error == OK) {
-        error = restore_point_find(restoring.store, given.backup, restoring.name, &why);
-    }
+    error = backup_restoring_open(&restoring, args->items[0], given.backup, &why);
     if (error != OK) {
         code = cli_fail_with(error, &why);
     } else {

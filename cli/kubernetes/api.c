@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/plain_text.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/secret_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,10 +112,7 @@ static enum error add_token(struct kubernetes *api, struct reason *why)
     if (error == OK) {
         blocking_header(api->http, "Authorization: Bearer " BYTES_FMT, BYTES_ARG(token));
     }
-    if (text.data != NULL) {
-        memory_wipe(text.data, text.size);
-    }
-    buffer_release(&text);
+    secret_release(&text);
     return error == ERROR_NOT_FOUND ? ERROR_DENIED : error; /* It says nothing about the object. */
 }
 
@@ -220,7 +218,6 @@ enum error kubernetes_apply(struct kubernetes *api, const char *path, const json
         blocking_header(api->http, "Content-Type: application/apply-patch+yaml");
         error = run(api, NULL, why);
     }
-    memory_wipe(text.data, text.size);
-    buffer_release(&text);
+    secret_release(&text);
     return error;
 }

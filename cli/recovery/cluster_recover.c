@@ -1,4 +1,6 @@
 
+#include "cli/recovery/cluster_recover.h"
+
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -116,6 +118,13 @@ static void print_lost(const json_t *report)
     cli_lost_print(json_object_get(report, "images"));
 }
 
+void cli_recovery_print(const json_t *report)
+{
+    print_missing(report);
+    print_uncommitted(report);
+    print_lost(report);
+}
+
 static void print_end(const struct cluster_recovery *recovery)
 {
     struct node_identity identity = {0};
@@ -158,9 +167,7 @@ static void print_result(const struct cluster_recovery *recovery)
     if (recovery->is_continued) {
         printf("The interrupted recovery is now complete. Its report:\n\n");
     }
-    print_missing(recovery->report);
-    print_uncommitted(recovery->report);
-    print_lost(recovery->report);
+    cli_recovery_print(recovery->report);
     print_end(recovery);
 }
 

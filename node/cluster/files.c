@@ -74,12 +74,14 @@ static bool directory_is_empty(const char *parent, const char *name)
 static bool is_leftover(const char *directory, const char *name)
 {
     static const char *const own[] = {
-        ".",   "..",          "lock",         "lost+found", RESTORING_FILE,
-        "tls", "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot"};
+        ".",           "..",           "lock",       "lost+found", RESTORING_FILE, "tls",
+        "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot",  PREPARING_FILE};
 
     if (is_one_of(name, own, sizeof own / sizeof own[0]) ||
         strncmp(name, "." IDENTITY_FILE ".", sizeof IDENTITY_FILE + 1) == 0 ||
         strncmp(name, "." BOOTSTRAP_FILE ".", sizeof BOOTSTRAP_FILE + 1) == 0 ||
+        strncmp(name, "." PREPARING_FILE ".", sizeof PREPARING_FILE + 1) == 0 ||
+        strncmp(name, "." RESTORING_FILE ".", sizeof RESTORING_FILE + 1) == 0 ||
         strncmp(name, "." JOINING_FILE ".", sizeof JOINING_FILE + 1) == 0) {
         return true;
     }

@@ -17,12 +17,14 @@
  *                      first node hold the CA's key, so it is removed once they were applied
  *   restoring          during a restore (node/cluster/restore.h)
  *   joining.json       during a join: the key and the request (node/cluster/join_request.h)
+ *   preparing.json     until a new cluster is in the secret of Kubernetes (cli/prepare/volume.h)
  *   recovered.json     the report of `caisson cluster recover` (node/cluster/recover.h)
  *   lock               held by the process that uses the directory
  *   log/ snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
 
 #define IDENTITY_FILE  "node.json"
 #define JOINING_FILE   "joining.json"
+#define PREPARING_FILE "preparing.json"
 #define RESTORING_FILE "restoring"
 
 struct node_identity {

@@ -266,7 +266,7 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
 static enum error ask_peers(struct join *join, struct reason *why)
 {
     uint64_t end_ms = clock_monotonic_ms() + join->options->timeout_ms;
-    bool is_told = false;
+    bool is_told = join->options->timeout_ms == 0; /* The caller tells of a single round. */
 
     for (;;) {
         bool is_of_member = false;

@@ -152,6 +152,10 @@ enum error config_key_set(const struct config_key *key, struct config *config, c
     case KEY_HOST:
         return config_value_host(field, key->size, value, why);
     case KEY_DIRECTORY:
+        if (field == config->data_dir && config->may_init) { /* The caller makes it. */
+            return config_value_text(field, key->size, value, why);
+        }
+        return set_path(key, field, value, why);
     case KEY_FILE:
         return set_path(key, field, value, why);
     case KEY_SECRET_FILE:

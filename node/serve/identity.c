@@ -19,7 +19,7 @@
 /* Short, so that the operator soon sees the damage: a supervisor restarts the node. */
 #define AGAIN_TIMEOUT_MS (60u * 1000)
 
-static void fill_identity(const struct config *config, struct cluster_files *files)
+void cluster_files_of(const struct config *config, struct cluster_files *files)
 {
     struct node_identity *identity = &files->identity;
 
@@ -28,6 +28,24 @@ static void fill_identity(const struct config *config, struct cluster_files *fil
     snprintf(identity->name, sizeof identity->name, "%s",
              config->name[0] != '\0' ? config->name : "node-1");
     addresses_first(config, identity);
+}
+
+enum error cluster_check_joining(const struct config *config, struct reason *why)
+{
+    struct node_identity identity = {.name = ""};
+
+    addresses_first(config, &identity);
+    if (config->name[0] == '\0' || config->raft_listen[0] == '\0' ||
+        config->data_listen[0] == '\0') {
+        return fail(why, ERROR_INVALID,
+                    "to join, a node needs name, raft_listen and data_listen in its configuration");
+    }
+    if (address_is_wildcard(identity.raft_address) || address_is_wildcard(identity.data_address)) {
+        return fail(why, ERROR_INVALID,
+                    "to join, a node that listens on all addresses needs address in its "
+                    "configuration: the name or IP address at which the others reach it");
+    }
+    return OK;
 }
 
 static enum error join_vacant(const struct config *config, struct cluster_files *files,
@@ -56,18 +74,10 @@ static enum error start_by_joining(const struct config *config, struct cluster_f
         .timeout_ms = files->gives_up ? AGAIN_TIMEOUT_MS : JOIN_TIMEOUT_MS,
         .is_witness = config->join_witness,
     };
-    enum error error;
+    enum error error = cluster_check_joining(config, why);
 
-    if (config->name[0] == '\0' || config->raft_listen[0] == '\0' ||
-        config->data_listen[0] == '\0') {
-        return fail(why, ERROR_INVALID,
-                    "to join, a node needs name, raft_listen and data_listen in its configuration");
-    }
-    if (address_is_wildcard(files->identity.raft_address) ||
-        address_is_wildcard(files->identity.data_address)) {
-        return fail(why, ERROR_INVALID,
-                    "to join, a node that listens on all addresses needs address in its "
-                    "configuration: the name or IP address at which the others reach it");
+    if (error != OK) {
+        return error;
     }
     LOG_INFO("%s is %s: joining a cluster as %s", config->data_dir,
              files->gives_up ? "damaged" : "empty", config->name);
@@ -118,7 +128,7 @@ enum error cluster_start_again(const struct config *config, struct cluster_files
         return fail(why, ERROR_CORRUPT, "%s", damage->text);
     }
     LOG_ERROR("%s", damage->text);
-    fill_identity(config, files);
+    cluster_files_of(config, files);
     files->gives_up = true;
     if (start_by_joining(config, files, &inner) != OK) {
         return fail(why, ERROR_CORRUPT, "%.300s; it could not join again: %s", damage->text,
@@ -165,7 +175,7 @@ enum error cluster_start(const struct config *config, struct cluster_files *file
     enum cluster_files_state state;
     enum error error;
 
-    fill_identity(config, files);
+    cluster_files_of(config, files);
     error = cluster_files_state(config->data_dir, &state, why);
     if (error != OK) {
         return error;

@@ -28,4 +28,9 @@ enum error cluster_check(const struct config *config, struct reason *why) MUST_U
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
                                const struct reason *damage, struct reason *why) MUST_USE;
 
+/* Initialize files for a new node, with the configuration's directory, name and addresses. */
+void cluster_files_of(const struct config *config, struct cluster_files *files);
+/* Could other nodes reach a new one with this configuration? ERROR_INVALID. */
+enum error cluster_check_joining(const struct config *config, struct reason *why) MUST_USE;
+
 #endif

@@ -27,7 +27,8 @@ static const char verbs_that_read[] =
 static const char verbs_that_change[] =
     ",create,update,delete,run,apply,import,restore,rename,expire,approve,reject,cancel,override,"
     "rollback,freeze,unfreeze,block,unblock,quarantine,unquarantine,link,unlink,grant,revoke,deny,"
-    "rotate,forget,refresh,resend,init,join,move,recover,transfer-leader,sync,prune,take-over,";
+    "rotate,forget,refresh,resend,init,join,move,recover,transfer-leader,sync,prune,take-over,"
+    "prepare,";
 static const char nouns_of_settings[] =
     ",user,group,robot,directory,issuer,trust,remote,mirror,virtual,retention,quota,cache,"
     "replication,webhook,";
@@ -169,7 +170,7 @@ static void test_cli_tables__options_are_the_same_everywhere(void **state)
         expect(action->changes == is_in(verbs_that_change, verb_of(command)) ||
                    strcmp(name, "image export") == 0,
                name, "and its verb disagree about --dry-run and --yes", "");
-        expect(action->has_no_results == is_in(",serve,scan worker,completion,", name), name,
+        expect(action->has_no_results == is_in(",serve,scan worker,completion,cluster prepare,", name), name,
                "is wrong about -o and -q", "");
         for (const struct cli_option *option = action->options;
              option != NULL && option->name != NULL; option++) {

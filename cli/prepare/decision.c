@@ -1,0 +1,410 @@
+#include "cli/prepare/decision.h"
+
+#include "base/assert.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Sentences name the chart's values, because that is what their readers can change. */
+
+static bool is_set(const char *id)
+{
+    return id[0] != '\0';
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return is_set(a) && strcmp(a, b) == 0;
+}
+
+static bool differ(const char *a, const char *b)
+{
+    return is_set(a) && is_set(b) && strcmp(a, b) != 0;
+}
+
+/* Always true: the rule has decided. */
+__attribute__((format(printf, 3, 4))) static bool
+decide(struct prepare_decision *out, enum prepare_action action, const char *format, ...)
+{
+    va_list arguments;
+
+    out->action = action;
+    va_start(arguments, format);
+    vsnprintf(out->text, sizeof out->text, format, arguments);
+    va_end(arguments);
+    return true;
+}
+
+/* --- ids -------------------------------------------------------------------------------------- */
+
+/* --cluster-id, which cannot be right while that cluster is being replaced. */
+static const char *pinned(const struct prepare_facts *facts)
+{
+    return is_same(facts->cluster_id, facts->recover_of) ? "" : facts->cluster_id;
+}
+
+/* The cluster that should run here, as far as anything outside the volumes tells. */
+static const char *expected(const struct prepare_facts *facts)
+{
+    return is_set(facts->secret_cluster) ? facts->secret_cluster : pinned(facts);
+}
+
+static bool is_recovering(const struct prepare_facts *facts)
+{
+    return is_set(facts->recover_of) && !differ(expected(facts), facts->recover_of);
+}
+
+static bool is_chosen(const struct prepare_facts *facts)
+{
+    return is_recovering(facts) && is_same(facts->recover_node, facts->name);
+}
+
+/* --- peers ------------------------------------------------------------------------------------ */
+
+bool prepare_peer_admits(const struct discovered *peer, const char *cluster)
+{
+    return peer->state == PEER_MEMBER && peer->is_proven && is_same(peer->cluster, cluster);
+}
+
+/* The first peer in this state, unless it is a member of the cluster but_of; NULL: none. */
+static const struct discovered *find(const struct prepare_facts *facts, enum peer_state state,
+                                     const char *but_of)
+{
+    for (size_t i = 0; i < facts->n_peers; i++) {
+        if (facts->peers[i].state == state && !is_same(but_of, facts->peers[i].cluster)) {
+            return &facts->peers[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *address_of(const struct prepare_facts *facts, const struct discovered *peer)
+{
+    return facts->addresses[peer - facts->peers];
+}
+
+/* --- rules that several cases share. False: the rule does not apply ----------------------------
+ */
+
+static bool waits_for_api(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    return facts->secret == SECRET_UNKNOWN &&
+           decide(out, PREPARE_WAIT,
+                  "waiting for Kubernetes: only the secret %s tells which cluster exists. The "
+                  "pod's account needs get, create and patch for it, and a way to the API server",
+                  facts->secret_name);
+}
+
+/* Two clusters behind one service would each get a part of the pushes. */
+static bool waits_for_members_to_stop(const struct prepare_facts *facts,
+                                      struct prepare_decision *out)
+{
+    const struct discovered *member = find(facts, PEER_MEMBER, "");
+
+    return member != NULL &&
+           decide(out, PREPARE_WAIT,
+                  "waiting to make a new cluster: %s still runs in cluster %s. To give that one "
+                  "up, delete the pod %s; to keep it, remove the values `recovery`." PREPARE_MANUAL,
+                  member->name, member->cluster, member->name);
+}
+
+/* Without the secret's word, only the volumes can tell that no cluster exists. */
+static bool waits_for_empty_peers(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    const struct discovered *member = find(facts, PEER_MEMBER, "");
+    const struct discovered *silent = find(facts, PEER_SILENT, "");
+
+    if (member != NULL) {
+        return decide(
+            out, PREPARE_WAIT,
+            "waiting: no new cluster is made, since %s runs in cluster %s." PREPARE_MANUAL,
+            member->name, member->cluster);
+    }
+    return silent != NULL &&
+           decide(out, PREPARE_WAIT,
+                  "waiting for %s: a new cluster is made only when all other nodes answer that "
+                  "their volumes are empty. If its pod does not start, `kubectl describe pod` "
+                  "tells why",
+                  address_of(facts, silent));
+}
+
+static bool waits_to_replace(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    return waits_for_api(facts, out) || waits_for_members_to_stop(facts, out);
+}
+
+/* A backup is no trace of a cluster here, so its restore is as careful as a founding. */
+static bool waits_to_restore(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    return waits_to_replace(facts, out) ||
+           (!is_set(facts->secret_cluster) && waits_for_empty_peers(facts, out));
+}
+
+static bool stops_for_secret(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    return differ(facts->volume_cluster, facts->secret_cluster) &&
+           decide(out, PREPARE_STOP,
+                  "the volume of %s belongs to cluster %s, but the secret %s names cluster %s. If "
+                  "the volume is from before a recovery or a restore, delete its claim and this "
+                  "pod: it joins with an empty one. If the secret is wrong, correct its "
+                  "cluster-id." PREPARE_MANUAL,
+                  facts->name, facts->volume_cluster, facts->secret_name, facts->secret_cluster);
+}
+
+static bool stops_for_pin(const struct prepare_facts *facts, const char *what, const char *cluster,
+                          struct prepare_decision *out)
+{
+    return differ(cluster, pinned(facts)) &&
+           decide(out, PREPARE_STOP,
+                  "the %s belongs to cluster %s, but cluster.id is %s. A recovery or a restore "
+                  "changes the id: correct cluster.id, or delete the claim of a volume from "
+                  "before." PREPARE_MANUAL,
+                  what, cluster, pinned(facts));
+}
+
+/* --- a volume with a node --------------------------------------------------------------------- */
+
+static bool decide_lost_node(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (!is_chosen(facts)) {
+        return decide(out, PREPARE_STOP,
+                      "the volume of %s belongs to cluster %s, which recovery.of gives up. When "
+                      "%s runs in the new cluster, delete this volume's claim and this pod: it "
+                      "joins with an empty one. To keep the old cluster, remove the values "
+                      "`recovery`." PREPARE_MANUAL,
+                      facts->name, facts->volume_cluster, facts->recover_node);
+    }
+    if (facts->has_backup) {
+        return decide(out, PREPARE_STOP,
+                      "a restore needs an empty volume, but that of %s has a node of cluster %s. "
+                      "Name another recovery.node, delete this volume's claim and this pod, or "
+                      "recover from the volume instead of the backup." PREPARE_MANUAL,
+                      facts->name, facts->volume_cluster);
+    }
+    return waits_to_replace(facts, out) ||
+           decide(out, PREPARE_RECOVER, "recovering cluster %s from the volume of %s",
+                  facts->volume_cluster, facts->name);
+}
+
+/* An old volume must not put its id into a secret that was lost. */
+static bool waits_for_rival(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    const struct discovered *rival = find(facts, PEER_MEMBER, facts->volume_cluster);
+
+    return rival != NULL && !is_set(expected(facts)) &&
+           decide(out, PREPARE_WAIT,
+                  "waiting: the volume of %s belongs to cluster %s, but %s runs in cluster %s, "
+                  "and the secret %s names none. Set cluster.id to the right one." PREPARE_MANUAL,
+                  facts->name, facts->volume_cluster, rival->name, rival->cluster,
+                  facts->secret_name);
+}
+
+static bool decide_node(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (stops_for_secret(facts, out) ||
+        stops_for_pin(facts, "volume", facts->volume_cluster, out)) {
+        return true;
+    }
+    if (is_same(facts->volume_cluster, facts->recover_of)) {
+        return decide_lost_node(facts, out);
+    }
+    if (facts->secret == SECRET_UNUSED || facts->secret == SECRET_UNKNOWN ||
+        (is_set(facts->secret_cluster) && facts->has_join_secret)) {
+        return decide(out, PREPARE_START, "the volume has a node of cluster %s",
+                      facts->volume_cluster);
+    }
+    return waits_for_rival(facts, out) ||
+           decide(out, PREPARE_WRITE_SECRET, "writing the secret %s for cluster %s",
+                  facts->secret_name, facts->volume_cluster);
+}
+
+/* It starts only once the secret names it, and time may have passed since it was made. */
+static bool decide_new_node(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    bool is_wanted = is_chosen(facts) && is_same(facts->replaces, facts->recover_of);
+
+    if (facts->secret == SECRET_UNUSED || is_same(facts->volume_cluster, facts->secret_cluster)) {
+        return decide_node(facts, out);
+    }
+    if (waits_for_api(facts, out) || (!is_wanted && stops_for_secret(facts, out)) ||
+        stops_for_pin(facts, "volume", facts->volume_cluster, out)) {
+        return true;
+    }
+    return (is_wanted ? waits_for_members_to_stop(facts, out)
+                      : waits_for_empty_peers(facts, out)) ||
+           decide(out, PREPARE_WRITE_SECRET, "writing the secret %s for the new cluster %s",
+                  facts->secret_name, facts->volume_cluster);
+}
+
+/* --- an empty volume -------------------------------------------------------------------------- */
+
+/* Without an expected id, all members must agree, but for those of a cluster that is given up. */
+static bool joins(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    const char *cluster = expected(facts);
+    bool is_admitted = false;
+
+    for (size_t i = 0; i < facts->n_peers && !is_set(expected(facts)); i++) {
+        const struct discovered *peer = &facts->peers[i];
+
+        if (prepare_peer_admits(peer, peer->cluster) &&
+            !is_same(peer->cluster, facts->recover_of)) {
+            if (differ(cluster, peer->cluster)) {
+                return decide(out, PREPARE_WAIT,
+                              "waiting: the other nodes run in two clusters, %s and %s. Set "
+                              "cluster.id to the right one." PREPARE_MANUAL,
+                              cluster, peer->cluster);
+            }
+            cluster = peer->cluster;
+        }
+    }
+    for (size_t i = 0; i < facts->n_peers; i++) {
+        is_admitted = is_admitted || prepare_peer_admits(&facts->peers[i], cluster);
+    }
+    out->cluster = cluster;
+    return is_admitted && !is_same(cluster, facts->recover_of) &&
+           decide(out, PREPARE_JOIN, "joining cluster %s", cluster);
+}
+
+static bool decide_empty_in_recovery(const struct prepare_facts *facts,
+                                     struct prepare_decision *out)
+{
+    if (!is_chosen(facts)) {
+        return decide(out, PREPARE_WAIT, "waiting for %s to replace cluster %s: see its log",
+                      facts->recover_node, facts->recover_of);
+    }
+    if (!facts->has_backup) {
+        return decide(out, PREPARE_WAIT,
+                      "waiting: the volume of %s is empty, so nothing can be recovered from it. "
+                      "Name a pod with data as recovery.node, or a backup as "
+                      "recovery.backupClaim." PREPARE_MANUAL,
+                      facts->name);
+    }
+    return waits_to_restore(facts, out) ||
+           decide(out, PREPARE_RESTORE, "restoring a backup in the place of cluster %s",
+                  facts->recover_of);
+}
+
+static bool waits_for_join_secret(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    const struct discovered *member = find(facts, PEER_MEMBER, "");
+
+    if (facts->secret == SECRET_UNUSED) {
+        return !facts->has_join_secret &&
+               decide(out, PREPARE_WAIT,
+                      "waiting for join.secret_file: the key join-secret of "
+                      "identity.existingSecret needs %d to %d characters",
+                      SHARED_SECRET_MIN, SHARED_SECRET_MAX);
+    }
+    if (facts->secret == SECRET_MISSING) {
+        return member != NULL &&
+               decide(out, PREPARE_WAIT,
+                      "waiting for the secret %s, which is missing although %s runs in cluster "
+                      "%s. Put it back, or delete the pod %s: it writes the secret when it starts",
+                      facts->secret_name, member->name, member->cluster, member->name);
+    }
+    return (!is_set(facts->secret_cluster) || !facts->has_join_secret) &&
+           decide(out, PREPARE_WAIT,
+                  "waiting: the secret %s has no valid key %s. A pod whose volume has data writes "
+                  "it when it starts. If there never was a cluster, delete the secret",
+                  facts->secret_name, is_set(facts->secret_cluster) ? "join-secret" : "cluster-id");
+}
+
+/* A cluster exists, or did, but nobody admits this node to it. */
+static bool waits_for_cluster(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    const char *cluster = expected(facts);
+
+    for (size_t i = 0; i < facts->n_peers; i++) {
+        const struct discovered *peer = &facts->peers[i];
+
+        if (peer->state == PEER_MEMBER && !differ(cluster, peer->cluster)) {
+            return decide(out, PREPARE_WAIT,
+                          "waiting: %s runs in cluster %s, but does not know this join secret. If "
+                          "the secret has changed, delete the pod %s: it reads it when it starts",
+                          peer->name, peer->cluster, peer->name);
+        }
+    }
+    return is_set(cluster) &&
+           decide(out, PREPARE_WAIT,
+                  "waiting for a node of cluster %s: this volume is empty, and %s. No new cluster "
+                  "is founded in its place. Ways out: bring the old volumes back; restore a backup "
+                  "(recovery.of, recovery.node, recovery.backupClaim); or, to start anew without "
+                  "the data, unset cluster.id%s%s." PREPARE_MANUAL,
+                  cluster,
+                  find(facts, PEER_SILENT, "") != NULL || find(facts, PEER_MEMBER, "") != NULL
+                      ? "none answers"
+                      : "so are all others",
+                  facts->secret == SECRET_UNUSED ? " and set cluster.found"
+                                                 : " and delete the secret ",
+                  facts->secret_name);
+}
+
+static bool decide_founding(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (!facts->is_first) {
+        return decide(out, PREPARE_WAIT,
+                      "waiting for the first node to found a cluster, or for a node with data to "
+                      "start: see their logs");
+    }
+    if (facts->secret == SECRET_UNUSED && !facts->may_found) {
+        return decide(
+            out, PREPARE_WAIT,
+            "waiting for a node with data. If this is the first install, set "
+            "cluster.found once; if all volumes are lost, restore a backup." PREPARE_MANUAL);
+    }
+    return waits_for_empty_peers(facts, out) ||
+           decide(out, PREPARE_FOUND, "founding a cluster: all volumes are empty");
+}
+
+static bool decide_empty(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (waits_for_api(facts, out) || stops_for_pin(facts, "secret", facts->secret_cluster, out) ||
+        joins(facts, out)) {
+        return true;
+    }
+    if (is_recovering(facts)) {
+        return decide_empty_in_recovery(facts, out);
+    }
+    return waits_for_join_secret(facts, out) || waits_for_cluster(facts, out) ||
+           decide_founding(facts, out);
+}
+
+static bool decide_restoring(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (is_chosen(facts) && facts->has_backup) {
+        return decide_empty_in_recovery(facts, out);
+    }
+    return decide(out, PREPARE_STOP,
+                  "the volume of %s has only a part of a restore. Set the values `recovery` as "
+                  "they were, or delete its claim and this pod." PREPARE_MANUAL,
+                  facts->name);
+}
+
+void prepare_decide(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    PRE(facts->secret == SECRET_PRESENT || !is_set(facts->secret_cluster));
+    *out = (struct prepare_decision){.cluster = ""};
+    switch (facts->volume) {
+    case VOLUME_EMPTY:
+        decide_empty(facts, out);
+        break;
+    case VOLUME_NODE:
+        decide_node(facts, out);
+        break;
+    case VOLUME_NEW_NODE:
+        decide_new_node(facts, out);
+        break;
+    case VOLUME_DAMAGED:
+        decide(out, PREPARE_START, "the volume has a damaged node, which will join again");
+        break;
+    case VOLUME_RECOVERING:
+        decide(out, PREPARE_RECOVER, "finishing an interrupted recovery");
+        break;
+    case VOLUME_RESTORING:
+        decide_restoring(facts, out);
+        break;
+    }
+    POST(out->text[0] != '\0');
+}

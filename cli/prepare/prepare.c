@@ -1,0 +1,469 @@
+/* `caisson cluster prepare`: look at the volume, the secret and the peers, decide, act, and look
+ * again, until the data directory has a node that may start. */
+
+#include "base/bytes.h"
+#include "base/durable.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/hex.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "cli/cli.h"
+#include "cli/kubernetes/identity_secret.h"
+#include "cli/prepare/decision.h"
+#include "cli/prepare/steps.h"
+#include "cli/prepare/volume.h"
+#include "cli/report.h"
+#include "node/cluster/discovery.h"
+#include "node/cluster/files.h"
+#include "node/cluster/shared_secret.h"
+#include "node/cluster/vacancy.h"
+#include "node/core/config.h"
+#include "node/serve/addresses.h"
+#include "node/serve/identity.h"
+
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A first install should be quick, and a long wait should spare the API server. */
+#define PAUSE_STEP_MS 50u
+#define PAUSE_MIN_MS  200u
+#define PAUSE_MAX_MS  3000u
+
+static struct {
+    const char *config, *name, *address, *secret, *cluster_id, *first, *password_file;
+    const char *recover_of, *recover_node, *backup;
+    bool found;
+} given;
+
+static const char *const usage =
+    "Usage: caisson cluster prepare --config FILE [OPTIONS]\n"
+    "\n"
+    "  --config FILE               of the node, with join.peers and join.secret_file\n"
+    "  --name NAME                 of this node, as for `caisson serve`\n"
+    "  --address HOST              where the others reach it, likewise\n"
+    "  --kubernetes-secret NAME    keep the cluster's id, the join secret and the\n"
+    "                              admin's first password in this secret\n"
+    "  --cluster-id ID             start and join only this cluster; never found one\n"
+    "  --first NAME                the only node that may found a cluster\n"
+    "  --found                     allow that without --kubernetes-secret\n"
+    "  --admin-password-file FILE  for a founding or a restore; else one is made\n"
+    "  --recover-of ID             replace this cluster, which has lost its majority\n"
+    "  --recover-node NAME         by a new one from the data of this node\n"
+    "  --backup PLACE              or from the newest backup there, on that node\n"
+    "\n"
+    "For an init container, before each start of a node. It ends when the data\n"
+    "directory has a node of the right cluster: it joins, founds, recovers or\n"
+    "restores, or says what it waits for. It founds a cluster only if the secret is\n"
+    "missing and all peers answer that they are empty, and it never deletes data.\n"
+    "\n"
+    "Exit codes: 0, 4 if the directory or the secret belongs to another cluster.\n"
+    "\n"
+    "Example:\n"
+    "  caisson cluster prepare --config /etc/caisson/caisson.yaml --name caisson-1 \\\n"
+    "      --first caisson-0 --kubernetes-secret caisson-identity\n";
+
+struct preparing {
+    struct config config;
+    char addresses[CONFIG_LIST_MAX][80]; /* Of the peers. */
+    struct discovered peers[CONFIG_LIST_MAX];
+    struct volume volume;
+    struct identity_secret secret; /* If unused, only its join secret, from the file. */
+    struct reason trouble;         /* Why that could not be read. */
+    struct prepare_facts facts;
+    struct prepare_decision decision;
+    struct vacancy *vacancy;
+    char told[1024]; /* The last thing that was waited for. */
+    unsigned n_pauses;
+    bool is_done;
+};
+
+static const char *or_none(const char *text)
+{
+    return text != NULL ? text : "";
+}
+
+/* --- looking ---------------------------------------------------------------------------------- */
+
+static void read_secret(struct preparing *preparing)
+{
+    struct identity_secret *secret = &preparing->secret;
+    struct prepare_facts *facts = &preparing->facts;
+    struct reason why = {""};
+    enum error error;
+
+    if (given.secret == NULL) {
+        error = shared_secret_read(preparing->config.join_secret_file, secret->join_secret, &why);
+        facts->secret = SECRET_UNUSED;
+    } else {
+        error = identity_secret_read(given.secret, secret, &why);
+        facts->secret = error != OK                  ? SECRET_UNKNOWN
+                        : secret->version[0] == '\0' ? SECRET_MISSING
+                                                     : SECRET_PRESENT;
+    }
+    preparing->trouble = error != OK ? why : (struct reason){""};
+    facts->has_join_secret = secret->join_secret[0] != '\0';
+}
+
+/* All nodes have the same join.peers, which include their own address. */
+static void ask_peers(struct preparing *preparing)
+{
+    const struct config *config = &preparing->config;
+    struct prepare_facts *facts = &preparing->facts;
+    struct node_identity own = {.name = ""};
+
+    addresses_first(config, &own);
+    for (size_t i = 0; i < config->join_peers.n; i++) {
+        struct discovered *peer = &preparing->peers[facts->n_peers];
+        const char *address = config->join_peers.items[i];
+
+        if (strcmp(address, own.data_address) == 0) {
+            continue;
+        }
+        discovery_ask(address, facts->has_join_secret ? preparing->secret.join_secret : NULL, peer);
+        memcpy(preparing->addresses[facts->n_peers++], address, sizeof preparing->addresses[0]);
+        if (peer->state == PEER_SILENT && preparing->trouble.text[0] == '\0') {
+            preparing->trouble = peer->why;
+            reason_prefix(&preparing->trouble, "%s", address);
+        }
+    }
+}
+
+/* A usual start asks no peer: those that are away would delay it. */
+static enum error look(struct preparing *preparing, struct reason *why)
+{
+    struct prepare_facts *facts = &preparing->facts;
+    struct prepare_decision *decision = &preparing->decision;
+    enum error error = volume_read(&preparing->config, &preparing->volume, why);
+
+    if (error != OK) {
+        return error;
+    }
+    facts->volume = preparing->volume.state;
+    facts->n_peers = 0;
+    read_secret(preparing);
+    prepare_decide(facts, decision);
+    if (decision->action != PREPARE_START && decision->action != PREPARE_STOP) {
+        ask_peers(preparing);
+        prepare_decide(facts, decision);
+    }
+    return OK;
+}
+
+/* --- acting ----------------------------------------------------------------------------------- */
+
+/* Say it if it is new, and pause. detail often differs in a number, so it makes nothing new. */
+static enum error wait_for(struct preparing *preparing, const char *text, const char *detail,
+                           struct reason *why)
+{
+    unsigned pause_ms = PAUSE_MIN_MS + PAUSE_STEP_MS * preparing->n_pauses;
+    enum error error = preparing->vacancy != NULL
+                           ? OK
+                           : vacancy_open(&preparing->config, &preparing->vacancy, why);
+
+    if (error != OK) {
+        return error;
+    }
+    if (strcmp(text, preparing->told) != 0) {
+        LOG_WARN(detail[0] != '\0' ? "%s (%s)" : "%s%s", text, detail);
+        vacancy_tell(preparing->vacancy, text);
+        snprintf(preparing->told, sizeof preparing->told, "%s", text);
+    }
+    preparing->n_pauses += pause_ms < PAUSE_MAX_MS;
+    usleep(pause_ms * 1000);
+    return OK;
+}
+
+/* With the copy, the node admits others, and can write the secret again. */
+static enum error copy_join_secret(const struct preparing *preparing, struct reason *why)
+{
+    const char *path = preparing->config.join_secret_file, *secret = preparing->secret.join_secret;
+    char old[SHARED_SECRET_MAX + 1], directory[CONFIG_TEXT_MAX], name[CONFIG_TEXT_MAX];
+    bool is_there = shared_secret_read(path, old, why) == OK && strcmp(old, secret) == 0;
+
+    memory_wipe(old, sizeof old);
+    if (is_there || given.secret == NULL || secret[0] == '\0') {
+        return OK;
+    }
+    memcpy(directory, path, sizeof directory);
+    memcpy(name, path, sizeof name);
+    return durable_write(dirname(directory), basename(name), 0600, bytes_of_string(secret), why);
+}
+
+/* A node that has run also starts on a full disk, and without the API server. */
+static enum error finish(struct preparing *preparing, struct reason *why)
+{
+    struct reason inner = {""};
+
+    if (preparing->trouble.text[0] != '\0' && !preparing->facts.has_join_secret) {
+        LOG_WARN("starting without the secret: %s", preparing->trouble.text);
+    }
+    if (copy_join_secret(preparing, &inner) != OK) {
+        LOG_WARN("this node may admit no others, since join.secret_file was not written: %s",
+                 inner.text);
+    }
+    FAILPOINT("prepare.before_settle");
+    preparing->is_done = true;
+    return volume_settle(preparing->config.data_dir, why);
+}
+
+static enum error write_secret(struct preparing *preparing, struct reason *why)
+{
+    const struct volume *volume = &preparing->volume;
+    struct identity_secret *secret = &preparing->secret;
+    struct reason inner = {""};
+    enum error error;
+
+    memcpy(secret->cluster, volume->cluster, sizeof secret->cluster);
+    if (secret->join_secret[0] == '\0' &&
+        shared_secret_read(preparing->config.join_secret_file, secret->join_secret, &inner) != OK) {
+        random_hex(secret->join_secret, SHARED_SECRET_MIN);
+    }
+    if (volume->sets_password) {
+        memcpy(secret->password, volume->password, sizeof volume->password);
+    }
+    FAILPOINT("prepare.before_secret");
+    error = identity_secret_write(given.secret, secret, &inner);
+    FAILPOINT("prepare.after_secret");
+    if (error == OK) {
+        LOG_INFO("the secret %s names cluster %s now", given.secret, volume->cluster);
+        preparing->trouble.text[0] = '\0';
+        return finish(preparing, why);
+    }
+    if (error == ERROR_CONFLICT || volume->state == VOLUME_NEW_NODE) {
+        return wait_for(preparing, "waiting until Kubernetes takes the secret", inner.text, why);
+    }
+    preparing->trouble = inner;
+    memory_wipe(secret, sizeof *secret);
+    preparing->facts.has_join_secret = false;
+    return finish(preparing, why);
+}
+
+static enum error join(struct preparing *preparing, struct reason *why)
+{
+    const char *cluster = preparing->decision.cluster;
+    enum error error = ERROR_UNAVAILABLE;
+    struct reason inner = {""};
+    char text[sizeof preparing->told];
+
+    for (size_t i = 0; i < preparing->facts.n_peers && error == ERROR_UNAVAILABLE; i++) {
+        if (prepare_peer_admits(&preparing->peers[i], cluster)) {
+            error = prepare_join(&preparing->config, &preparing->addresses[i],
+                                 preparing->peers[i].token, &inner);
+        }
+    }
+    if (error == OK) {
+        return finish(preparing, why);
+    }
+    if (error != ERROR_UNAVAILABLE && error != ERROR_DENIED) {
+        return fail(why, error, "%s", inner.text);
+    }
+    snprintf(text, sizeof text,
+             "waiting for cluster %s to admit this node, which needs a majority of its nodes. If "
+             "that is lost for good, recover from a volume that is left (recovery.of, "
+             "recovery.node)." PREPARE_MANUAL,
+             cluster);
+    return wait_for(preparing, text, inner.text, why);
+}
+
+static enum error make_cluster(const struct preparing *preparing, struct reason *why)
+{
+    enum prepare_action action = preparing->decision.action;
+    const struct prepare_order order = {
+        .config = &preparing->config,
+        .password_file = given.password_file,
+        .makes_password = given.secret != NULL,
+        .recover_of = action == PREPARE_FOUND ? "" : or_none(given.recover_of),
+        .backup = given.backup,
+    };
+
+    LOG_INFO("%s", preparing->decision.text);
+    return action == PREPARE_FOUND     ? prepare_found(&order, why)
+           : action == PREPARE_RECOVER ? prepare_recover(&order, why)
+                                       : prepare_restore(&order, why);
+}
+
+static enum error act(struct preparing *preparing, struct reason *why)
+{
+    const struct prepare_decision *decision = &preparing->decision;
+
+    switch (decision->action) {
+    case PREPARE_START:
+        LOG_INFO("%s", decision->text);
+        return finish(preparing, why);
+    case PREPARE_STOP:
+        return fail(why, ERROR_EXISTS, "%.511s", decision->text);
+    case PREPARE_WAIT:
+        return wait_for(preparing, decision->text, preparing->trouble.text, why);
+    case PREPARE_WRITE_SECRET:
+        return write_secret(preparing, why);
+    case PREPARE_JOIN:
+        return join(preparing, why);
+    default:
+        return make_cluster(preparing, why);
+    }
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
+/* Process 1 ignores a signal that it has no handler for. Every step survives a sudden end. */
+static void stop_cb(int number)
+{
+    _exit(128 + number);
+}
+
+static enum error prepare(struct preparing *preparing, struct reason *why)
+{
+    int lock;
+    enum error error = volume_lock(preparing->config.data_dir, &lock, why);
+
+    while (error == OK && !preparing->is_done) {
+        error = look(preparing, why);
+        if (error == OK) {
+            error = act(preparing, why);
+        }
+    }
+    vacancy_close(preparing->vacancy);
+    if (lock >= 0) {
+        close(lock);
+    }
+    return error;
+}
+
+static enum error show_dry_run(struct preparing *preparing, struct reason *why)
+{
+    enum error error = look(preparing, why);
+
+    if (error == OK && preparing->decision.action == PREPARE_STOP) {
+        return act(preparing, why);
+    }
+    if (error == OK) {
+        cli_line("Next: %s.", preparing->decision.text);
+        cli_line("This was a dry run: nothing was changed.");
+    }
+    return error;
+}
+
+static bool is_id_or_absent(const char *text)
+{
+    uint8_t id[16];
+
+    return text == NULL || hex_parse(bytes_of_string(text), id, sizeof id);
+}
+
+/* NULL: they are good. */
+static const char *fault_of_options(void)
+{
+    if (given.config == NULL) {
+        return "--config is needed: the file that `caisson serve` gets";
+    }
+    if (!is_id_or_absent(given.cluster_id) || !is_id_or_absent(given.recover_of)) {
+        return "--cluster-id and --recover-of take a cluster's id: 32 hex digits in lower case";
+    }
+    if ((given.recover_of == NULL) != (given.recover_node == NULL) ||
+        (given.backup != NULL && given.recover_of == NULL)) {
+        return "a recovery or a restore needs both --recover-of and --recover-node";
+    }
+    if (given.secret != NULL && !identity_secret_is_name(given.secret)) {
+        return "--kubernetes-secret takes a secret's name: lower-case letters, digits, '-' and '.'";
+    }
+    if (given.found && given.secret == NULL && given.password_file == NULL) {
+        return "--found needs --admin-password-file: no secret would keep a password that is made";
+    }
+    return NULL;
+}
+
+static enum error read_config(struct config *config, struct reason *why)
+{
+    enum error error;
+
+    config_init(config);
+    config->may_init = true; /* So data_dir may be missing. */
+    error = config_load(config, given.config, why);
+    if (error == OK && given.name != NULL) {
+        error = config_set(config, "name", given.name, why);
+    }
+    if (error == OK && given.address != NULL) {
+        error = config_set(config, "address", given.address, why);
+    }
+    if (error == OK) {
+        error = config_check(config, why);
+    }
+    if (error == OK && (config->name[0] == '\0' || config->join_secret_file[0] == '\0')) {
+        error = fail(why, ERROR_INVALID,
+                     "%s needs join.secret_file, and name unless --name is given", given.config);
+    }
+    return error == OK ? cluster_check_joining(config, why) : error;
+}
+
+static struct prepare_facts first_facts(const struct preparing *preparing)
+{
+    return (struct prepare_facts){
+        .name = preparing->config.name,
+        .is_first = strcmp(preparing->config.name, or_none(given.first)) == 0,
+        .may_found = given.found,
+        .cluster_id = or_none(given.cluster_id),
+        .recover_of = or_none(given.recover_of),
+        .recover_node = or_none(given.recover_node),
+        .has_backup = given.backup != NULL,
+        .volume_cluster = preparing->volume.cluster,
+        .replaces = preparing->volume.replaces,
+        .secret_name = or_none(given.secret),
+        .secret_cluster = preparing->secret.cluster,
+        .peers = preparing->peers,
+        .addresses = preparing->addresses,
+    };
+}
+
+static int run_prepare(const struct cli_args *args)
+{
+    const char *fault = fault_of_options();
+    struct preparing *preparing;
+    struct reason why = {""};
+    enum error error;
+
+    if (fault != NULL) {
+        return cli_fail(CLI_USAGE, "%s", fault);
+    }
+    (void)signal(SIGTERM, stop_cb);
+    (void)signal(SIGINT, stop_cb);
+    (void)signal(SIGPIPE, SIG_IGN);
+    preparing = memory_zero(sizeof *preparing);
+    error = read_config(&preparing->config, &why);
+    if (error == OK) {
+        preparing->facts = first_facts(preparing);
+        log_setup(preparing->config.log_level, preparing->config.name);
+        log_set_text(preparing->config.log_format != LOG_FORMAT_JSON);
+        error = args->is_dry_run ? show_dry_run(preparing, &why) : prepare(preparing, &why);
+    }
+    memory_wipe(preparing, sizeof *preparing);
+    free(preparing);
+    return error == OK ? CLI_OK : cli_fail_with(error, &why);
+}
+
+static const struct cli_option options[] = {
+    CLI_OPTION("--config", given.config),
+    CLI_OPTION("--name", given.name),
+    CLI_OPTION("--address", given.address),
+    CLI_OPTION("--kubernetes-secret", given.secret),
+    CLI_OPTION("--cluster-id", given.cluster_id),
+    CLI_OPTION("--first", given.first),
+    CLI_OPTION("--found", given.found),
+    CLI_OPTION("--admin-password-file", given.password_file),
+    CLI_OPTION("--recover-of", given.recover_of),
+    CLI_OPTION("--recover-node", given.recover_node),
+    CLI_OPTION("--backup", given.backup),
+    {0},
+};
+
+const struct cli_command cli_prepare_commands[] = {
+    {"cluster prepare", CLI_NEW, "found, join or recover before a pod's node starts", usage,
+     CLI_ACTION(run_prepare, CLI_NONE("cluster prepare"), options, .is_standalone = true,
+                .changes = true, .has_no_results = true)},
+    {0},
+};

@@ -1,0 +1,28 @@
+#ifndef CLI_PREPARE_STEPS_H
+#define CLI_PREPARE_STEPS_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+/* The four ways in which `caisson cluster prepare` gets a node into the data directory. Each can be
+ * repeated after a crash, and logs its result. Blocking. The first three make a new cluster, and
+ * leave the volume's note (cli/prepare/volume.h). */
+
+struct config;
+
+struct prepare_order {
+    const struct config *config;
+    const char *password_file; /* NULL: none. */
+    bool makes_password;       /* Without that file; for the secret. */
+    const char *recover_of, *backup;
+};
+
+enum error prepare_found(const struct prepare_order *order, struct reason *why) MUST_USE;
+enum error prepare_recover(const struct prepare_order *order, struct reason *why) MUST_USE;
+enum error prepare_restore(const struct prepare_order *order, struct reason *why) MUST_USE;
+/* Ask one member once. Errors as from join_cluster(). */
+enum error prepare_join(const struct config *config, const char (*address)[80], const char *token,
+                        struct reason *why) MUST_USE;
+
+#endif
