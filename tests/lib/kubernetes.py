@@ -260,6 +260,15 @@ class Release:
     def wait_ready(self):
         """Waits until all pods are of the newest revision and ready."""
         self.kubectl("rollout", "status", f"statefulset/{self.full_name}", f"--timeout={SECONDS - 10}s")
+        # The StatefulSet's own status may be older than the deletion of a pod.
+        replicas = self.k.get("statefulset", self.full_name, self.namespace)["spec"]["replicas"]
+        wanted = {f"{self.full_name}-{i}" for i in range(replicas)}
+        caisson.wait_until(lambda: wanted <= self._ready_pods(), SECONDS / caisson.BUSY, f"ready pods {wanted}")
+
+    def _ready_pods(self):
+        return {pod["metadata"]["name"] for pod in self.k.get("pods", None, self.namespace)["items"]
+                if "deletionTimestamp" not in pod["metadata"] and
+                ("Ready", "True") in ((one["type"], one["status"]) for one in pod["status"].get("conditions", []))}
 
     def caisson(self, *arguments, **options):
         """Runs the command line as the admin; as Cluster.run()."""
