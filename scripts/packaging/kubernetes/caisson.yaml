@@ -1,4 +1,4 @@
-# Three nodes as one cluster, one on each machine. docs/install/kubernetes.md has the steps before this one.
+# Three nodes as one cluster, one on each machine. The steps before: docs/install/kubernetes-manifests.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,21 +12,39 @@ data:
     data_listen: 0.0.0.0:5200
     join:
       token_file: /run/secrets/caisson/token
-      peers: [caisson-0.caisson-nodes:5200, caisson-1.caisson-nodes:5200, caisson-2.caisson-nodes:5200]
+      peers: [caisson-0-node:5200, caisson-1-node:5200, caisson-2-node:5200]
 ---
-# Gives each pod a name. The nodes must find each other before they are ready, because readiness needs a majority.
+# The address of each node. Unlike that of its pod, it never changes, so no DNS cache can have an old one. The nodes
+# must find each other before they are ready, because readiness needs a majority.
 apiVersion: v1
 kind: Service
 metadata:
-  name: caisson-nodes
+  name: caisson-0-node
   labels: {app.kubernetes.io/name: caisson}
 spec:
-  clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: caisson}
-  ports:
-    - {name: log, port: 5100}
-    - {name: content, port: 5200}
+  selector: {app.kubernetes.io/name: caisson, statefulset.kubernetes.io/pod-name: caisson-0}
+  ports: [{name: log, port: 5100}, {name: content, port: 5200}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: caisson-1-node
+  labels: {app.kubernetes.io/name: caisson}
+spec:
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: caisson, statefulset.kubernetes.io/pod-name: caisson-1}
+  ports: [{name: log, port: 5100}, {name: content, port: 5200}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: caisson-2-node
+  labels: {app.kubernetes.io/name: caisson}
+spec:
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: caisson, statefulset.kubernetes.io/pod-name: caisson-2}
+  ports: [{name: log, port: 5100}, {name: content, port: 5200}]
 ---
 # For clients: any node that is ready.
 apiVersion: v1
@@ -55,7 +73,7 @@ metadata:
   name: caisson
   labels: {app.kubernetes.io/name: caisson}
 spec:
-  serviceName: caisson-nodes
+  serviceName: caisson-nodes # Required, but no such service is needed.
   replicas: 3
   # After a power failure, no node becomes ready alone.
   podManagementPolicy: Parallel
@@ -82,8 +100,7 @@ spec:
       containers:
         - name: caisson
           image: registry.example/caisson:1.0
-          args: [serve, --config, /etc/caisson/caisson.yaml, --name, $(POD_NAME), --address,
-                 $(POD_NAME).caisson-nodes]
+          args: [serve, --config, /etc/caisson/caisson.yaml, --name, $(POD_NAME), --address, $(POD_NAME)-node]
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -94,8 +111,9 @@ spec:
           # A new node answers once it has joined, and a node with a long log once it has read it.
           startupProbe:
             httpGet: {path: /healthz, port: registry}
-            periodSeconds: 5
-            failureThreshold: 240
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 1200
           livenessProbe:
             httpGet: {path: /healthz, port: registry}
             periodSeconds: 10

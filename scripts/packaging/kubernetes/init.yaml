@@ -24,7 +24,7 @@ spec:
   containers:
     - name: init
       image: registry.example/caisson:1.0
-      args: [cluster, init, --data-dir, /var/lib/caisson, --name, caisson-0, --address, caisson-0.caisson-nodes,
+      args: [cluster, init, --data-dir, /var/lib/caisson, --name, caisson-0, --address, caisson-0-node,
              --listen, "0.0.0.0:5000", --raft-listen, "0.0.0.0:5100", --data-listen, "0.0.0.0:5200"]
       securityContext:
         allowPrivilegeEscalation: false
