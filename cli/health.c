@@ -20,15 +20,17 @@
 
 static struct {
     const char *config, *server, *ca_file, *wait;
+    bool safe;
 } given;
 
 static const char *const usage =
-    "Usage: caisson health [--config FILE | --server URL] [--ca-file FILE]\n"
+    "Usage: caisson health [--config FILE | --server URL] [--ca-file FILE] [--safe]\n"
     "\n"
     "  --config FILE     check the node on this machine that has this configuration\n"
     "  --server URL      check this node; default: CAISSON_URL, or the last login's\n"
     "  --ca-file FILE    the CA of the server's certificate; default: CAISSON_CA_FILE\n"
     "  --wait DURATION   first wait up to this long for it to become ready\n"
+    "  --safe            ready only when it also has the content that it missed\n"
     "\n"
     "Reports in one line whether the node is ready to serve clients. Takes at most 3\n"
     "seconds, and needs no login. Exit codes: 0 ready, 1 not ready, 5 no quorum, or\n"
@@ -101,18 +103,18 @@ static int wait_for(const struct cli_client *client, struct cli_call call)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--config", given.config),
-    CLI_OPTION("--server", given.server),
-    CLI_OPTION("--ca-file", given.ca_file),
-    CLI_OPTION("--wait", given.wait),
-    {0},
+    CLI_OPTION("--config", given.config),   CLI_OPTION("--server", given.server),
+    CLI_OPTION("--ca-file", given.ca_file), CLI_OPTION("--wait", given.wait),
+    CLI_OPTION("--safe", given.safe),       {0},
 };
 
 static int run_health(const struct cli_args *args)
 {
     struct cli_client client = {.server = given.server, .ca_file = given.ca_file};
-    struct cli_call call = {
-        .method = "GET", .path = "/readyz", .text_type = "text/plain", .timeout_ms = TIMEOUT_MS};
+    struct cli_call call = {.method = "GET",
+                            .path = given.safe ? "/readyz?safe=true" : "/readyz",
+                            .text_type = "text/plain",
+                            .timeout_ms = TIMEOUT_MS};
     struct cli_reply reply = {0};
     struct reason why = {""};
     char url[LOCAL_URL_MAX];

@@ -102,13 +102,16 @@ paths:
         '200': {$ref: '#/components/responses/Text'}
   /readyz:
     get:
-      summary: Check that this node has a leader and a quorum and has caught up with the log
+      summary: Check that this node has a quorum, has caught up with the log, and is reached by the others
       operationId: getReadiness
       tags: [Service]
       x-caisson-right: none
       security: []
+      parameters:
+        - {name: safe, in: query, description: Also wait until it votes and has the content that it missed, schema: {type: boolean}}
       responses:
         '200': {$ref: '#/components/responses/Text'}
+        '400': {$ref: '#/components/responses/Text'}
         '503': {$ref: '#/components/responses/Text'}
   /.well-known/acme-challenge/{token}:
     get:

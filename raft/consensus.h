@@ -241,6 +241,7 @@ struct member_status {
     uint64_t note;         /* consensus_note() there. */
     uint64_t signs;        /* consensus_signs() there; 0 from an old version. */
     bool is_leaving;       /* consensus_say_leaving() there, told_ms_ago before now. */
+    uint64_t left_ms_ago;  /* Since it last said so, also if it is back; UINT64_MAX: never. */
 };
 
 struct consensus_status {

@@ -298,6 +298,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.progress.term = message->term;
     heard.progress.last_index = message->index;
     heard.heard_ms = core_now(consensus);
+    heard.left_ms = heard.is_leaving ? heard.heard_ms : state->left_ms;
     heard.clock_skew_ms = skew_of(consensus, from, message->number);
     heard.clock_offset_ms = (int64_t)clock_wall_ms() + heard.clock_skew_ms -
                             (int64_t)heard.heard_ms;

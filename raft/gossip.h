@@ -32,6 +32,7 @@ struct gossip_state {
     uint64_t fsync_p99_us;
     uint64_t note, signs;
     bool is_leaving;
+    uint64_t left_ms; /* heard_ms when is_leaving was last true. */
     int64_t clock_skew_ms;
     int64_t clock_offset_ms; /* Its wall clock less this loop's clock: raft/log_clock.h. */
     struct told_points told;

@@ -86,6 +86,7 @@ static void fill_told(const struct consensus *consensus, struct member_status *o
     out->note = state->note;
     out->signs = state->signs;
     out->is_leaving = state->is_leaving;
+    out->left_ms_ago = state->left_ms > 0 ? core_now(consensus) - state->left_ms : UINT64_MAX;
 }
 
 static void fill_member(const struct consensus *consensus, unsigned i, struct member_status *out)
@@ -94,7 +95,7 @@ static void fill_member(const struct consensus *consensus, unsigned i, struct me
     const struct raft_server *server = &raft->configuration.servers[i];
     struct transport_peer peer;
 
-    *out = (struct member_status){.heard_ms_ago = UINT64_MAX};
+    *out = (struct member_status){.heard_ms_ago = UINT64_MAX, .left_ms_ago = UINT64_MAX};
     out->member.id = server->id;
     snprintf(out->member.address, sizeof out->member.address, "%s",
              io_plain_address(server->address));

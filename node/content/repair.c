@@ -438,6 +438,8 @@ static void repair_disown(struct repair *repair, const struct digest *digest)
 
 static void repair_take_urgent(struct repair *repair, uint64_t now)
 {
+    /* A walk waits for an empty queue, which steady pushes would never allow. */
+    bool is_walk_late = now > repair->next_walk_ms + REPAIR_RETRY_MS;
     struct list urgent;
 
     list_init(&urgent);
@@ -461,7 +463,7 @@ static void repair_take_urgent(struct repair *repair, uint64_t now)
         if (want->is_urgent) {
             repair_disown(repair, &want->digest);
         }
-        if (repair->n_queue < 2 * REPAIR_QUEUE_MAX) {
+        if (repair->n_queue < 2 * REPAIR_QUEUE_MAX && (want->is_urgent || !is_walk_late)) {
             list_append(&repair->queue, item);
             repair->n_queue++;
         } else {

@@ -16,6 +16,7 @@
 #include "node/api/bucket/bucket.h"
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
+#include "node/api/cluster/reach.h"
 #include "node/api/config/config.h"
 #include "node/api/content/content.h"
 #include "node/api/content/gc.h"
@@ -130,6 +131,7 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_health_of_peers,
                                                routes_failures_of_peers,
                                                routes_refusals_of_peers,
+                                               routes_reach_of_peers,
                                                routes_join,
                                                routes_discovery,
                                                CLIENT_ROUTES,

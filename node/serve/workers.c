@@ -12,6 +12,7 @@
 #include "node/access/directory_login.h"
 #include "node/access/issuers/keys.h"
 #include "node/access/logins.h"
+#include "node/api/cluster/readiness.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
@@ -55,8 +56,8 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   remotes --> cold --> bucket --> recheck --> releaser --> prover --> sweep --> retainer -->
- *   collector --> scrub --> repair --> mirrors --> promoter --> acme --> uploads */
+ *   readiness --> remotes --> cold --> bucket --> recheck --> releaser --> prover --> sweep -->
+ *   retainer --> collector --> scrub --> repair --> mirrors --> promoter --> acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -142,6 +143,7 @@ static void open_tasks(struct node *node)
     node->upkeep.recheck = recheck_open(&node->workers[0], node->directories);
     node->upkeep.releaser = releaser_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
+    node->upkeep.readiness = readiness_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
@@ -409,13 +411,20 @@ static void remotes_closed_cb(void *data)
     cold_close(worker->node->cold, cold_closed_cb, worker);
 }
 
+static void readiness_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    remotes_close(worker->node->remotes, remotes_closed_cb, worker);
+}
+
 static void tasks_close_run(struct task *task)
 {
     struct worker *worker = container_of(task, struct worker, task);
 
     issuers_watch_stop(worker->issuers);
     mirrors_stop(worker->node->mirrors);
-    remotes_close(worker->node->remotes, remotes_closed_cb, worker);
+    readiness_close(worker->node->upkeep.readiness, readiness_closed_cb, worker);
 }
 
 void node_tasks_close(struct node *node, void (*done_cb)(struct worker *worker))
@@ -447,6 +456,7 @@ void node_workers_close(struct node *node)
     if (node->upkeep.reporter != NULL) {
         reporter_release(node->upkeep.reporter);
     }
+    readiness_release(node->upkeep.readiness);
     access_cache_close(node->access);
     issuers_close(node->issuers);
     directories_close(node->directories);

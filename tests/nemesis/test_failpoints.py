@@ -39,9 +39,9 @@ pytestmark = [
 
 
 def of_nodes():
-    """Those of `caisson cluster recover` have a test of their own, in test_recovery.py; the bucket's only
-    shortens times."""
-    return [name for name in harness.failpoints() if not name.startswith(("recovery.", "bucket."))]
+    """Those of `caisson cluster recover` have a test of their own, in test_recovery.py; those of the bucket and
+    of readiness only shorten times."""
+    return [name for name in harness.failpoints() if not name.startswith(("recovery.", "bucket.", "readiness."))]
 
 
 def test_failpoint__names_are_unique_and_enough():

@@ -238,6 +238,7 @@ static const struct expected {
     {GET, "/api/v1/mirrors/{mirror}/status", ACCESS_ADMIN},
     /* Nodes. */
     {GET, "/internal/v1/ping", ACCESS_PEER},
+    {GET, "/internal/v1/reach/{member}", ACCESS_PEER},
     {GET, "/internal/v1/applied/{index}", ACCESS_PEER},
     {POST, "/internal/v1/logins/{news}", ACCESS_PEER},
     {POST, "/internal/v1/guesses/{guess}", ACCESS_PEER},

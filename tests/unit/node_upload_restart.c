@@ -139,8 +139,11 @@ static void say_leaving(unsigned node, bool is_leaving, uint64_t told_ms_ago)
 {
     pthread_mutex_lock(&cluster.lock);
     cluster.status.n_members = 1;
-    cluster.status.members[0] = (struct member_status){
-        .member.id = cluster.nodes[node].id, .is_leaving = is_leaving, .told_ms_ago = told_ms_ago};
+    cluster.status.members[0] = (struct member_status){.member.id = cluster.nodes[node].id,
+                                                       .connected = !is_leaving,
+                                                       .left_ms_ago = told_ms_ago,
+                                                       .is_leaving = is_leaving,
+                                                       .told_ms_ago = told_ms_ago};
     pthread_mutex_unlock(&cluster.lock);
 }
 
@@ -173,9 +176,11 @@ static void test_away__requests_wait_for_a_node_that_is_restarted(void **state)
     say_leaving(0, true, 0);
     node_stop(node);
     assert_int_equal(uv_thread_create(&thread, patch_late, &late), 0);
-    usleep(500000);
-    node_start(node, internal);
+    usleep(250000);
+    /* It reports on the log's link before requests reach it. */
     say_leaving(0, false, 0);
+    usleep(250000);
+    node_start(node, internal);
     assert_int_equal(uv_thread_join(&thread), 0);
     assert_int_equal(late.status, 202);
     expect_range(1, location, "0-7");

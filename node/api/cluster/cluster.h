@@ -19,10 +19,6 @@ struct worker;
 /* /healthz, /readyz, /metrics and /api/v1/cluster. */
 extern const struct route routes_status[];
 
-/* The answer of /readyz. Ready: in contact with a quorum, and caught up so far that linearizable
- * reads only wait for entries in progress. */
-void status_answer_ready(struct exchange *exchange);
-
 /* DELETE /api/v1/cluster/members/{member}[?lose_data=true]: permanently remove a member (by name or
  * id). 202; the log's own membership follows within seconds. 409 with the reason if the remaining
  * members would have no quorum, or if content would be lost. Ends with a row of zeros. */

@@ -2,14 +2,12 @@
 
 #include "base/bytes.h"
 #include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/readiness.h"
 #include "node/api/service/service.h"
-#include "node/core/control/control.h"
 #include "node/core/route.h"
-#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "raft/consensus.h"
 
 /* Liveness, readiness, metrics, and this node's view of the cluster. None of them waits for the
  * log, so that they answer even if the cluster does not. */
@@ -17,27 +15,6 @@
 static void handle_health(struct exchange *exchange)
 {
     exchange_answer(exchange, 200, "text/plain; charset=utf-8", BYTES_LITERAL("ok\n"));
-}
-
-void status_answer_ready(struct exchange *exchange)
-{
-    struct worker *worker = exchange_worker(exchange);
-    struct consensus_status status;
-    uint64_t lag;
-
-    control_status(worker->control, &status);
-    if (worker->self->is_stopping) {
-        exchange_answer(exchange, 503, "text/plain; charset=utf-8", BYTES_LITERAL("stopping\n"));
-    } else if (!status.has_quorum) {
-        exchange_answer(
-            exchange, 503, "text/plain; charset=utf-8",
-            BYTES_LITERAL("no quorum: too few members reachable, or an election is under way\n"));
-    } else if (member_is_behind(&status, status.id, &lag)) {
-        exchange_answer(exchange, 503, "text/plain; charset=utf-8",
-                        BYTES_LITERAL("catching up with the log\n"));
-    } else {
-        exchange_answer(exchange, 200, "text/plain; charset=utf-8", BYTES_LITERAL("ready\n"));
-    }
 }
 
 static void handle_cluster(struct exchange *exchange)
@@ -74,7 +51,7 @@ static void handle_metrics(struct exchange *exchange)
 
 const struct route routes_status[] = {
     {HTTP_GET_ | HTTP_HEAD_, "/healthz", ACCESS_PUBLIC, handle_health},
-    {HTTP_GET_ | HTTP_HEAD_, "/readyz", ACCESS_PUBLIC, status_answer_ready},
+    {HTTP_GET_ | HTTP_HEAD_, "/readyz", ACCESS_PUBLIC, readiness_answer},
     {HTTP_GET_ | HTTP_HEAD_, "/metrics", ACCESS_STATUS, handle_metrics},
     {HTTP_GET_ | HTTP_HEAD_, "/api/v1/cluster", ACCESS_STATUS, handle_cluster},
     {0, NULL, 0, NULL},

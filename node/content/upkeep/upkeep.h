@@ -8,6 +8,7 @@ struct collector;
 struct cutter;
 struct event_sender;
 struct prover;
+struct readiness;
 struct recheck;
 struct releaser;
 struct reporter;
@@ -28,6 +29,7 @@ struct upkeep {
     struct reporter *reporter;   /* Statistics: node/content/upkeep/reporter.h. */
     struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
     struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
+    struct readiness *readiness; /* For /readyz: node/api/cluster/readiness.h. */
 };
 
 #endif

@@ -67,6 +67,14 @@ bool peer_request_is_silent(const struct peer_request *request, uint64_t now)
     return request->started && !request->failed_idle && now - heard_ms >= PEER_SILENT_MS;
 }
 
+void peer_ping_init(struct peer_request *ping, uint64_t member, bool is_fresh,
+                    const struct peer_events *events)
+{
+    peer_request_init(ping, member, "GET", "/internal/v1/ping", events);
+    ping->idle_ms = PEER_CONNECT_MS;
+    ping->is_fresh = is_fresh;
+}
+
 void peers_probe(struct peers *peers, uint64_t member)
 {
     static const struct peer_events events = {.done = probe_done};
@@ -75,8 +83,6 @@ void peers_probe(struct peers *peers, uint64_t member)
         return;
     }
     peers->probe = memory_alloc(sizeof *peers->probe);
-    peer_request_init(peers->probe, member, "GET", "/internal/v1/ping", &events);
-    peers->probe->idle_ms = PEER_CONNECT_MS;
-    peers->probe->is_fresh = true;
+    peer_ping_init(peers->probe, member, true, &events);
     peer_request_start(peers, peers->probe);
 }

@@ -6,8 +6,14 @@
 
 /* Tells slow members from dead ones, by a probe on a connection of its own. */
 
+struct peer_events;
 struct peer_request;
 struct peers;
+
+/* peer_request_init() for a request that only shows whether the member is reached.
+ * is_fresh: on a new connection. */
+void peer_ping_init(struct peer_request *ping, uint64_t member, bool is_fresh,
+                    const struct peer_events *events);
 
 /* Ask the member on a new connection whether it is alive. Does nothing while a probe is in
  * progress. */

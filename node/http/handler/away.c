@@ -2,8 +2,12 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/memory.h"
 #include "node/core/control/control.h"
+#include "node/core/peers/peers.h"
+#include "node/core/peers/probe.h"
+#include "node/core/peers/request.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -13,17 +17,32 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define LOOK_MS 100
+#define LOOK_MS   100
+#define SILENT_MS 3000 /* Members report every second. */
 
 struct away {
     uv_timer_t timer;
+    struct peer_request ping;
     struct exchange *exchange;
     uint64_t member, begun_ms;
     away_cb go_on;
 };
 
-/* The member announced that it is leaving, and has not reported since. */
-static bool is_away(struct worker *worker, uint64_t id)
+enum presence {
+    PRESENCE_USUAL,
+    PRESENCE_AWAY, /* It announced that it is leaving, and has not reported since. */
+    /* It has just returned. Its reports may arrive while its name, or its service in Kubernetes,
+     * still leads to where it was. */
+    PRESENCE_BACK,
+};
+
+bool member_is_running(const struct member_status *member)
+{
+    return !member->is_leaving &&
+           (member->connected || (member->has_told && member->told_ms_ago < SILENT_MS));
+}
+
+static enum presence presence_of(struct worker *worker, uint64_t id)
 {
     struct consensus_status log;
 
@@ -31,11 +50,15 @@ static bool is_away(struct worker *worker, uint64_t id)
     for (size_t i = 0; i < log.n_members; i++) {
         const struct member_status *member = &log.members[i];
 
-        if (member->member.id == id) {
-            return member->is_leaving && member->told_ms_ago < AWAY_MS;
+        if (member->member.id == id && member->is_leaving) {
+            return member->told_ms_ago < AWAY_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
+        }
+        if (member->member.id == id && member_is_running(member) &&
+            member->left_ms_ago / 2 < AWAY_MS) {
+            return PRESENCE_BACK;
         }
     }
-    return false;
+    return PRESENCE_USUAL;
 }
 
 static void away_close_cb(uv_handle_t *handle)
@@ -43,20 +66,43 @@ static void away_close_cb(uv_handle_t *handle)
     free(container_of((uv_timer_t *)handle, struct away, timer));
 }
 
+static void away_end(struct away *away)
+{
+    away->go_on(away->exchange, away->member);
+    exchange_release(away->exchange);
+    uv_close((uv_handle_t *)&away->timer, away_close_cb);
+}
+
+static void away_timer_cb(uv_timer_t *timer);
+
+static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
+{
+    struct away *away = container_of(ping, struct away, ping);
+
+    (void)why;
+    if (error == OK || error == ERROR_CANCELED) {
+        away_end(away);
+    } else {
+        CHECK(uv_timer_start(&away->timer, away_timer_cb, LOOK_MS, 0) == 0);
+    }
+}
+
 static void away_timer_cb(uv_timer_t *timer)
 {
+    static const struct peer_events events = {.done = ping_done};
     struct away *away = container_of(timer, struct away, timer);
-    struct exchange *exchange = away->exchange;
-    struct worker *worker = exchange_worker(exchange);
+    struct worker *worker = exchange_worker(away->exchange);
+    enum presence presence = presence_of(worker, away->member);
 
-    if (!exchange_is_gone(exchange) && !self_is_draining(worker->self) &&
-        clock_monotonic_ms() - away->begun_ms < AWAY_MS && is_away(worker, away->member)) {
-        return;
+    if (presence == PRESENCE_USUAL || exchange_is_gone(away->exchange) ||
+        self_is_draining(worker->self) || clock_monotonic_ms() - away->begun_ms >= AWAY_MS) {
+        away_end(away);
+    } else if (presence == PRESENCE_BACK) {
+        peer_ping_init(&away->ping, away->member, false, &events);
+        peer_request_start(worker->peers, &away->ping);
+    } else {
+        CHECK(uv_timer_start(timer, away_timer_cb, LOOK_MS, 0) == 0);
     }
-    CHECK(uv_timer_stop(timer) == 0);
-    away->go_on(exchange, away->member);
-    exchange_release(exchange);
-    uv_close((uv_handle_t *)timer, away_close_cb);
 }
 
 void away_wait(struct exchange *exchange, uint64_t member, away_cb go_on)
@@ -64,7 +110,7 @@ void away_wait(struct exchange *exchange, uint64_t member, away_cb go_on)
     struct worker *worker = exchange_worker(exchange);
     struct away *away;
 
-    if (!is_away(worker, member)) {
+    if (presence_of(worker, member) == PRESENCE_USUAL) {
         go_on(exchange, member);
         return;
     }
@@ -75,5 +121,5 @@ void away_wait(struct exchange *exchange, uint64_t member, away_cb go_on)
     away->go_on = go_on;
     exchange_hold(exchange);
     CHECK(uv_timer_init(&worker->loop, &away->timer) == 0);
-    CHECK(uv_timer_start(&away->timer, away_timer_cb, LOOK_MS, LOOK_MS) == 0);
+    CHECK(uv_timer_start(&away->timer, away_timer_cb, 0, 0) == 0);
 }

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "node/api/cluster/cluster.h"
+#include "node/api/cluster/readiness.h"
 #include "node/content/blob_range.h"
 #include "node/core/route.h"
 #include "node/http/exchange.h"
@@ -70,7 +70,7 @@ static void get_root(struct exchange *exchange)
     if (exchange_wants_page(exchange)) {
         answer_page(exchange);
     } else {
-        status_answer_ready(exchange);
+        readiness_answer(exchange);
     }
 }
 

@@ -120,7 +120,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: registry}
+            httpGet: {path: "/readyz?safe=true", port: registry}
             periodSeconds: 2
             timeoutSeconds: 2
           securityContext:

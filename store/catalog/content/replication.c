@@ -175,6 +175,17 @@ static bool is_due(const struct group_walk *walk, const struct holder_group *gro
     return group_duty(&walk->placement, group, walk->copies, walk->member) == walk->duty;
 }
 
+static bool is_owed(const struct group_walk *walk, const struct holder_group *group)
+{
+    bool has_source = false;
+
+    for (size_t i = 0; i < group->n_holders; i++) {
+        has_source |= members_contain(walk->placement.ids, walk->placement.n, group->holders[i]) &&
+                      !members_contain(walk->away, walk->n_away, group->holders[i]);
+    }
+    return has_source && !group->is_replaceable && !group->has_object && is_due(walk, group);
+}
+
 static bool is_unwritten(const struct group_walk *walk, const struct holder_group *group)
 {
     uint64_t rank[MEMBERS_MAX];
@@ -221,6 +232,19 @@ struct group_walk group_walk_due(struct catalog_txn *txn, uint64_t member, enum 
     walk.duty = duty;
     walk.place = place;
     walk.selects = is_due;
+    return walk;
+}
+
+struct group_walk group_walk_owed(struct catalog_txn *txn, uint64_t member, unsigned copies,
+                                  const uint64_t *away, size_t n_away)
+{
+    struct group_walk walk = group_walk_lacking(txn, copies);
+
+    walk.member = member;
+    walk.duty = DUTY_REPAIR;
+    walk.away = away;
+    walk.n_away = n_away;
+    walk.selects = is_owed;
     return walk;
 }
 

@@ -32,6 +32,10 @@ enum placement_duty blob_duty(const struct placement *placement, const struct bl
     WALK_FOR_EACH (digest, group_walk, group_walk_lacking(txn, copies))
 /* The content that no member holds, except replaceable content and what has an object. */
 #define BLOB_LOST_FOR_EACH(digest, txn) BLOB_LACKING_FOR_EACH (digest, txn, 0)
+/* The content with DUTY_REPAIR for the member that exists only on disks of members, one of which is
+ * not among those away. away is borrowed. */
+#define BLOB_OWED_FOR_EACH(digest, txn, member, copies, away, n_away)                              \
+    WALK_FOR_EACH (digest, group_walk, group_walk_owed(txn, member, copies, away, n_away))
 struct group_walk {
     /* Private. */
     struct table_cursor groups, blobs;
@@ -47,6 +51,8 @@ struct group_walk {
 struct group_walk group_walk_due(struct catalog_txn *txn, uint64_t member, enum placement_duty duty,
                                  unsigned copies, struct table_key *place);
 struct group_walk group_walk_lacking(struct catalog_txn *txn, unsigned copies);
+struct group_walk group_walk_owed(struct catalog_txn *txn, uint64_t member, unsigned copies,
+                                  const uint64_t *away, size_t n_away);
 /* For the loops of store/catalog/bucket/objects.h. */
 struct group_walk group_walk_unwritten(struct catalog_txn *txn, uint64_t member,
                                        const uint64_t *away, size_t n_away,

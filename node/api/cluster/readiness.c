@@ -1,0 +1,251 @@
+#include "node/api/cluster/readiness.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/reach.h"
+#include "node/api/cluster/roll_call.h"
+#include "node/content/arrears.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/control/control.h"
+#include "node/core/periodic.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/response.h"
+#include "raft/consensus.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LOOK_LOG_MS     20
+#define LOOK_REACH_MS   250
+#define LOOK_CONTENT_MS 1000
+/* Longer than a cache of names keeps an old address: 30 seconds in Kubernetes. */
+#define REACH_PATIENCE_MS 45000u
+#define STAND_IN_MS       10000u
+#define COMPLAIN_MS       30000u
+
+enum stage { STAGE_STARTED, STAGE_READY, STAGE_SAFE };
+
+struct readiness {
+    struct worker *worker;
+    struct periodic job;
+    struct roll_call call;
+    struct arrears arrears;
+    uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
+    uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
+    bool has_complained;
+    uv_mutex_t lock; /* For the fields below; the job reads them without it. */
+    enum stage stage;
+    struct reason missing; /* For the next stage. "": nothing that can be had now. */
+};
+
+/* Tests let the failpoint shorten the waits. */
+static uint64_t patience(uint64_t ms)
+{
+    return FAILPOINT_FAILS("readiness.short_times") ? ms / 15 : ms;
+}
+
+/* NULL: linearizable reads only wait for entries in progress. */
+static const char *missing_of_log(const struct consensus_status *log)
+{
+    uint64_t lag;
+
+    if (!log->has_quorum) {
+        return "no quorum: too few members reachable, or an election is under way";
+    }
+    return member_is_behind(log, log->id, &lag) ? "catching up with the log" : NULL;
+}
+
+static void publish(struct readiness *readiness, enum stage stage, const char *missing)
+{
+    uv_mutex_lock(&readiness->lock);
+    readiness->stage = stage;
+    snprintf(readiness->missing.text, sizeof readiness->missing.text, "%s", missing);
+    uv_mutex_unlock(&readiness->lock);
+}
+
+/* --- the stages; each returns the time until its next look -------------------------------------
+ */
+
+static uint64_t look_at_reach(struct readiness *readiness, const struct consensus_status *log)
+{
+    uint64_t now = clock_monotonic_ms();
+    struct reason why;
+
+    if (!roll_call_take(&readiness->call)) {
+        readiness->reach_since_ms = readiness->reach_since_ms > 0 ? readiness->reach_since_ms : now;
+        reach_ask(&readiness->call);
+        return LOOK_LOG_MS;
+    }
+    if (reach_judge(&readiness->call, log, &why) != OK) {
+        if (now - readiness->reach_since_ms < patience(REACH_PATIENCE_MS)) {
+            publish(readiness, STAGE_STARTED, why.text);
+            return LOOK_REACH_MS;
+        }
+        LOG_WARN("this node waits no longer, but uploads through a load balancer may fail: %s",
+                 why.text);
+    }
+    publish(readiness, STAGE_READY, "looking for content that this node lacks");
+    readiness->has_complained = false;
+    return 0;
+}
+
+/* If all nodes lack content, one of them must serve while they fetch it. The others stay unsafe, so
+ * that none is stopped. Members wait longer the later they joined, so that only one steps in. */
+static bool must_stand_in(struct readiness *readiness)
+{
+    struct roll_call *call = &readiness->call;
+    uint64_t now = clock_monotonic_ms();
+
+    if (roll_call_take(call)) {
+        bool is_alone = true;
+
+        for (size_t i = 0; i < call->n; i++) {
+            is_alone &= call->replies[i].status != 200;
+        }
+        if (!is_alone || readiness->alone_since_ms == 0) {
+            readiness->alone_since_ms = is_alone ? now : 0;
+        }
+    }
+    roll_call_start(call, "/readyz?safe=true");
+    return readiness->alone_since_ms > 0 &&
+           now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1);
+}
+
+static uint64_t look_at_content(struct readiness *readiness, const struct consensus_status *log)
+{
+    struct reason why;
+
+    if (log->role == ROLE_LEARNER) {
+        publish(readiness, STAGE_READY, "this node does not vote yet");
+        return LOOK_REACH_MS;
+    }
+    switch (arrears_look(&readiness->arrears, log, &why)) {
+    case ARREARS_UNKNOWN:
+        return LOOK_LOG_MS;
+    case ARREARS_COMING:
+        publish(readiness, STAGE_READY, must_stand_in(readiness) ? "" : why.text);
+        break;
+    case ARREARS_OUT_OF_REACH:
+        publish(readiness, STAGE_READY, "");
+        break;
+    case ARREARS_STUCK:
+        LOG_WARN("this node waits no longer, and reports that it is safe: %s", why.text);
+        publish(readiness, STAGE_SAFE, "");
+        break;
+    case ARREARS_NONE:
+        publish(readiness, STAGE_SAFE, "");
+        break;
+    }
+    return LOOK_CONTENT_MS;
+}
+
+/* --- the job ---------------------------------------------------------------------------------- */
+
+/* Kubernetes shows only the status of a probe, not its body. */
+static void complain(struct readiness *readiness, const char *missing)
+{
+    if (!readiness->has_complained && missing[0] != '\0' &&
+        clock_monotonic_ms() - readiness->worker->self->started_ms >= patience(COMPLAIN_MS)) {
+        readiness->has_complained = true;
+        LOG_WARN("this node is not %s yet: %s",
+                 readiness->stage == STAGE_STARTED ? "ready" : "safe", missing);
+    }
+}
+
+static void tick(struct periodic *job)
+{
+    struct readiness *readiness = container_of(job, struct readiness, job);
+    struct consensus_status log;
+    uint64_t next_ms = LOOK_LOG_MS;
+    const char *missing;
+
+    control_status(readiness->worker->control, &log);
+    missing = missing_of_log(&log);
+    if (missing == NULL) {
+        next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
+                                                    : look_at_content(readiness, &log);
+    }
+    if (next_ms > 0) {
+        complain(readiness, missing != NULL ? missing : readiness->missing.text);
+    }
+    if (readiness->stage != STAGE_SAFE) {
+        periodic_after(job, next_ms);
+    }
+}
+
+struct readiness *readiness_open(struct worker *first)
+{
+    struct readiness *readiness = memory_zero(sizeof *readiness);
+
+    readiness->worker = first;
+    CHECK(uv_mutex_init(&readiness->lock) == 0);
+    publish(readiness, STAGE_STARTED, "asking the members whether they reach this node");
+    periodic_init(&readiness->job, &first->loop, tick, NULL);
+    roll_call_init(&readiness->call, first, &readiness->job);
+    arrears_init(&readiness->arrears, first);
+    periodic_after(&readiness->job, 0);
+    return readiness;
+}
+
+void readiness_close(struct readiness *readiness, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&readiness->job, closed_cb, data);
+    roll_call_cancel(&readiness->call);
+}
+
+void readiness_release(struct readiness *readiness)
+{
+    if (readiness != NULL) {
+        uv_mutex_destroy(&readiness->lock);
+        free(readiness);
+    }
+}
+
+/* --- the answer ------------------------------------------------------------------------------- */
+
+/* "": nothing. */
+static struct reason missing_for(struct worker *worker, enum stage wanted)
+{
+    struct readiness *readiness = worker->upkeep->readiness;
+    struct reason missing = {""};
+    struct consensus_status log;
+    const char *first;
+
+    control_status(worker->control, &log);
+    first = worker->self->is_stopping ? "stopping" : missing_of_log(&log);
+    uv_mutex_lock(&readiness->lock);
+    if (first != NULL) {
+        snprintf(missing.text, sizeof missing.text, "%s", first);
+    } else if (readiness->stage < wanted) {
+        missing = readiness->missing;
+    }
+    uv_mutex_unlock(&readiness->lock);
+    return missing;
+}
+
+void readiness_answer(struct exchange *exchange)
+{
+    struct bytes safe;
+    struct reason missing;
+    char line[sizeof missing.text + 1];
+    unsigned status = 400;
+
+    if (!exchange_query(exchange, "safe", 0, &safe) || bytes_equal_string(safe, "true") ||
+        bytes_equal_string(safe, "false")) {
+        missing = missing_for(exchange_worker(exchange),
+                              bytes_equal_string(safe, "true") ? STAGE_SAFE : STAGE_READY);
+        status = missing.text[0] == '\0' ? 200 : 503;
+    } else {
+        missing = (struct reason){"safe must be true or false"};
+    }
+    snprintf(line, sizeof line, "%s\n", status == 200 ? "ready" : missing.text);
+    exchange_answer(exchange, status, "text/plain; charset=utf-8", bytes_of_string(line));
+}

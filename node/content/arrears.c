@@ -1,0 +1,113 @@
+#include "node/content/arrears.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "node/content/content.h"
+#include "node/content/repair.h"
+#include "node/content/wanted_copies.h"
+#include "node/core/peers/peers.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/content/replication.h"
+#include "store/catalog/table.h"
+
+#include <inttypes.h>
+
+#define COUNT_MAX 1000u /* Each blob costs a look into the catalog. */
+#define STUCK_MS  120000u
+
+void arrears_init(struct arrears *arrears, struct worker *worker)
+{
+    *arrears = (struct arrears){.worker = worker};
+}
+
+/* False until the catalog has all that any member had committed at the first call. */
+static bool find_start(struct arrears *arrears, const struct consensus_status *log)
+{
+    struct catalog_txn txn;
+
+    if (arrears->index == 0) {
+        for (size_t i = 0; i < log->n_members; i++) {
+            uint64_t index = log->members[i].progress.commit_index;
+
+            arrears->index = index > arrears->index ? index : arrears->index;
+        }
+    }
+    catalog_read(arrears->worker->catalog, &txn);
+    if (arrears->before_ms == 0 && catalog_txn_index(&txn) >= arrears->index) {
+        arrears->before_ms = catalog_log_time(&txn);
+    }
+    catalog_read_end(&txn);
+    return arrears->before_ms > 0;
+}
+
+/* Without the blobs that only these members hold; at most COUNT_MAX. */
+static uint64_t count(const struct arrears *arrears, const uint64_t *away, size_t n_away)
+{
+    struct worker *worker = arrears->worker;
+    unsigned copies = replication_setting_of(worker, BYTES_NONE).copies;
+    struct blob_record blob;
+    struct catalog_txn txn;
+    struct digest digest;
+    uint64_t n = 0;
+
+    catalog_read(worker->catalog, &txn);
+    BLOB_OWED_FOR_EACH(digest, &txn, peers_self(worker->peers), copies, away, n_away)
+    {
+        n += catalog_blob(&txn, &digest, &blob) == OK && blob.created_ms <= arrears->before_ms;
+        if (n == COUNT_MAX) {
+            break;
+        }
+    }
+    catalog_read_end(&txn);
+    return n;
+}
+
+/* A large blob may take long, so time alone does not tell. */
+static bool is_failing(struct arrears *arrears, uint64_t n, const struct repair_status *repair)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    if (n != arrears->n_blobs || repair->failed == arrears->failed ||
+        (n == COUNT_MAX && repair->fetched != arrears->fetched)) {
+        arrears->progress_ms = now;
+        arrears->n_blobs = n;
+        arrears->fetched = repair->fetched;
+        arrears->failed = repair->failed;
+    }
+    return now - arrears->progress_ms >= STUCK_MS;
+}
+
+enum arrears_state arrears_look(struct arrears *arrears, const struct consensus_status *log,
+                                struct reason *why)
+{
+    uint64_t away[CONSENSUS_MEMBERS_MAX], n;
+    struct repair_status repair;
+    size_t n_away = 0;
+    bool is_stuck;
+
+    if (!find_start(arrears, log)) {
+        return ARREARS_UNKNOWN;
+    }
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (!log->members[i].connected) {
+            away[n_away++] = log->members[i].member.id;
+        }
+    }
+    n = count(arrears, away, n_away);
+    repair_status(arrears->worker->content->repair, &repair);
+    is_stuck = is_failing(arrears, n, &repair) || repair.is_full;
+    if (n == 0) {
+        return n_away > 0 && count(arrears, NULL, 0) > 0 ? ARREARS_OUT_OF_REACH : ARREARS_NONE;
+    }
+    (void)fail(why, ERROR_BUSY, "this node still lacks %s%" PRIu64 " blob%s%s",
+               n == COUNT_MAX ? "at least " : "", n, n == 1 ? "" : "s",
+               repair.is_full ? ", and its disk is full"
+               : is_stuck     ? ", and fetches keep failing"
+                              : "; `caisson status` shows the repair");
+    return is_stuck ? ARREARS_STUCK : ARREARS_COMING;
+}

@@ -1,0 +1,38 @@
+#ifndef NODE_CONTENT_ARREARS_H
+#define NODE_CONTENT_ARREARS_H
+
+#include "base/error.h"
+
+#include <stdint.h>
+
+/* The content from before this node's start that it should hold, and that lacks copies until the
+ * repair (node/content/repair.h) has fetched it. Later pushes do not count, so it only shrinks.
+ * Neither does content that is lost, has an object in the bucket, or can be fetched from a remote.
+ */
+
+struct consensus_status;
+struct worker;
+
+enum arrears_state {
+    ARREARS_UNKNOWN,      /* The catalog is still behind. */
+    ARREARS_COMING,       /* The repair is fetching it. */
+    ARREARS_OUT_OF_REACH, /* All that is left is on members that are away. */
+    ARREARS_STUCK,        /* The disk is full, or for minutes there were only failures. */
+    ARREARS_NONE,
+};
+
+struct arrears {
+    /* Private. */
+    struct worker *worker;
+    uint64_t index, before_ms; /* The log's end and time at the first look; 0: not known yet. */
+    /* At the last progress: */
+    uint64_t progress_ms, n_blobs, fetched, failed;
+};
+
+void arrears_init(struct arrears *arrears, struct worker *worker);
+/* Call it about once a second, while the node has a quorum. why: what is missing, if it is COMING
+ * or STUCK. */
+enum arrears_state arrears_look(struct arrears *arrears, const struct consensus_status *log,
+                                struct reason *why);
+
+#endif
