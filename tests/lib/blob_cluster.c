@@ -49,6 +49,12 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 }
 
 /* Without a setting of the test, no node has reported its disk yet. */
+void control_signs(struct control *control, uint64_t signs)
+{
+    (void)control;
+    (void)signs;
+}
+
 void control_status(struct control *control, struct consensus_status *out)
 {
     (void)control;
