@@ -326,18 +326,22 @@ static bool waits_for_cluster(const struct prepare_facts *facts, struct prepare_
                           peer->name, peer->cluster, peer->name);
         }
     }
-    return is_set(cluster) &&
-           decide(out, PREPARE_WAIT,
-                  "waiting for a node of cluster %s: this volume is empty, and %s. No new cluster "
-                  "is founded in its place. Ways out: bring the old volumes back; restore a backup "
-                  "(recovery.of, recovery.node, recovery.backupClaim); or, to start anew without "
-                  "the data, unset cluster.id%s%s." PREPARE_MANUAL,
+    if (!is_set(cluster)) {
+        return false;
+    }
+    if (find(facts, PEER_SILENT, "") != NULL || find(facts, PEER_MEMBER, "") != NULL) {
+        return decide(out, PREPARE_WAIT,
+                      "waiting for a node of cluster %s to start, since this volume is empty. If "
+                      "none does, their logs tell why." PREPARE_MANUAL,
+                      cluster);
+    }
+    return decide(out, PREPARE_WAIT,
+                  "waiting: all volumes are empty, but cluster %s existed, so none is founded. "
+                  "Ways out: bring the old volumes back; restore a backup (recovery.of, "
+                  "recovery.node, recovery.backupClaim); or, to start anew without the data, "
+                  "unset cluster.id and %s%s." PREPARE_MANUAL,
                   cluster,
-                  find(facts, PEER_SILENT, "") != NULL || find(facts, PEER_MEMBER, "") != NULL
-                      ? "none answers"
-                      : "so are all others",
-                  facts->secret == SECRET_UNUSED ? " and set cluster.found"
-                                                 : " and delete the secret ",
+                  facts->secret == SECRET_UNUSED ? "set cluster.found" : "delete the secret ",
                   facts->secret_name);
 }
 
@@ -360,11 +364,14 @@ static bool decide_founding(const struct prepare_facts *facts, struct prepare_de
 
 static bool decide_empty(const struct prepare_facts *facts, struct prepare_decision *out)
 {
+    /* If the secret is lost, a member of another cluster shows that the recovery is long over. */
+    bool is_over = !is_set(expected(facts)) && find(facts, PEER_MEMBER, facts->recover_of) != NULL;
+
     if (waits_for_api(facts, out) || stops_for_pin(facts, "secret", facts->secret_cluster, out) ||
         joins(facts, out)) {
         return true;
     }
-    if (is_recovering(facts)) {
+    if (is_recovering(facts) && !is_over) {
         return decide_empty_in_recovery(facts, out);
     }
     return waits_for_join_secret(facts, out) || waits_for_cluster(facts, out) ||

@@ -69,15 +69,23 @@ enum error volume_begin(const char *directory, const char *replaces, const char 
     return error;
 }
 
-enum error volume_settle(const char *directory, struct reason *why)
+static enum error remove_file(const char *directory, const char *name, struct reason *why)
 {
     char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/" PREPARING_FILE, directory);
+    snprintf(path, sizeof path, "%s/%s", directory, name);
     if (unlink(path) != 0) {
         return errno == ENOENT ? OK : fail_errno(why, errno, "remove %s", path);
     }
     return durable_sync_directory(directory, why);
+}
+
+/* A restore that was killed at its very end has left its mark, too. */
+enum error volume_settle(const char *directory, struct reason *why)
+{
+    enum error error = remove_file(directory, RESTORING_FILE, why);
+
+    return error == OK ? remove_file(directory, PREPARING_FILE, why) : error;
 }
 
 /* If the node is the one that the note wanted to replace, its recovery has not happened. */
