@@ -11,6 +11,7 @@
 #include "cli/place.h"
 #include "cli/preview.h"
 #include "cli/report.h"
+#include "node/cluster/discovery.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
 #include "node/core/config.h"
@@ -24,13 +25,14 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* `caisson cluster join`: creates a new member with a token and the help of an existing member, in
- * its own data directory or in place of the unused registry that is installed here. */
+/* `caisson cluster join`: creates a new member with a token or the shared secret and the help of an
+ * existing member, in its own data directory or in place of the unused registry that is installed
+ * here. */
 
 static struct {
     struct cli_place place;
     struct cli_list peers;
-    const char *token, *token_file, *timeout;
+    const char *token, *token_file, *secret_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
     bool is_witness;
 } given;
@@ -42,6 +44,8 @@ static const char *const join_usage =
     "\n"
     "  --token TOKEN          printed by `cluster init` or `join-token create`\n"
     "  --token-file FILE      the same from a file\n"
+    "  --secret-file FILE     in place of a token: the secret that the members have\n"
+    "                         in their join.secret_file\n"
     "  --peer ADDRESS         data address of a member; may be given several times\n"
     "  --timeout DURATION     give up after this (default 30s)\n"
     "  --address HOST         where the others reach this machine, by name or IP\n"
@@ -65,7 +69,7 @@ static const char *const join_usage =
     "  --data-listen ADDRESS  for other nodes, content (default 127.0.0.1:5200)\n"
     "\n"
     "The node becomes a voter once it has caught up. A member of the same name is\n"
-    "replaced. A dry run checks this machine, and does not ask the cluster.\n"
+    "replaced. A dry run checks this machine, not whether the cluster admits it.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
@@ -91,6 +95,7 @@ struct join_request {
     struct config config; /* Its join_peers hold the checked addresses. */
     struct cluster_files files;
     struct join_options join;
+    char cluster[33]; /* The one to join, for the installed node; "": not known yet. */
     bool is_dry_run;
 };
 
@@ -106,8 +111,9 @@ static enum error check_request(struct join_request *request, struct reason *why
 {
     enum error error;
 
-    if ((given.token == NULL) == (given.token_file == NULL)) {
-        return fail(why, ERROR_INVALID, "give the join token, by --token or by --token-file");
+    if ((given.token != NULL) + (given.token_file != NULL) + (given.secret_file != NULL) != 1) {
+        return fail(why, ERROR_INVALID,
+                    "give the join token, by --token or by --token-file, or else --secret-file");
     }
     error = is_installed() ? OK : cli_place_files(&given.place, &request->files, why);
     if (error == OK) {
@@ -126,17 +132,15 @@ static enum error check_request(struct join_request *request, struct reason *why
 /* --- the installed node ----------------------------------------------------------------------- */
 
 /* An earlier attempt may have joined already. */
-static bool is_member_already(const struct installed *node, const char *token,
-                              struct node_identity *identity)
+static bool is_member_already(const struct installed *node, struct join_request *request)
 {
-    struct join_token wanted;
+    struct node_identity *identity = &request->files.identity;
     struct reason why;
     bool is_member;
 
     installed_as_owner(node);
     is_member = cluster_files_identity(node->config.data_dir, identity, &why) == OK &&
-                join_token_parse(token, &wanted, &why) == OK &&
-                strcmp(identity->cluster, wanted.cluster) == 0;
+                strcmp(identity->cluster, request->cluster) == 0;
     installed_as_self(node);
     return is_member;
 }
@@ -256,21 +260,19 @@ static void forget_password(const struct installed *node)
 }
 
 /* Replace the old registry once the cluster has accepted the new member. */
-static enum error replace(struct join_request *request, struct installed *node, const char *token,
-                          struct reason *why)
+static enum error replace(struct join_request *request, struct installed *node, struct reason *why)
 {
     char host[HOST_MAX];
     enum error error = OK;
 
     cluster_files_init(&request->files);
-    if (!is_member_already(node, token, &request->files.identity)) {
+    if (!is_member_already(node, request)) {
         error = check_is_unused(node, why);
         if (error == OK) {
             error = fill_identity(request, node, host, why);
         }
         if (error == OK) {
             request->files.gives_up = true;
-            request->join.token = token;
             set_password_aside(node, true);
             installed_as_owner(node);
             error = join_cluster(&request->files, &request->join, why);
@@ -313,16 +315,35 @@ static int show_no_change(const struct node_identity *identity)
     return CLI_OK;
 }
 
-static enum error check_token(const char *token, struct reason *why)
+static enum error check_invitation(struct join_request *request, struct reason *why)
 {
     struct join_token parsed;
-    enum error error = join_token_parse(token, &parsed, why);
+    enum error error;
 
+    if (request->join.token == NULL) {
+        return shared_secret_check(bytes_of_string(request->join.secret), why);
+    }
+    error = join_token_parse(request->join.token, &parsed, why);
+    memcpy(request->cluster, parsed.cluster, sizeof request->cluster);
     memory_wipe(&parsed, sizeof parsed);
     return error;
 }
 
-static int join_installed(struct join_request *request, const char *token, struct reason *why)
+/* A shared secret does not name its cluster, as a token does. */
+static void discover_cluster(struct join_request *request)
+{
+    for (size_t i = 0; request->cluster[0] == '\0' && i < request->join.n_peers; i++) {
+        struct discovered peer;
+
+        discovery_ask(request->join.peers[i], request->join.secret, &peer);
+        if (peer.is_proven) {
+            memcpy(request->cluster, peer.cluster, sizeof request->cluster);
+        }
+        memory_wipe(&peer, sizeof peer);
+    }
+}
+
+static int join_installed(struct join_request *request, struct reason *why)
 {
     const struct node_identity *identity = &request->files.identity;
     struct reason inner = {""};
@@ -335,8 +356,11 @@ static int join_installed(struct join_request *request, const char *token, struc
                         "no node is installed here (%s): --data-dir and --name are needed",
                         why->text);
     }
-    error = error != OK ? error : check_token(token, why);
-    is_member = error == OK && is_member_already(&node, token, &request->files.identity);
+    error = error != OK ? error : check_invitation(request, why);
+    if (error == OK) {
+        discover_cluster(request);
+    }
+    is_member = error == OK && is_member_already(&node, request);
     if (error == OK && !is_member) {
         /* Check before the service stops. */
         error = check_is_unused(&node, why);
@@ -349,7 +373,7 @@ static int join_installed(struct join_request *request, const char *token, struc
     }
     error = installed_stop(&node, why);
     if (error == OK) {
-        error = replace(request, &node, token, why);
+        error = replace(request, &node, why);
     }
     if (installed_start(&node, &is_started, &inner) != OK && error == OK) {
         error = fail(why, ERROR_UNAVAILABLE, "%s", inner.text);
@@ -370,16 +394,15 @@ static int join_installed(struct join_request *request, const char *token, struc
 
 /* --- a data directory of its own -------------------------------------------------------------- */
 
-static int join_new(struct join_request *request, const char *token, struct reason *why)
+static int join_new(struct join_request *request, struct reason *why)
 {
     const struct node_identity *identity = &request->files.identity;
     enum error error;
 
     if (request->is_dry_run) {
-        error = check_token(token, why);
+        error = check_invitation(request, why);
         return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
     }
-    request->join.token = token;
     error = join_cluster(&request->files, &request->join, why);
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is member %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
@@ -390,18 +413,21 @@ static int join_new(struct join_request *request, const char *token, struct reas
     return error == OK ? CLI_OK : cli_fail_with(error, why);
 }
 
-static int join_with(struct join_request *request, const char *token, struct reason *why)
+static int join_with(struct join_request *request, const char *text, struct reason *why)
 {
-    if (is_installed()) {
-        return join_installed(request, token, why);
+    if (given.secret_file != NULL) {
+        request->join.secret = text;
+    } else {
+        request->join.token = text;
     }
-    return join_new(request, token, why);
+    return is_installed() ? join_installed(request, why) : join_new(request, why);
 }
 
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
     CLI_OPTION("--token", given.token),
     CLI_OPTION("--token-file", given.token_file),
+    CLI_OPTION("--secret-file", given.secret_file),
     CLI_OPTION("--peer", given.peers),
     CLI_OPTION("--timeout", given.timeout),
     CLI_OPTION("--address", given.address),
@@ -429,7 +455,7 @@ static int run_join(const struct cli_args *args)
     if (given.token != NULL) {
         return join_with(&request, given.token, &why);
     }
-    secret = cli_read_secret(given.token_file);
+    secret = cli_read_secret(given.token_file != NULL ? given.token_file : given.secret_file);
     if (secret == NULL) {
         return CLI_FAILED;
     }

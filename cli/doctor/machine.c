@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "base/plain_text.h"
 #include "base/text/duration.h"
 #include "base/tls/tls.h"
@@ -10,6 +11,7 @@
 #include "base/tls/tls_context.h"
 #include "cli/doctor/findings.h"
 #include "cli/report.h"
+#include "node/cluster/discovery.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
@@ -357,6 +359,32 @@ static void find_peer(const char *peer, struct findings *out)
                           : "Is the port open in the firewalls between both machines?");
 }
 
+/* Otherwise a wrong secret shows only on the day when a disk is lost. */
+static void find_secret(const struct config *config, struct findings *out)
+{
+    char secret[SHARED_SECRET_MAX + 1];
+    struct reason why = {""};
+
+    if (shared_secret_read(config->join_secret_file, secret, &why) != OK) {
+        findings_add(out, FINDING_SOON, "join secret", "%s", why.text);
+        findings_fix(out, "Until it is mended, this node can neither admit others nor join by it.");
+        return;
+    }
+    for (unsigned i = 0; i < config->join_peers.n; i++) {
+        struct discovered peer;
+
+        discovery_ask(config->join_peers.items[i], secret, &peer);
+        if (peer.is_proven) {
+            findings_add(out, FINDING_GOOD, "join secret", "%s has the same", peer.name);
+        } else if (peer.state == PEER_MEMBER) {
+            findings_add(out, FINDING_SOON, "join secret", "%s", peer.why.text);
+            findings_fix(out, "Give all nodes the same file; they need no restart.");
+        }
+        memory_wipe(&peer, sizeof peer);
+    }
+    memory_wipe(secret, sizeof secret);
+}
+
 void machine_find(const struct config *config, struct findings *out)
 {
     char folder[PATH_MAX];
@@ -373,5 +401,8 @@ void machine_find(const struct config *config, struct findings *out)
     find_name(config, out);
     for (unsigned i = 0; i < config->join_peers.n; i++) {
         find_peer(config->join_peers.items[i], out);
+    }
+    if (config->join_secret_file[0] != '\0') {
+        find_secret(config, out);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/bytes_trim.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/failpoint.h"
@@ -184,7 +185,7 @@ static void trust_only_members(CURL *easy, struct join *join)
 
 /* There was no usable answer. Another member may give one, unless this address does not belong to a
  * member. */
-static enum error explain(const struct blocking *http, struct reason *why)
+static enum error explain(const struct join *join, const struct blocking *http, struct reason *why)
 {
     long refused = 0;
 
@@ -195,6 +196,12 @@ static enum error explain(const struct blocking *http, struct reason *why)
     case CURLE_WEIRD_SERVER_REPLY:
         return fail(why, ERROR_PEER, "the answer is not HTTP or too long");
     case CURLE_PEER_FAILED_VERIFICATION:
+        if (join->secret[0] != '\0') {
+            return fail(why, ERROR_UNAVAILABLE,
+                        "it has no valid certificate of the CA that it names: it is just renewing "
+                        "it, a clock is wrong, "
+                        "or it only passes on what a member says");
+        }
         return fail(why, ERROR_UNAVAILABLE, "%s", tls_chain_text(refused));
     default:
         return fail(why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
@@ -222,7 +229,7 @@ static enum error post(struct join *join, const char *address, long *status, str
     blocking_method(http, "POST", &body);
     blocking_header(http, "Content-Type: application/json");
     trust_only_members(http->easy, join);
-    error = blocking_run(http, answer) ? OK : explain(http, why);
+    error = blocking_run(http, answer) ? OK : explain(join, http, why);
     *status = http->status;
     blocking_free(http);
     memory_wipe(text, body.size);
@@ -267,6 +274,7 @@ static enum error ask_peers(struct join *join, struct reason *why)
 {
     uint64_t end_ms = clock_monotonic_ms() + join->options->timeout_ms;
     bool is_told = join->options->timeout_ms == 0; /* The caller tells of a single round. */
+    struct reason told = {""};
 
     for (;;) {
         bool is_of_member = false;
@@ -286,10 +294,14 @@ static enum error ask_peers(struct join *join, struct reason *why)
                 LOG_WARN("joining: %s; trying again", reason.text);
             }
         }
-        is_told = true;
         if (clock_monotonic_ms() + ROUND_PAUSE_MS >= end_ms) {
             return ERROR_UNAVAILABLE;
         }
+        if (is_told && is_of_member && strcmp(told.text, why->text) != 0) {
+            LOG_WARN("joining: %s; trying again", why->text);
+        }
+        told = *why;
+        is_told = true;
         usleep(ROUND_PAUSE_MS * 1000);
     }
 }
@@ -343,6 +355,7 @@ static enum error ask_and_again(struct join *join, struct reason *why)
 static enum error take_invitation(struct join *join, struct reason *why)
 {
     const struct join_options *options = join->options;
+    struct bytes secret;
 
     if (options->token != NULL) {
         return use_token(join, options->token, why);
@@ -351,8 +364,9 @@ static enum error take_invitation(struct join *join, struct reason *why)
         PRE(options->secret_file != NULL);
         return shared_secret_read(options->secret_file, join->secret, why);
     }
-    snprintf(join->secret, sizeof join->secret, "%s", options->secret);
-    return shared_secret_check(bytes_of_string(options->secret), why);
+    secret = bytes_trim(bytes_of_string(options->secret));
+    snprintf(join->secret, sizeof join->secret, BYTES_FMT, BYTES_ARG(secret));
+    return shared_secret_check(secret, why);
 }
 
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,

@@ -13,6 +13,7 @@
 
 enum error shared_secret_check(struct bytes secret, struct reason *why)
 {
+    secret = bytes_trim(secret);
     if (secret.size < SHARED_SECRET_MIN || secret.size > SHARED_SECRET_MAX) {
         return fail(why, ERROR_INVALID,
                     "the join secret has %zu characters, and needs %d to %d random ones: " REMEDY,
@@ -58,7 +59,7 @@ static void mac_of(const char *secret, const char *const *parts, size_t n, uint8
         buffer_append(&text, bytes_of(parts[i], strlen(parts[i]) + 1));
     }
     CHECK(buffer_status(&text) == OK);
-    password_mac(bytes_of_string(secret), buffer_view(&text), out);
+    password_mac(bytes_trim(bytes_of_string(secret)), buffer_view(&text), out);
     buffer_release(&text);
 }
 

@@ -11,7 +11,7 @@
 #define SHARED_SECRET_MIN 32
 #define SHARED_SECRET_MAX 256
 
-/* Is the text fit to be one? ERROR_INVALID; why does not quote it. */
+/* Is the text fit to be one? ERROR_INVALID; why does not quote it. Spaces around it never count. */
 enum error shared_secret_check(struct bytes secret, struct reason *why) MUST_USE;
 /* Read and check it; the caller wipes out. Blocking. ERROR_NOT_FOUND, ERROR_INVALID. */
 enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1],

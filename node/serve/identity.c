@@ -7,6 +7,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
+#include "node/cluster/shared_secret.h"
 #include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
@@ -49,15 +50,21 @@ enum error cluster_check_joining(const struct config *config, struct reason *why
 }
 
 static enum error join_vacant(const struct config *config, struct cluster_files *files,
-                              const struct join_options *options, struct reason *why)
+                              struct join_options options, struct reason *why)
 {
+    struct node_identity before;
     struct vacancy *vacancy;
+    struct reason unread;
     enum error error = vacancy_open(config, &vacancy, why);
 
+    /* A damaged node keeps its blobs, which another cluster would take for garbage. */
+    if (files->gives_up && cluster_files_identity(config->data_dir, &before, &unread) == OK) {
+        options.cluster = before.cluster;
+    }
     if (error == OK) {
         vacancy_tell(vacancy, "this node waits until a member admits it to the cluster: its log "
                               "says more");
-        error = join_cluster(files, options, why);
+        error = join_cluster(files, &options, why);
         vacancy_close(vacancy);
     }
     return error;
@@ -82,7 +89,7 @@ static enum error start_by_joining(const struct config *config, struct cluster_f
     LOG_INFO("%s is %s: joining a cluster as %s", config->data_dir,
              files->gives_up ? "damaged" : "empty", config->name);
     error = options.token != NULL ? join_cluster(files, &options, why)
-                                  : join_vacant(config, files, &options, why);
+                                  : join_vacant(config, files, options, why);
     if (error == OK) {
         LOG_INFO("joined cluster %s as member %016llx", files->identity.cluster,
                  (unsigned long long)files->identity.member);
@@ -222,6 +229,15 @@ static enum error check_ports(const struct config *config, struct node_identity 
     return error;
 }
 
+static enum error check_secret(const struct config *config, struct reason *why)
+{
+    char secret[SHARED_SECRET_MAX + 1];
+    enum error error = shared_secret_read(config->join_secret_file, secret, why);
+
+    memory_wipe(secret, sizeof secret);
+    return error == OK ? OK : ERROR_INVALID; /* Not "there is no node". */
+}
+
 /* A used port would prevent any first start. */
 static enum error check_empty(const struct config *config, struct reason *why)
 {
@@ -230,6 +246,9 @@ static enum error check_empty(const struct config *config, struct reason *why)
 
     addresses_first(config, &identity);
     error = check_ports(config, &identity, why);
+    if (error == OK && config->join_peers.n > 0 && config->join_token[0] == '\0') {
+        error = check_secret(config, why);
+    }
     return error != OK || config->join_peers.n > 0 || config->may_init ? error
                                                                        : fail_empty(config, why);
 }

@@ -1,11 +1,16 @@
 """Nodes that share a secret (join.secret_file) join without a token, whatever has become of the cluster's CA and id."""
 import contextlib
 import http.client
+import http.server
 import json
 import os
+import pathlib
+import re
 import shutil
+import socket
 import ssl
 import subprocess
+import threading
 
 import pytest
 
@@ -120,3 +125,199 @@ def test_empty_nodes_wait_join_and_come_back_under_another_ca(nodes):
     nodes.serve(1)
     nodes.serve(3, witness=True)
     nodes.wait_voters(1, 2, 3)
+    assert [m["name"] for m in nodes.status(1)["members"] if m.get("witness")] == ["node-3"]
+    added = json.loads(nodes.must("audit", "list", "--action", "member.added", "-o", "json"))["entries"]
+    assert {entry["object"] for entry in added if entry["actor"].endswith("/join-secret")} == {"node-2", "node-3"}
+
+    nodes.must("ca", "rotate")
+    caisson.wait_until(lambda: all("has a new certificate" in nodes.log(node) for node in (1, 3)), 30, "renewals")
+    nodes.must("ca", "forget", "--force")
+    before = nodes.identity(2)["member"]
+    nodes.wipe(2)
+    nodes.secret(3).write_text(SECRET[::-1])  # The first peer is passed over.
+    nodes.serve(2)
+    nodes.wait_voters(1, 2, 3)
+    assert nodes.identity(2)["member"] != before
+    assert "node-3 has another join secret" in nodes.log(2)
+    said = nodes.run("doctor", "--config", nodes.configure(2)).stdout
+    assert "node-1 has the same" in said and "node-3 has another join secret" in said, said
+    assert not any(SECRET in nodes.log(node) for node in (1, 2, 3))
+
+    before = nodes.identity(3)["member"]
+    nodes.kill(3)
+    (nodes.data_dir(3) / "tls" / "node.crt").write_text("damaged")
+    nodes.secret(3).write_text(SECRET)
+    nodes.serve(3)
+    nodes.wait_voters(1, 2, 3)
+    assert nodes.identity(3)["member"] != before
+
+
+def test_a_damaged_node_is_not_empty_and_others_return_after_recovery_and_restore(nodes):
+    nodes.serve(1)
+    nodes.serve(2)
+    nodes.wait_voters(1, 2)
+    digest = nodes.push_image(1, "kept/app", "1", "kept")
+    nodes.must("backup", "create", nodes.dir / "backup")
+    clusters = {nodes.identity(1)["cluster"]}
+
+    def join_empty():
+        nodes.wipe(2)
+        nodes.serve(2)
+        nodes.wait_voters(1, 2)
+        assert nodes.identity(2)["cluster"] not in clusters
+        clusters.add(nodes.identity(2)["cluster"])
+        assert nodes.call(2, "/v2/kept/app/manifests/1").headers["Docker-Content-Digest"] == digest
+
+    nodes.kill(1)
+    nodes.kill(2)
+    (nodes.data_dir(2) / "tls" / "node.crt").write_text("damaged")
+    nodes.serve(2)
+    assert caisson.wait_until(lambda: ask(nodes.address(2), "/internal/v1/discovery").json(), 20,
+                              "the damaged node answers")["state"] == "stopped"
+    nodes.must("cluster", "recover", "--data-dir", nodes.data_dir(1))
+    nodes.serve(1)
+    caisson.wait_until(lambda: "node-1 belongs to cluster" in nodes.log(2), 20, "it keeps out of another cluster")
+    join_empty()
+
+    nodes.wipe(1)
+    nodes.must("backup", "restore", nodes.dir / "backup", *nodes.place(1))
+    nodes.serve(1)
+    join_empty()
+
+
+def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
+    def join(*more):
+        return nodes.run("cluster", "join", *nodes.place(2), "--secret-file", nodes.secret(2), "--peer",
+                         nodes.address(1), "--peer", nodes.address(3), *more)
+    nodes.serve(1)
+    nodes.wait_ready([1])
+    for node, text, words in ((2, "short", "has 5 characters, and needs 32 to 256"),
+                              (2, SECRET[::-1], "node-1 has another join secret"),
+                              (1, "short", "node-1 has no usable join secret"),
+                              (1, None, "node-1 has no usable join secret")):
+        nodes.secret(node).unlink()
+        if text:
+            nodes.secret(node).write_text(text)
+        done = join("--timeout", "100ms")
+        assert done.returncode != 0 and words in done.stderr.splitlines()[-1], done
+        nodes.secret(node).write_text(SECRET)
+    assert "no node can join here by join.secret_file" in nodes.log(1) and len(nodes.status(1)["members"]) == 1
+
+    pending = (nodes.data_dir(2) / "joining.json").read_bytes()
+
+    def repeat():
+        shutil.rmtree(nodes.data_dir(2))
+        nodes.data_dir(2).mkdir()
+        (nodes.data_dir(2) / "joining.json").write_bytes(pending)
+        done = join()
+        assert done.returncode == 0, done
+        return nodes.identity(2)["member"]
+    first = repeat()
+    assert repeat() == first
+    nodes.serve(2)
+    nodes.serve(3)
+    nodes.wait_voters(1, 2, 3)
+    caisson.wait_until(lambda: all(m.get("version") for node in (1, 3) for m in nodes.status(node)["members"]), 20,
+                       "all have announced themselves")
+    nodes.kill(2)
+    assert repeat() != first
+
+    wrong = {"secret": SECRET, "csr": "x", "name": "node-4", "raft_address": "127.0.0.1:9",
+             "data_address": "127.0.0.1:10", "client_address": "127.0.0.1:11"}
+    statuses = {ask(nodes.address(1), "/internal/v1/join", wrong).status for _ in range(40)}
+    assert statuses - {503} == {403, 429}
+    repeat()  # The limit is only for wrong ones.
+
+
+def test_the_installed_node_joins_only_once(nodes):
+    nodes.serve(1)
+    join = ("cluster", "join", "--config", nodes.configure(2), "--address", "127.0.0.1", "--secret-file",
+            nodes.secret(2), "--peer", nodes.address(1))
+    nodes.must(*join)
+    joined = nodes.identity(2)
+    assert joined["cluster"] == nodes.identity(1)["cluster"]
+    nodes.must(*join)
+    assert nodes.identity(2)["member"] == joined["member"]
+
+
+@contextlib.contextmanager
+def stand_in(directory, answer):
+    """A peer with a certificate of another cluster. answer(path) gives status and body; yields address and requests."""
+    requests = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            requests.append(f"{self.requestline}\n{self.headers}")
+            status, body = answer(self.path)
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+        do_POST = do_GET
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(directory / "tls" / "node.crt", directory / "tls" / "node.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        thread = threading.Thread(target=server.serve_forever, args=(0.02,))
+        thread.start()
+        try:
+            yield f"127.0.0.1:{server.server_port}", requests
+        finally:
+            server.shutdown()
+            thread.join()
+
+
+def test_a_peer_without_the_secret_gets_only_a_nonce(nodes):
+    nodes.serve(1)
+    nodes.wait_ready([1])
+    nodes.must("cluster", "init", *nodes.place(3))
+    recorded = ask(nodes.address(1), "/internal/v1/discovery?nonce=" + "00" * 32).body
+    assert b"proof" in recorded
+    nonces = []
+    for answer, words in ((lambda path: (200, recorded), "another join secret"),
+                          (lambda path: (200, ask(nodes.address(1), path).body), "passes on what a member says"),
+                          (lambda path: (404, b""), "its version knows no join secret")):
+        with stand_in(nodes.data_dir(3), answer) as (address, requests):
+            done = nodes.run("cluster", "join", *nodes.place(2), "--secret-file", nodes.secret(2), "--peer", address,
+                             "--timeout", "100ms")
+        assert done.returncode != 0 and words in done.stderr, done
+        [request] = requests
+        nonces += re.fullmatch(r"GET /internal/v1/discovery\?nonce=(\w{64}) HTTP/1.1\nHost: \S+\nAccept: \S+\s*",
+                               request).groups()
+    assert len(set(nonces)) == 3 and len(nodes.status(1)["members"]) == 1
+
+
+def test_a_waiting_node_answers_probes_over_tls_among_idle_and_bad_clients(nodes):
+    files = nodes.data_dir(1) / "tls"
+    nodes.secret(2).write_text("short")
+    done = nodes.run("serve", "--config", nodes.configure(2), "--check")
+    assert done.returncode != 0 and "needs 32 to 256" in done.stderr, done
+    nodes.secret(2).write_text(SECRET)
+    nodes.serve(2, f"tls: {{certificate: {files}/node.crt, key: {files}/node.key}}\n")
+    caisson.wait_until(lambda: ask(nodes.address(2, 0), "/healthz").status == 200, 20, "it is alive")
+    with contextlib.ExitStack() as stack:
+        for _ in range(150):
+            stack.enter_context(socket.create_connection(("127.0.0.1", nodes.base_port + 2), 60))
+        assert ask(nodes.address(2, 0), "/" + "a" * 20000).status == 414
+        assert ask(nodes.address(2, 0), "/%zz").status == 400
+        assert ask(nodes.address(2), "/internal/v1/join", {"secret": "x"}).status == 503
+        assert ask(nodes.address(2, 0), "/healthz").status == 200
+        nodes.serve(1)
+        caisson.wait_until(lambda: ask(nodes.address(2, 0), "/readyz").status == 200, 30, "it has joined")
+
+
+@pytest.mark.long
+def test_the_secret_is_good_a_year_later(nodes):
+    library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+    if library is None:
+        pytest.skip("libfaketime (Debian's faketime) is not installed")
+    nodes.serve(1)
+    nodes.wait_ready([1])
+    nodes.kill(1)
+    later = {"LD_PRELOAD": str(library), "FAKETIME": "+366d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+             "NO_FAKE_STAT": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    nodes.serve(1, env=later)
+    nodes.serve(2, env=later)
+    nodes.wait_voters(1, 2)
+    assert nodes.identity(2)["created"][:4] > nodes.identity(1)["created"][:4]
