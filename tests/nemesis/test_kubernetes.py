@@ -5,12 +5,14 @@ import pytest
 import conda_tool
 import kubernetes
 
-pytest.register_assert_rewrite(*(f"kubernetes_{part}" for part in ("install", "rolling", "recovery", "jobs")))
+pytest.register_assert_rewrite("kubernetes_install", "kubernetes_rolling", "kubernetes_recovery", "kubernetes_jobs",
+                               "kubernetes_manifests")
 # pylint: disable=wildcard-import,unused-wildcard-import,wrong-import-position
 from kubernetes_install import *  # noqa: E402,F401,F403
 from kubernetes_rolling import *  # noqa: E402,F401,F403
 from kubernetes_recovery import *  # noqa: E402,F401,F403
 from kubernetes_jobs import *  # noqa: E402,F401,F403
+from kubernetes_manifests import *  # noqa: E402,F401,F403
 
 pytestmark = pytest.mark.long
 

@@ -119,6 +119,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Ready means that the next pod may go: this one votes, and has its content.
           readinessProbe:
             httpGet: {path: "/readyz?safe=true", port: registry}
             periodSeconds: 2
