@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "caisson.labels" . | nindent 4 }}
 spec:
-  # Also of five nodes: a blob may have its copies on any two.
+  # Also of five nodes: a push is acknowledged with two copies.
   maxUnavailable: 1
   selector:
     matchLabels:

@@ -1,0 +1,267 @@
+"""The Helm chart, as far as it can be checked without a Kubernetes. tests/nemesis/kubernetes_install.py installs it."""
+import functools
+import json
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+import caisson
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import conda_tool  # noqa: E402
+import pip_tool  # noqa: E402
+
+pytestmark = pytest.mark.long
+CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
+PAGES = [caisson.ROOT / "docs" / "install" / name for name in ("kubernetes.md", "kubernetes-jobs.md")]
+ID = "1234567890" * 3 + "e1"  # YAML would take it for a number.
+TEXT = "a: b # {{ c }}\n---\n\"d\" 'e' \\ $(F)"
+EVERYTHING = {
+    "image": {"digest": "sha256:" + "0" * 64}, "imagePullSecrets": [{"name": "pull"}], "replicaCount": 5,
+    "persistence": {"storageClass": "123", "size": "1Ti"}, "cluster": {"id": ID},
+    "admin": {"existingSecret": "true", "key": "1.0"},
+    "recovery": {"of": ID, "node": "caisson-4", "backupClaim": "null", "backup": "last night: #1"},
+    "config": {"repair_rate": 10_000_000_000, "snapshot_threshold": 1_000_000, "drain_seconds": "1m30s",
+               "notice_seconds": 5, "metrics_login": True, "trusted_proxies": ["10.244.0.0/16"],
+               "http": {"idle_seconds": 1000, "cors_origins": ["https://ui.example"]}},
+    "tls": {"existingSecret": "1e3", "serverName": "registry.example"},
+    "service": {"type": "NodePort", "port": 443, "nodePort": 30443, "externalTrafficPolicy": "Local",
+                "annotations": {"text": TEXT}},
+    "ingress": {"enabled": True, "host": "registry.example", "className": "no", "tlsSecret": "off",
+                "annotations": {"text": TEXT, "nginx.ingress.kubernetes.io/proxy-read-timeout": "3600"}},
+    "networkPolicy": {"enabled": True, "from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]},
+    "metrics": {"serviceMonitor": {"enabled": True, "labels": {"release": "1"}, "loginSecret": "yes"}},
+    "serviceAccount": {"annotations": {"text": TEXT}}, "podAnnotations": {"text": TEXT}, "podLabels": {"team": "007"},
+    "podAntiAffinity": "preferred", "nodeSelector": {"disk": "true"}, "tolerations": [{"operator": "Exists"}],
+    "affinity": {"podAffinity": {}}, "priorityClassName": "1",
+    "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}],
+    "podSecurityContext": {"runAsUser": 1000680000}, "extraEnv": [{"name": "TEXT", "value": TEXT}],
+    "extraVolumes": [{"name": "hooks", "secret": {"secretName": "hooks"}}],
+    "extraVolumeMounts": [{"name": "hooks", "mountPath": "/hooks"}],
+}
+OPENSHIFT = {"replicaCount": 1, "identity": {"existingSecret": "ours"}, "cluster": {"found": True},
+             "podSecurityContext": {"runAsUser": None, "runAsGroup": None, "fsGroup": None},
+             "tls": {"existingSecret": "public", "caKey": ""}, "networkPolicy": {"enabled": True},
+             "ingress": {"enabled": True, "host": "registry.example", "tls": False}}
+
+
+@functools.cache
+def tools():
+    """Returns helm's path, and the folder with kubernetes_validate and yaml."""
+    try:
+        return conda_tool.install(*conda_tool.HELM), pip_tool.install(*pip_tool.KUBERNETES_VALIDATE)
+    except (conda_tool.CannotRun, pip_tool.CannotRun) as why:
+        return pytest.skip(str(why))
+
+
+@pytest.fixture(autouse=True)
+def _tools(monkeypatch, tmp_path):
+    monkeypatch.syspath_prepend(str(tools()[1]))
+    monkeypatch.setenv("PATH", f"{tools()[0].parent}:{os.environ['PATH']}")
+    for kind in ("CACHE", "CONFIG", "DATA"):
+        monkeypatch.setenv(f"HELM_{kind}_HOME", str(tmp_path / "helm"))
+
+
+def call(*command, text="", **more):
+    return subprocess.run([str(word) for word in command], input=text, capture_output=True, text=True, timeout=120,
+                          check=False, **more)
+
+
+def must(*command, **more):
+    done = call(*command, **more)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def parse(text):
+    import yaml  # pylint: disable=import-outside-toplevel # It comes with kubernetes-validate.
+    return [document for document in yaml.safe_load_all(text) if document]
+
+
+@functools.cache
+def template(values, release, *options):
+    return must("helm", "template", release, CHART, "-n", "shop", "-f", "-", *options, text=values)
+
+
+def render(values, release="caisson"):
+    """Returns (kind, name) -> object."""
+    objects = parse(template(json.dumps(values), release))
+    found = {(one["kind"], one["metadata"]["name"]): one for one in objects}
+    assert len(found) == len(objects)
+    return found
+
+
+def pod_of(objects):
+    return next(one for (kind, _), one in objects.items() if kind == "StatefulSet")["spec"]["template"]
+
+
+def config_of(objects, name="caisson"):
+    return objects["ConfigMap", name]["data"]["caisson.yaml"]
+
+
+def test_chart__lint_and_version(binary):
+    must("helm", "lint", "--strict", CHART)
+    [chart] = parse((CHART / "Chart.yaml").read_text())
+    assert chart["version"] == chart["appVersion"] == re.search(r"\d+\.\d+\.\d+", must(binary, "--version"))[0]
+
+
+def test_chart__renders_the_same_for_an_install_and_an_upgrade():
+    """Argo CD cannot tell them apart, and asks no cluster."""
+    assert template(json.dumps(EVERYTHING), "caisson") == template(json.dumps(EVERYTHING), "caisson", "--is-upgrade")
+    for path in (CHART / "templates").iterdir():
+        assert not re.search(r"\{\{[^}]*\b(lookup|rand[A-Z]\w+|uuidv4|now|IsInstall|IsUpgrade)\b", path.read_text())
+    assert not [name for kind, name in render(EVERYTHING) if kind == "Secret"]
+
+
+def test_chart__fits_the_schemas_of_kubernetes(tmp_path):
+    objects = {json.dumps(one) for values in ({}, EVERYTHING, OPENSHIFT) for (kind, _), one in render(values).items()
+               if kind != "ServiceMonitor" and not re.fullmatch(r"caisson-[1-4]-node", one["metadata"]["name"])}
+    (tmp_path / "all.yaml").write_text("\n---\n".join(objects))
+    said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml",
+                env={**os.environ, "PYTHONPATH": str(tools()[1])})
+    assert said.count(" passed for resource ") == len(objects), said  # A kind without a schema is only a warning.
+
+
+@pytest.mark.parametrize("values", [{}, EVERYTHING, OPENSHIFT], ids=["default", "everything", "openshift"])
+def test_chart__the_node_takes_its_configuration(values, tmp_path, run):
+    text = config_of(render(values)).replace("/var/lib/caisson", str(tmp_path))
+    text = re.sub(r"/run/secrets/caisson/\w+", str(tmp_path), text)
+    base = caisson.free_base_port()
+    try:
+        for port in (0, 100, 200):
+            text = text.replace(f"0.0.0.0:{5000 + port}", f"127.0.0.1:{base + port + 1}")
+        (tmp_path / "caisson.yaml").write_text(text)
+        (tmp_path / "join-secret").write_text("s" * 32)
+        (tmp_path / "data").mkdir()
+        must("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=registry.example", "-keyout",
+             tmp_path / "tls.key", "-out", tmp_path / "tls.crt")
+        assert run("cluster", "init", "--data-dir", tmp_path / "data", "--name", "caisson-0").returncode == 0
+        words = [word.replace("$(POD_NAME)", "caisson-0").replace("/etc/caisson", str(tmp_path))
+                 for word in pod_of(render(values))["spec"]["containers"][0]["args"]]
+        done = run(*words, "--check")
+        assert done.returncode == 0, done.stderr
+    finally:
+        caisson.release_base_port(base)
+
+
+def test_chart__values_arrive_as_they_were_given():
+    objects = render(EVERYTHING)
+    pod = pod_of(objects)
+    [config] = parse(config_of(objects))
+    assert EVERYTHING["config"].items() <= config.items()
+    assert "repair_rate: 10000000000\n" in config_of(objects) and "threshold: 1000000\n" in config_of(objects)
+    assert "runAsUser: 1000680000\n" in template(json.dumps(EVERYTHING), "caisson")
+    for one in (pod, *(objects[kind, "caisson"] for kind in ("Service", "Ingress", "ServiceAccount"))):
+        assert one["metadata"]["annotations"]["text"] == TEXT
+    assert {f"--cluster-id={ID}", f"--recover-of={ID}", "--recover-node=caisson-4",
+            "--backup=/backup/last night: #1"} <= set(pod["spec"]["initContainers"][0]["args"])
+    nginx = objects["Ingress", "caisson"]["metadata"]["annotations"]
+    assert [nginx[f"nginx.ingress.kubernetes.io/{key}"] for key in ("proxy-body-size", "proxy-read-timeout")] == [
+        "0", "3600"]
+    assert pod["spec"]["terminationGracePeriodSeconds"] == 5 + 90 + 20
+    assert pod_of(render({}))["spec"]["terminationGracePeriodSeconds"] == 2 + 8 + 20
+    assert not {"runAsUser", "runAsGroup", "fsGroup"} & set(pod_of(render(OPENSHIFT))["spec"]["securityContext"])
+
+
+def test_chart__all_follow_the_certificate():
+    objects = render(EVERYTHING)
+    node = pod_of(objects)["spec"]["containers"][0]
+    assert {node[f"{kind}Probe"]["httpGet"]["scheme"] for kind in ("startup", "liveness", "readiness")} == {"HTTPS"}
+    assert objects["Ingress", "caisson"]["metadata"]["annotations"][
+        "nginx.ingress.kubernetes.io/backend-protocol"] == "HTTPS"
+    [scrape] = objects["ServiceMonitor", "caisson"]["spec"]["endpoints"]
+    assert (scrape["scheme"], scrape["tlsConfig"]) == (
+        "https", {"serverName": "registry.example", "ca": {"secret": {"name": "1e3", "key": "ca.crt"}}})
+
+
+def test_chart__only_prepare_may_ask_kubernetes():
+    objects = render({})
+    pod = pod_of(objects)["spec"]
+    [token] = [volume["name"] for volume in pod["volumes"] if "projected" in volume]
+    assert pod["automountServiceAccountToken"] is False
+    assert [one["name"] for one in pod["initContainers"] + pod["containers"]
+            if token in [mount["name"] for mount in one["volumeMounts"]]] == ["prepare"]
+    assert [rule["resourceNames"] for rule in objects["Role", "caisson"]["rules"]] == [["caisson-identity"]]
+    own = render(OPENSHIFT)
+    assert not [kind for kind, _ in own if "Role" in kind] and "serviceAccountToken" not in json.dumps(pod_of(own))
+
+
+def test_chart__a_new_configuration_restarts_the_nodes_and_a_new_number_does_not():
+    assert pod_of(render({"config": {"log_level": "debug"}})) != pod_of(render({}))
+    five = render({"replicaCount": 5})
+    assert pod_of(five) == pod_of(render({}))
+    peers = parse(config_of(five))[0]["join"]["peers"]
+    assert peers == [f"{name}:5200" for kind, name in five if kind == "Service" and name != "caisson"]
+    assert len(peers) == 5
+
+
+def test_chart__releases_with_the_longest_names_stay_apart():
+    values = {**EVERYTHING, "recovery": {}}
+    first, second = (render(values, "r" * 52 + end) for end in "12")
+    assert not set(first) & set(second)
+    assert max(len(name) for _, name in first) <= 52  # Of a StatefulSet or CronJob; a node's address may have 56.
+    ours, theirs = (pod_of(objects)["metadata"]["labels"] for objects in (first, second))
+    for (kind, _), one in first.items():
+        if selector := one.get("spec", {}).get("podSelector" if kind == "NetworkPolicy" else "selector"):
+            labels = dict(selector.get("matchLabels", selector))
+            labels.pop("statefulset.kubernetes.io/pod-name", None)
+            assert labels.items() <= ours.items() and not labels.items() <= theirs.items(), kind
+
+
+@pytest.mark.parametrize("values, words", [
+    ({"replicaCount": 2}, "replicaCount"),
+    ({"persistance": {}}, "persistance"),
+    ({"ingress": {"hosts": []}}, "hosts"),
+    ({"image": {"tag": 1.10}}, "/image/tag"),
+    ({"cluster": {"id": "caisson"}}, "/cluster/id"),
+    ({"fullnameOverride": "1st"}, "begins with a letter"),
+    ({"config": {"data_dir": "/data"}}, "config.data_dir is set by the chart"),
+    ({"config": {"tls": {"key": "/key"}}}, "tls.existingSecret"),
+    ({"config": {"acme": {"names": []}}}, "cert-manager"),
+    ({"podLabels": {"app.kubernetes.io/name": "x"}}, "podLabels cannot change"),
+    ({"cluster": {"found": True}}, "only for identity.existingSecret"),
+    ({**OPENSHIFT, "cluster": {"found": True, "id": ID}}, "remove cluster.found"),
+    ({"recovery": {"backupClaim": "backups"}}, "needs both recovery.of"),
+    ({"recovery": {"of": ID, "node": "caisson-3"}}, "one of the pods: caisson-0, caisson-1, caisson-2"),
+    ({"tls": {"serverName": "registry.example"}}, "set tls.existingSecret"),
+    ({"service": {"nodePort": 30500}}, "need service.type"),
+    ({"ingress": {"enabled": True}}, "needs ingress.host"),
+    ({"ingress": {"tls": False, "tlsSecret": "certificate"}}, "would not be used"),
+    ({"config": {"metrics_login": True}, "metrics": {"serviceMonitor": {"enabled": True}}}, "loginSecret"),
+], ids=lambda value: value if isinstance(value, str) else "")
+def test_chart__refuses(values, words):
+    done = call("helm", "template", "caisson", CHART, "-f", "-", text=json.dumps(values))
+    assert done.returncode != 0 and words in done.stderr, done.stderr
+
+
+def leaves(schema, defaults, path=""):
+    """Yields the name of each value. On the way, the schema must be strict, and values.yaml have the same keys."""
+    if "properties" not in schema:
+        yield path[:-1]
+        return
+    assert schema["additionalProperties"] is False and set(schema["properties"]) == set(defaults), path
+    for key, inner in schema["properties"].items():
+        yield from leaves(inner, defaults[key], f"{path}{key}.")
+
+
+def test_chart__the_manual_has_the_values_of_the_schema():
+    schema = json.loads((CHART / "values.schema.json").read_text())
+    del schema["properties"]["global"]  # Helm adds it to a subchart's values.
+    tables = re.findall(r"^\| value \|.*\n((?:\|.*\n)+)", "".join(page.read_text() for page in PAGES if page.exists()),
+                        re.M)
+    told = [name for row in "".join(tables).splitlines() for name in re.findall(r"`([\w.]+)`", row.split("|")[1])]
+    assert sorted(told) == sorted(leaves(schema, parse((CHART / "values.yaml").read_text())[0]))
+
+
+def test_chart__caisson_serves_the_package(cluster, tmp_path):
+    script, host = caisson.ROOT / "scripts" / "chart", cluster.url(1).removeprefix("http://")
+    assert call(script, "--image", "a b", tmp_path).returncode == 64
+    package = must(script, "--image", "ours.example:5000/tools/caisson:1.10", tmp_path).strip()
+    must("helm", "registry", "login", "--plain-http", "--username", cluster.admin[0], "--password-stdin", host,
+         text=cluster.admin[1])
+    must("helm", "push", "--plain-http", package, f"oci://{host}/own-chart")
+    said = must("helm", "install", "caisson", f"oci://{host}/own-chart/caisson", "--plain-http", "--dry-run=client")
+    assert 'image: "ours.example:5000/tools/caisson:1.10"' in said and "put cluster.id into" in said
