@@ -167,6 +167,13 @@ static bool stops_for_pin(const struct prepare_facts *facts, const char *what, c
 
 static bool decide_lost_node(const struct prepare_facts *facts, struct prepare_decision *out)
 {
+    if (!is_set(facts->recover_node)) {
+        return decide(out, PREPARE_COMPARE,
+                      "cluster %s is given up, and nothing was changed yet. Set recovery.node to "
+                      "the pod whose last entry has the highest term, then the highest number, "
+                      "and delete the pods." PREPARE_MANUAL,
+                      facts->volume_cluster);
+    }
     if (!is_chosen(facts)) {
         return decide(out, PREPARE_STOP,
                       "the volume of %s belongs to cluster %s, which recovery.of gives up. When "
@@ -272,7 +279,8 @@ static bool decide_empty_in_recovery(const struct prepare_facts *facts,
 {
     if (!is_chosen(facts)) {
         return decide(out, PREPARE_WAIT, "waiting for %s to replace cluster %s: see its log",
-                      facts->recover_node, facts->recover_of);
+                      is_set(facts->recover_node) ? facts->recover_node : "recovery.node",
+                      facts->recover_of);
     }
     if (!facts->has_backup) {
         return decide(out, PREPARE_WAIT,

@@ -55,6 +55,7 @@ enum prepare_action {
     PREPARE_WRITE_SECRET, /* Let it name the volume's cluster, then start. */
     PREPARE_JOIN,
     PREPARE_FOUND,
+    PREPARE_COMPARE, /* Report what a recovery from this volume would keep, then stop. */
     PREPARE_RECOVER,
     PREPARE_RESTORE,
 };

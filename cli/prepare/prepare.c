@@ -54,8 +54,9 @@ static const char *const usage =
     "  --found                     allow that without --kubernetes-secret\n"
     "  --admin-password-file FILE  for a founding or a restore; else one is made\n"
     "  --recover-of ID             replace this cluster, which has lost its majority\n"
-    "  --recover-node NAME         by a new one from the data of this node\n"
-    "  --backup PLACE              or from the newest backup there, on that node\n"
+    "  --recover-node NAME         by a new one from the data of this node; without\n"
+    "                              it, each node only reports what it has\n"
+    "  --backup PLACE              restore the newest backup there, on that node\n"
     "\n"
     "For an init container, before each start of a node. It ends when the data\n"
     "directory has a node of the right cluster: it joins, founds, recovers or\n"
@@ -291,13 +292,16 @@ static enum error make_cluster(const struct preparing *preparing, struct reason 
 static enum error act(struct preparing *preparing, struct reason *why)
 {
     const struct prepare_decision *decision = &preparing->decision;
+    enum error error;
 
     switch (decision->action) {
     case PREPARE_START:
         LOG_INFO("%s", decision->text);
         return finish(preparing, why);
     case PREPARE_STOP:
-        return fail(why, ERROR_EXISTS, "%.511s", decision->text);
+    case PREPARE_COMPARE:
+        error = decision->action == PREPARE_COMPARE ? prepare_compare(&preparing->config, why) : OK;
+        return error == OK ? fail(why, ERROR_EXISTS, "%.511s", decision->text) : error;
     case PREPARE_WAIT:
         return wait_for(preparing, decision->text, preparing->trouble.text, why);
     case PREPARE_WRITE_SECRET:
@@ -365,9 +369,9 @@ static const char *fault_of_options(void)
     if (!is_id_or_absent(given.cluster_id) || !is_id_or_absent(given.recover_of)) {
         return "--cluster-id and --recover-of take a cluster's id: 32 hex digits in lower case";
     }
-    if ((given.recover_of == NULL) != (given.recover_node == NULL) ||
-        (given.backup != NULL && given.recover_of == NULL)) {
-        return "a recovery or a restore needs both --recover-of and --recover-node";
+    if ((given.recover_node != NULL && given.recover_of == NULL) ||
+        (given.backup != NULL && given.recover_node == NULL)) {
+        return "--recover-node needs --recover-of, and --backup needs both";
     }
     if (given.secret != NULL && !identity_secret_is_name(given.secret)) {
         return "--kubernetes-secret takes a secret's name: lower-case letters, digits, '-' and '.'";

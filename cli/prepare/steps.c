@@ -101,6 +101,19 @@ enum error prepare_recover(const struct prepare_order *order, struct reason *why
     return error;
 }
 
+enum error prepare_compare(const struct config *config, struct reason *why)
+{
+    struct cluster_recovery recovery = {.directory = config->data_dir, .is_check = true};
+    enum error error = cluster_recover(&recovery, why);
+
+    if (error == OK) {
+        cli_recovery_print(recovery.report);
+        (void)fflush(stdout);
+    }
+    json_decref(recovery.report);
+    return error;
+}
+
 /* Missing content does not stop it: the rest of the registry is better than none. */
 enum error prepare_restore(const struct prepare_order *order, struct reason *why)
 {

@@ -21,6 +21,8 @@ struct prepare_order {
 enum error prepare_found(const struct prepare_order *order, struct reason *why) MUST_USE;
 enum error prepare_recover(const struct prepare_order *order, struct reason *why) MUST_USE;
 enum error prepare_restore(const struct prepare_order *order, struct reason *why) MUST_USE;
+/* Print the report that a recovery would give, and change nothing. */
+enum error prepare_compare(const struct config *config, struct reason *why) MUST_USE;
 /* Ask one member once. Errors as from join_cluster(). */
 enum error prepare_join(const struct config *config, const char (*address)[80], const char *token,
                         struct reason *why) MUST_USE;

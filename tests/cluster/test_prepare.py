@@ -310,6 +310,15 @@ def test_a_node_starts_without_kubernetes_and_mends_its_secret(pod):
     assert (pod.volume(1) / "join-secret").read_text() == "y" * 40
 
 
+def test_options_that_do_not_fit_are_refused(pod):
+    pod.options = []
+    for options in (["--cluster-id=12"], ["--recover-node=node-1"], [f"--recover-of={OTHER_ID}", "--backup=/backup"],
+                    ["--kubernetes-secret=../other"], ["--found"]):
+        pod.prepare(1, *options)
+        pod.ends(1, 64, options[-1].split("=")[0])
+    assert not pod.data_dir(1).exists()
+
+
 def test_a_volume_with_other_files_is_not_empty(pod):
     pod.data_dir(1).mkdir()
     for path, text in ((pod.volume(1) / "node.json", "a node lives in"), (pod.data_dir(1) / "photos", "photos")):
@@ -363,7 +372,10 @@ def test_a_recovery_survives_kills_and_keeps_the_old_cluster_out(pods):
     old, secret, digest = pods.cluster(1), pods.secret(), pods.push_image(2, "app", "1", 1)
     pods.wait_same_state()
     pods.wipe(1)
-    pods.options += [f"--cluster-id={old}", f"--recover-of={old}", "--recover-node=node-2"]
+    pods.options += [f"--cluster-id={old}", f"--recover-of={old}"]
+    pods.prepare(2)
+    pods.ends(2, STOPPED, "The last entry of node-2 is", "Set recovery.node")
+    pods.options += ["--recover-node=node-2"]
     pods.prepare(2)
     pods.waits(2, "node-3 still runs")
     pods.kill(2)
