@@ -17,8 +17,8 @@
  *            of cluster b: 'F' founded, 'R' in the place of a
  *   secret   '-' missing, id, '?' unknown, 'u' unused; 'k' without keys, 'j' only with the id a
  *   peers    '-' empty, '?' silent, id: a member; in upper case if it does not know the secret
- *   options  '0' first, 'f' --found, id: --cluster-id; --recover-of a with 'r' this node or 'o'
- *            another, 'k' --backup */
+ *   options  '0' first, 'f' --found, id: --cluster-id; --recover-of a with 'r' this node, 'o'
+ *            another or 'n' none; 'k' --backup */
 struct sketch {
     char volume, secret;
     const char *peers, *options;
@@ -56,7 +56,7 @@ static void decide(const struct sketch *sketch, struct prepare_decision *out)
         .cluster_id = has(options, 'a')   ? A
                       : has(options, 'b') ? B
                                           : "",
-        .recover_of = has(options, 'r') || has(options, 'o') ? A : "",
+        .recover_of = strpbrk(options, "ron") != NULL ? A : "",
         .recover_node = has(options, 'r')   ? "me"
                         : has(options, 'o') ? "peer-1"
                                             : "",
@@ -149,6 +149,7 @@ static const struct {
     {{'a', 'u', "?-", "ra"}, PREPARE_RECOVER, A},
     {{'R', 'u', "?-", "ra"}, PREPARE_START, B},
     /* Recovery. */
+    {{'a', 'a', "?-", "n"}, PREPARE_COMPARE, "Set recovery.node"},
     {{'a', 'a', "?-", "ra"}, PREPARE_RECOVER, A},
     {{'a', 'a', "a-", "r"}, PREPARE_WAIT, "delete the pod peer-1"},
     {{'a', '?', "--", "r"}, PREPARE_WAIT, "waiting for Kubernetes"},
@@ -194,7 +195,7 @@ static bool is_allowed(const struct sketch *sketch, const struct prepare_decisio
     switch (decision->action) {
     case PREPARE_FOUND:
         return sketch->volume == '-' && are_empty && has(options, '0') &&
-               strpbrk(options, "abro") == NULL &&
+               strpbrk(options, "abron") == NULL &&
                (sketch->secret == '-' || (sketch->secret == 'u' && has(options, 'f')));
     case PREPARE_RESTORE:
         return has("-s", sketch->volume) && may_replace && has(options, 'k') &&
@@ -204,7 +205,7 @@ static bool is_allowed(const struct sketch *sketch, const struct prepare_decisio
     case PREPARE_JOIN:
         return sketch->volume == '-' && has(sketch->peers, decision->cluster[0]) &&
                (sketch->secret == 'u' || sketch->secret == decision->cluster[0]) &&
-               (decision->cluster[0] == 'b' || strpbrk(options, "ro") == NULL);
+               (decision->cluster[0] == 'b' || strpbrk(options, "ron") == NULL);
     case PREPARE_WRITE_SECRET: /* Only a recovery or a restore changes the id in it. */
         return has("-k", sketch->secret) || (sketch->secret == 'j' && sketch->volume == 'a') ||
                (sketch->volume == 'R' && may_replace);
@@ -239,7 +240,7 @@ static void check_with_any_peers(struct sketch sketch)
 static void test_prepare_decide__never_makes_a_second_cluster_or_takes_a_volume(void **state)
 {
     static const char *const roles[] = {"", "0", "0f", "f"}, *const pins[] = {"", "a", "b"};
-    static const char *const recoveries[] = {"", "r", "o", "rk", "ok"};
+    static const char *const recoveries[] = {"", "n", "r", "o", "rk", "ok"};
 
     (void)state;
     for (size_t i = 0; i < COUNT(roles) * COUNT(pins) * COUNT(recoveries); i++) {

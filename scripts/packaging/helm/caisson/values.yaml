@@ -44,7 +44,7 @@ admin:
 recovery:
   # The id of the lost cluster. Nothing happens once the cluster has another.
   of: ""
-  # The pod that becomes the new cluster's first node.
+  # The pod that becomes the new cluster's first node. Empty: the pods only report what they have.
   node: ""
   # Restore the backup on this claim, in place of that pod's own data.
   backupClaim: ""

@@ -30,7 +30,7 @@
 {{- end -}}
 
 {{- with .Values.recovery -}}
-{{- if and (or .of .node .backup .backupClaim) (not (and .of .node)) -}}
+{{- if and (or .node .backup .backupClaim) (not (and .of .node)) -}}
 {{- fail "a recovery needs both recovery.of, the id of the lost cluster, and recovery.node, the pod to begin with" -}}
 {{- end -}}
 {{- $pods := list -}}

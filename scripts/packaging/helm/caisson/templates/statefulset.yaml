@@ -61,6 +61,8 @@ spec:
             {{- with .Values.recovery }}
             {{- if .of }}
             - --recover-of={{ .of }}
+            {{- end }}
+            {{- if .node }}
             - --recover-node={{ .node }}
             {{- end }}
             {{- if .backupClaim }}
