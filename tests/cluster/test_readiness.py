@@ -104,6 +104,7 @@ def test_nobody_waits_for_what_cannot_be_had(hurry, fresh_cluster):
     # Now all lack something, and one serves.
     hurry()
     caisson.wait_until(lambda: [says(cluster, node) for node in (1, 2, 3)].count("ready\n") == 1, 30, "one stands in")
+    caisson.wait_until(lambda: cluster.log(2).count("not safe yet: this node still lacks") == 1, 30, "the log says why")
 
 
 def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry, fresh_cluster):

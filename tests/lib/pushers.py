@@ -21,6 +21,7 @@ from kubernetes import caisson
 
 REPOSITORY = "pushed/app"
 CHUNK = 32_000
+CONNECT_SECONDS = 10  # For a while, the service leads some connections to a pod that was killed.
 PAUSE = 0.1  # Between the pushes of a client, so that the nodes get some of the processors.
 
 
@@ -94,11 +95,14 @@ class Pushers:
             self.longest = max(self.longest, time.monotonic() - begin)
 
     def _connect(self):
-        return contextlib.closing(http.client.HTTPConnection(self.host, timeout=60))
+        return contextlib.closing(http.client.HTTPConnection(self.host, timeout=CONNECT_SECONDS))
 
     def _ask(self, connection, method, path, body=None, headers=None):
         login = "Basic " + base64.b64encode(f"admin:{self.password}".encode()).decode()
         try:
+            if connection.sock is None:
+                connection.connect()
+                connection.sock.settimeout(60)
             connection.request(method, path, body, {"Authorization": login, **(headers or {})})
             response = connection.getresponse()
             return caisson.Answer(response.status, response.headers, response.read())
