@@ -225,10 +225,10 @@ class Proxy(http.server.ThreadingHTTPServer):
     With tls, the files of a certificate and its key, it speaks HTTPS as localhost."""
     request_queue_size = 128
 
-    def __init__(self, behind, tls=None):
-        super().__init__(("127.0.0.1", 0), Request)
+    def __init__(self, behind, tls=None, host="127.0.0.1"):
+        super().__init__((host, 0), Request)
         self.behind, self.rule, self.seen = behind, None, []
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.url = f"http://{host}:{self.server_port}"
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)

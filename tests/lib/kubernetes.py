@@ -61,13 +61,15 @@ def _environment():
             "KUBE_PROVIDER": str(caisson.BINARY.with_name(PROVIDER))}
 
 
-def _image_archive(binary, name):
+def _image_archive(binary, name, programs=()):
     """As scripts/image, but in a moment: with this machine's libraries, and not compressed."""
     image = runpy.run_path(str(caisson.ROOT / "scripts" / "image"))
     libraries, archive = image["Tree"](), image["Tree"]()
-    needed = subprocess.run(["ldd", binary], capture_output=True, text=True, timeout=60, check=True).stdout
+    needed = subprocess.run(["ldd", binary, *programs], capture_output=True, text=True, timeout=60, check=False).stdout
     for path in sorted(re.findall(r"(/\S+) \(0x", needed)):
         libraries.file(path[1:], pathlib.Path(path).read_bytes(), 0o755)
+    for path in map(pathlib.Path, programs):
+        libraries.file(f"usr/bin/{path.name}", path.read_bytes(), 0o755)
     authorities = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
     libraries.file(str(authorities)[1:], authorities.read_bytes())
     program = image["program_layer"](binary.read_bytes(), caisson.BINARY.with_name(PROVIDER).read_bytes())
@@ -180,6 +182,12 @@ class Cluster:
             archive = pathlib.Path(folder, hashlib.sha256(name.encode()).hexdigest()[:16] + ".tar")
             archive.write_bytes(_image_archive(pathlib.Path(binary), name))
             _finish([KUBE, "load", self.dir, archive])
+
+    def load_tools(self, node, name, *programs):
+        """Gives one machine an image like IMAGE that also has these programs."""
+        with tempfile.NamedTemporaryFile(dir=self.dir) as archive:
+            pathlib.Path(archive.name).write_bytes(_image_archive(caisson.BINARY, name, programs))
+            self.on(node, "ctr", "-n", "k8s.io", "images", "import", archive.name)
 
     def route_registry(self, url):
         """From now on the machines pull images of registry.example from there, such as a Release's url."""

@@ -40,7 +40,8 @@
 {{- $steps = append $steps (list "bucket-test" "bucket" "test") -}}
 {{- end -}}
 
-{{- if or $own $documents }}
+{{- /* A recovery takes further steps after the upgrade, which must not wait for the cluster. */ -}}
+{{- if and (or $own $documents) (not .Values.recovery.of) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
