@@ -38,7 +38,8 @@ static bool find_start(struct arrears *arrears, const struct consensus_status *l
         }
     }
     catalog_read(arrears->worker->catalog, &txn);
-    if (arrears->before_ms == 0 && catalog_txn_index(&txn) >= arrears->index) {
+    /* Not the catalog's index: the last entry may be no command, as after an election. */
+    if (arrears->before_ms == 0 && log->progress.applied_index >= arrears->index) {
         arrears->before_ms = catalog_log_time(&txn);
     }
     catalog_read_end(&txn);
