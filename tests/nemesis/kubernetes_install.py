@@ -9,7 +9,7 @@ import conda_tool
 import kubernetes
 import manual
 
-ONE = {"replicaCount": 1, "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}}}
+ONE = {"replicaCount": 1, "config": {"log_segment_size": "1MiB"}}
 NO_IDS = {"runAsUser": None, "runAsGroup": None, "fsGroup": None}
 VOLUMES = {
     "default": {},
@@ -83,7 +83,8 @@ def test_install__from_a_registry_to_the_first_push_and_back_after_an_uninstall(
 
         # Back as Argo CD would do it, and with the id that the notes ask for.
         with_id = ("--set-string", f"cluster.id={_printed(kube, notes, 'cluster-id')}")
-        kube.helm("uninstall", "caisson", "-n", namespace, "--cascade=foreground", "--wait")
+        kube.helm("uninstall", "caisson", "-n", namespace)
+        caisson.wait_until(lambda: "pod/caisson-" not in release.kubectl("get", "pods", "-o", "name"), 60, "no pods")
 
         def apply():
             rendered = kube.helm("template", *chart, *with_id)
