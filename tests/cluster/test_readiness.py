@@ -123,3 +123,12 @@ def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry
     hurry()
     cluster.wait_ready()
     assert cluster.log(3).count("waits no longer") == 1
+
+
+def test_a_node_is_safe_although_no_command_follows_its_start(fresh_cluster):
+    """The last entry is then that of its election, which never reaches the catalog."""
+    cluster = fresh_cluster(nodes=1)
+    wait_says(cluster, 1, "ready")
+    cluster.kill(1)
+    cluster.restart(1)
+    caisson.wait_until(lambda: says(cluster, 1) == "ready\n", 10, "the node is safe")
