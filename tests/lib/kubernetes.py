@@ -101,7 +101,8 @@ class Cluster:
                 self.load_image(caisson.BINARY, IMAGE)
             return
         environment = _environment()
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-kube.", dir=caisson.CLUSTERS)).resolve()
+        # On a disk: images and volumes take gigabytes, and in memory they would count against its limit.
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-kube.", dir="/var/tmp")).resolve()
         # It cleans up when its input ends, so also when this process is killed.
         self.holder = subprocess.Popen(  # pylint: disable=consider-using-with
             [KUBE, "hold", self.dir], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
