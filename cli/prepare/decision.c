@@ -200,11 +200,11 @@ static bool waits_for_rival(const struct prepare_facts *facts, struct prepare_de
     const struct discovered *rival = find(facts, PEER_MEMBER, facts->volume_cluster);
 
     return rival != NULL && !is_set(expected(facts)) &&
-           decide(out, PREPARE_WAIT,
-                  "waiting: the volume of %s belongs to cluster %s, but %s runs in cluster %s, "
-                  "and the secret %s names none. Set cluster.id to the right one." PREPARE_MANUAL,
-                  facts->name, facts->volume_cluster, rival->name, rival->cluster,
-                  facts->secret_name);
+           decide(
+               out, PREPARE_WAIT,
+               "waiting: the volume of %s belongs to cluster %s, but %s runs in cluster %s, "
+               "and the secret %s names none. Set cluster.id to the right one." PREPARE_NEW_VALUES,
+               facts->name, facts->volume_cluster, rival->name, rival->cluster, facts->secret_name);
 }
 
 static bool decide_node(const struct prepare_facts *facts, struct prepare_decision *out)
@@ -260,7 +260,7 @@ static bool joins(const struct prepare_facts *facts, struct prepare_decision *ou
             if (differ(cluster, peer->cluster)) {
                 return decide(out, PREPARE_WAIT,
                               "waiting: the other nodes run in two clusters, %s and %s. Set "
-                              "cluster.id to the right one." PREPARE_MANUAL,
+                              "cluster.id to the right one." PREPARE_NEW_VALUES,
                               cluster, peer->cluster);
             }
             cluster = peer->cluster;
@@ -286,7 +286,7 @@ static bool decide_empty_in_recovery(const struct prepare_facts *facts,
         return decide(out, PREPARE_WAIT,
                       "waiting: the volume of %s is empty, so nothing can be recovered from it. "
                       "Name a pod with data as recovery.node, or a backup as "
-                      "recovery.backupClaim." PREPARE_MANUAL,
+                      "recovery.backupClaim." PREPARE_NEW_VALUES,
                       facts->name);
     }
     return waits_to_restore(facts, out) ||
@@ -347,7 +347,7 @@ static bool waits_for_cluster(const struct prepare_facts *facts, struct prepare_
                   "waiting: all volumes are empty, but cluster %s existed, so none is founded. "
                   "Ways out: bring the old volumes back; restore a backup (recovery.of, "
                   "recovery.node, recovery.backupClaim); or, to start anew without the data, "
-                  "unset cluster.id and %s%s." PREPARE_MANUAL,
+                  "unset cluster.id and %s%s." PREPARE_NEW_VALUES,
                   cluster,
                   facts->secret == SECRET_UNUSED ? "set cluster.found" : "delete the secret ",
                   facts->secret_name);
@@ -364,7 +364,7 @@ static bool decide_founding(const struct prepare_facts *facts, struct prepare_de
         return decide(
             out, PREPARE_WAIT,
             "waiting for a node with data. If this is the first install, set "
-            "cluster.found once; if all volumes are lost, restore a backup." PREPARE_MANUAL);
+            "cluster.found once; if all volumes are lost, restore a backup." PREPARE_NEW_VALUES);
     }
     return waits_for_empty_peers(facts, out) ||
            decide(out, PREPARE_FOUND, "founding a cluster: all volumes are empty");

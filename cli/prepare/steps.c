@@ -41,7 +41,10 @@ static enum error begin(const struct prepare_order *order, char password[PASSWOR
         char *given = cli_read_new_password(order->password_file);
 
         if (given == NULL) {
-            return fail(why, ERROR_INVALID, "a new cluster needs the admin's password in %s",
+            return fail(why, ERROR_INVALID,
+                        "a new cluster needs the admin's password in %s. With the chart, "
+                        "that is the key admin.key of the secret admin.existingSecret, or else "
+                        "admin-password of identity.existingSecret",
                         order->password_file);
         }
         snprintf(password, PASSWORD_SIZE_MAX + 1, "%s", given);

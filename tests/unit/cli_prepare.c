@@ -142,6 +142,7 @@ static const struct {
     /* Without the API server. */
     {{'-', 'u', "--", "0f"}, PREPARE_FOUND, ""},
     {{'-', 'u', "--", "0"}, PREPARE_WAIT, "cluster.found"},
+    {{'-', 'u', "--", "0"}, PREPARE_WAIT, "only when you delete it"},
     {{'-', 'u', "--", "0fa"}, PREPARE_WAIT, "Ways out"},
     {{'-', 'u', "-a", "0f"}, PREPARE_JOIN, A},
     {{'-', 'u', "ab", ""}, PREPARE_WAIT, "two clusters"},
