@@ -73,6 +73,15 @@ def test_chart_jobs__only_the_kinds_of_the_users_documents_are_pruned():
     assert files(objects)["settings.yaml"] == [PATTERN, {"kind": "replication", "store": "bucket"}]
 
 
+def test_chart_jobs__a_wrong_password_ends_the_job_at_once(cluster, run, monkeypatch):
+    """Or Helm would wait for its timeout, and then name no reason."""
+    objects = render({"settings": {"documents": [PATTERN]}})
+    monkeypatch.setenv("CAISSON_PASSWORD", "not the password")
+    code = run(*steps(objects)["login"], "--server", cluster.url(1), "--user", "nobody").returncode
+    assert {"action": "FailJob", "onExitCodes": {"containerName": "login", "operator": "In", "values": [code]}} in \
+        objects["Job", "caisson-settings"]["spec"]["podFailurePolicy"]["rules"]
+
+
 def test_chart_jobs__a_role_takes_no_secret():
     objects = render({"bucket": {**BUCKET, "existingSecret": "", "role": "web-identity", "cache": "50GiB"}})
     [config] = parse(config_of(objects))

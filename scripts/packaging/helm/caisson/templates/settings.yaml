@@ -29,6 +29,7 @@
 
 {{- /* The image has no shell, so each command is a container. */ -}}
 {{- $steps := list (list "wait" "health" (printf "--wait=%ds" (int .Values.settings.timeoutSeconds))) -}}
+{{- $steps = append $steps (list "login" "whoami") -}}
 {{- if $own -}}
 {{- $steps = append $steps (list "bucket" "apply" "--yes" "--file=/etc/caisson/bucket.yaml") -}}
 {{- end -}}
@@ -72,6 +73,8 @@ spec:
   # Other failures may pass: nodes that still restart lack the bucket's key.
   podFailurePolicy:
     rules:
+      # A wrong password.
+      - {action: FailJob, onExitCodes: {containerName: login, operator: In, values: [1]}}
       # Refused, waiting for approval, invalid.
       - {action: FailJob, onExitCodes: {operator: In, values: [2, 3, 64]}}
   template:
