@@ -58,6 +58,7 @@ tls:
 {{- define "caisson.nodeContainer" -}}
 image: {{ include "caisson.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   {{- include "caisson.containerSecurityContext" . | nindent 2 }}
 resources:
