@@ -10,6 +10,7 @@
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_context.h"
+#include "node/cluster/damaged_member.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/files.h"
 #include "node/core/client_tls.h"
@@ -105,7 +106,7 @@ static json_t *state_of(const struct config *config)
     enum cluster_files_state state;
     struct reason why;
     bool is_empty = cluster_files_state(config->data_dir, &state, &why) == OK &&
-                    state == CLUSTER_FILES_EMPTY;
+                    state == CLUSTER_FILES_EMPTY && !damaged_member_is_marked(config->data_dir);
 
     return json_pack("{s:s, s:s}", "state", is_empty ? "empty" : "stopped", "name", config->name);
 }

@@ -171,9 +171,14 @@ def test_a_damaged_node_is_not_empty_and_others_return_after_recovery_and_restor
     nodes.kill(1)
     nodes.kill(2)
     (nodes.data_dir(2) / "tls" / "node.crt").write_text("damaged")
-    nodes.serve(2)
-    assert caisson.wait_until(lambda: ask(nodes.address(2), "/internal/v1/discovery").json(), 20,
-                              "the damaged node answers")["state"] == "stopped"
+    # First as if it was killed while it gave its old member up.
+    for old, new in (("node.json", "given-up.json"), ("given-up.json", "node.json")):
+        if old != "node.json":
+            nodes.kill(2)
+        (nodes.data_dir(2) / old).rename(nodes.data_dir(2) / new)
+        nodes.serve(2)
+        assert caisson.wait_until(lambda: ask(nodes.address(2), "/internal/v1/discovery").json(), 20,
+                                  "the damaged node answers")["state"] == "stopped"
     nodes.must("cluster", "recover", "--data-dir", nodes.data_dir(1))
     nodes.serve(1)
     caisson.wait_until(lambda: "node-1 belongs to cluster" in nodes.log(2), 20, "it keeps out of another cluster")
