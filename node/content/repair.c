@@ -436,10 +436,26 @@ static void repair_disown(struct repair *repair, const struct digest *digest)
     }
 }
 
+static bool is_moving(struct repair *repair)
+{
+    for (size_t i = 0; i < repair->concurrency; i++) {
+        if (repair->slots[i].is_busy && repair->slots[i].fetch.limit == &repair->moving) {
+            return true;
+        }
+    }
+    LIST_FOR_EACH (item, &repair->queue) {
+        if (limit_of(repair, container_of(item, struct want, link)) == &repair->moving) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void repair_take_urgent(struct repair *repair, uint64_t now)
 {
-    /* A walk waits for an empty queue, which steady pushes would never allow. */
-    bool is_walk_late = now > repair->next_walk_ms + REPAIR_RETRY_MS;
+    /* A walk waits for an empty queue, which steady pushes would never allow. But moves are slow on
+     * purpose, and pushed content must not wait for a walk that waits for them. */
+    bool is_walk_late = now > repair->next_walk_ms + REPAIR_RETRY_MS && !is_moving(repair);
     struct list urgent;
 
     list_init(&urgent);
