@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -76,7 +77,7 @@ def test_an_emptied_node_is_safe_when_its_content_is_back_even_under_pushes(fres
         try:
             configure(cluster, 3, SLOW, "")
             os.kill(cluster.pid(3), signal.SIGHUP)
-            wait_says(cluster, 3, "ready")
+            wait_says(cluster, 3, "ready\n")
             files = {path.name for path in cluster.data_dir(3).rglob("*")}
             assert all(any(digest[-40:] in name for name in files) for digest in old)
             assert all(health("--safe").returncode == 0 for _ in range(5))
@@ -93,18 +94,29 @@ def test_nobody_waits_for_what_cannot_be_had(hurry, fresh_cluster):
     for node in (2, 3):
         wait_says(cluster, node, "still lacks")
 
-    # Only node 1 has the content. The others wait for it again when it is back.
+    # Only node 1 has the content, so the others serve without it.
     cluster.kill(1)
     for node in (2, 3):
-        wait_says(cluster, node, "ready")
-    push_without(cluster, 1)
-    for node in (1, 2, 3):
-        wait_says(cluster, node, "still lacks")
+        wait_says(cluster, node, "ready for now")
 
-    # Now all lack something, and one serves.
+    # Now all lack something. One goes on serving, long before a node would step in.
+    push_without(cluster, 1)
+    wait_says(cluster, 1, "still lacks")
+    caisson.wait_until(lambda: any("still lacks" in says(cluster, node) for node in (2, 3)), 30, "one gives way")
+    end = time.monotonic() + 1.5  # Nodes look once a second.
+    while time.monotonic() < end:
+        assert not all("still lacks" in says(cluster, node) for node in (1, 2, 3))
+
+    # After a start of all, one steps in.
+    for node in (1, 2, 3):
+        cluster.kill(node)
     hurry()
-    caisson.wait_until(lambda: [says(cluster, node) for node in (1, 2, 3)].count("ready\n") == 1, 30, "one stands in")
-    caisson.wait_until(lambda: cluster.log(2).count("not safe yet: this node still lacks") == 1, 30, "the log says why")
+    for node in (1, 2, 3):
+        cluster.restart(node)
+    caisson.wait_until(lambda: all("not safe yet: this node still lacks" in cluster.log(node) for node in (2, 3)), 30,
+                       "the logs say why")
+    caisson.wait_until(lambda: sum("ready for now" in says(cluster, node) for node in (1, 2, 3)) == 1, 30,
+                       "one stands in")
 
 
 def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry, fresh_cluster):

@@ -81,6 +81,16 @@ static bool is_running(const struct consensus_status *log, uint64_t member)
     return false;
 }
 
+bool reach_awaits_running(const struct roll_call *call, const struct consensus_status *log)
+{
+    for (size_t i = 0; i < call->n; i++) {
+        if (call->replies[i].is_pending && is_running(log, call->replies[i].member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum error explain(struct worker *worker, const struct roll_reply *reply, struct reason *why)
 {
     struct member_record member;

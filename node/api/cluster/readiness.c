@@ -22,6 +22,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define LOOK_LOG_MS     20
 #define LOOK_REACH_MS   250
@@ -30,6 +31,9 @@
 #define REACH_PATIENCE_MS 45000u
 #define STAND_IN_MS       10000u
 #define COMPLAIN_MS       30000u
+
+#define READY       "ready"
+#define STANDING_IN "ready for now, although this node lacks content"
 
 enum stage { STAGE_STARTED, STAGE_READY, STAGE_SAFE };
 
@@ -81,6 +85,11 @@ static uint64_t look_at_reach(struct readiness *readiness, const struct consensu
 
     if (!roll_call_take(&readiness->call)) {
         readiness->reach_since_ms = readiness->reach_since_ms > 0 ? readiness->reach_since_ms : now;
+        /* A machine that is off refuses no connection, and must not delay each start. */
+        if (now - readiness->reach_since_ms >= LOOK_REACH_MS &&
+            !reach_awaits_running(&readiness->call, log)) {
+            roll_call_cancel(&readiness->call);
+        }
         reach_ask(&readiness->call);
         return LOOK_LOG_MS;
     }
@@ -97,26 +106,42 @@ static uint64_t look_at_reach(struct readiness *readiness, const struct consensu
     return 0;
 }
 
+/* Does another member serve? If this one stands in, a junior that only does the same does not
+ * count: otherwise each would give way to the other. */
+static bool is_relieved(const struct roll_call *call, bool stands_in)
+{
+    for (size_t i = 0; i < call->n; i++) {
+        const struct roll_reply *reply = &call->replies[i];
+
+        if (reply->status == 200 &&
+            (!stands_in || i < call->n_senior || strcmp(reply->text.text, READY "\n") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* If all nodes lack content, one of them must serve while they fetch it. The others stay unsafe, so
- * that none is stopped. Members wait longer the later they joined, so that only one steps in. */
+ * that none is stopped. Members wait longer the later they joined, so that only one steps in. One
+ * that serves goes on until it knows of another. */
 static bool must_stand_in(struct readiness *readiness)
 {
     struct roll_call *call = &readiness->call;
+    bool stands_in = readiness->missing.text[0] == '\0';
     uint64_t now = clock_monotonic_ms();
 
     if (roll_call_take(call)) {
-        bool is_alone = true;
-
-        for (size_t i = 0; i < call->n; i++) {
-            is_alone &= call->replies[i].status != 200;
-        }
-        if (!is_alone || readiness->alone_since_ms == 0) {
-            readiness->alone_since_ms = is_alone ? now : 0;
+        if (is_relieved(call, stands_in)) {
+            readiness->alone_since_ms = 0;
+            stands_in = false;
+        } else if (readiness->alone_since_ms == 0) {
+            readiness->alone_since_ms = now;
         }
     }
     roll_call_start(call, "/readyz?safe=true");
-    return readiness->alone_since_ms > 0 &&
-           now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1);
+    return stands_in ||
+           (readiness->alone_since_ms > 0 &&
+            now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1));
 }
 
 static uint64_t look_at_content(struct readiness *readiness, const struct consensus_status *log)
@@ -134,6 +159,7 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
         publish(readiness, STAGE_READY, must_stand_in(readiness) ? "" : why.text);
         break;
     case ARREARS_OUT_OF_REACH:
+        (void)must_stand_in(readiness); /* No old reply may decide when a holder is back. */
         publish(readiness, STAGE_READY, "");
         break;
     case ARREARS_STUCK:
@@ -211,41 +237,38 @@ void readiness_release(struct readiness *readiness)
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
-/* "": nothing. */
-static struct reason missing_for(struct worker *worker, enum stage wanted)
+/* out: the answer's line. */
+static bool has_reached(struct worker *worker, enum stage wanted, struct reason *out)
 {
     struct readiness *readiness = worker->upkeep->readiness;
-    struct reason missing = {""};
     struct consensus_status log;
-    const char *first;
+    const char *text;
+    bool is_good = false;
 
     control_status(worker->control, &log);
-    first = worker->self->is_stopping ? "stopping" : missing_of_log(&log);
+    text = worker->self->is_stopping ? "stopping" : missing_of_log(&log);
     uv_mutex_lock(&readiness->lock);
-    if (first != NULL) {
-        snprintf(missing.text, sizeof missing.text, "%s", first);
-    } else if (readiness->stage < wanted) {
-        missing = readiness->missing;
+    if (text == NULL) {
+        is_good = readiness->stage >= wanted || readiness->missing.text[0] == '\0';
+        text = readiness->stage >= wanted ? READY : is_good ? STANDING_IN : readiness->missing.text;
     }
+    snprintf(out->text, sizeof out->text, "%s", text);
     uv_mutex_unlock(&readiness->lock);
-    return missing;
+    return is_good;
 }
 
 void readiness_answer(struct exchange *exchange)
 {
-    struct bytes safe;
-    struct reason missing;
-    char line[sizeof missing.text + 1];
+    struct reason said = {"safe must be true or false"};
+    char line[sizeof said.text + 1];
     unsigned status = 400;
+    struct bytes safe;
 
-    if (!exchange_query(exchange, "safe", 0, &safe) || bytes_equal_string(safe, "true") ||
-        bytes_equal_string(safe, "false")) {
-        missing = missing_for(exchange_worker(exchange),
-                              bytes_equal_string(safe, "true") ? STAGE_SAFE : STAGE_READY);
-        status = missing.text[0] == '\0' ? 200 : 503;
-    } else {
-        missing = (struct reason){"safe must be true or false"};
+    if (!exchange_query(exchange, "safe", 0, &safe) || bytes_equal_string(safe, "false")) {
+        status = has_reached(exchange_worker(exchange), STAGE_READY, &said) ? 200 : 503;
+    } else if (bytes_equal_string(safe, "true")) {
+        status = has_reached(exchange_worker(exchange), STAGE_SAFE, &said) ? 200 : 503;
     }
-    snprintf(line, sizeof line, "%s\n", status == 200 ? "ready" : missing.text);
+    snprintf(line, sizeof line, "%s\n", said.text);
     exchange_answer(exchange, status, "text/plain; charset=utf-8", bytes_of_string(line));
 }

@@ -14,9 +14,9 @@ struct roll_reply {
     uint64_t member;
     unsigned status;    /* 0: no answer. */
     struct reason text; /* The start of the body, or why there is no answer. */
+    bool is_pending;
     /* Private. */
     struct peer_request request;
-    bool is_pending;
 };
 
 struct roll_call {
@@ -35,6 +35,7 @@ void roll_call_init(struct roll_call *call, struct worker *worker, struct period
 void roll_call_start(struct roll_call *call, const char *target);
 /* True, once, when all replies are there. They stay until the next start. */
 bool roll_call_take(struct roll_call *call);
+/* Pending replies end as no answer. */
 void roll_call_cancel(struct roll_call *call);
 
 #endif
