@@ -124,15 +124,8 @@
 const struct route *const routes_of_clients[] = {CLIENT_ROUTES, NULL};
 const struct route *const routes_of_authorities[] = {routes_challenge, NULL};
 
-const struct route *const routes_of_peers[] = {routes_internal,
-                                               routes_remote_of_peers,
-                                               routes_cold_of_peers,
-                                               routes_uploads_of_peers,
-                                               routes_health_of_peers,
-                                               routes_failures_of_peers,
-                                               routes_refusals_of_peers,
-                                               routes_reach_of_peers,
-                                               routes_join,
-                                               routes_discovery,
-                                               CLIENT_ROUTES,
-                                               NULL};
+const struct route *const routes_of_peers[] = {
+    routes_internal,          routes_remote_of_peers, routes_cold_of_peers,
+    routes_uploads_of_peers,  routes_health_of_peers, routes_failures_of_peers,
+    routes_refusals_of_peers, routes_reach_of_peers,  routes_join,
+    routes_discovery,         CLIENT_ROUTES,          NULL};

@@ -170,8 +170,9 @@ static void test_cli_tables__options_are_the_same_everywhere(void **state)
         expect(action->changes == is_in(verbs_that_change, verb_of(command)) ||
                    strcmp(name, "image export") == 0,
                name, "and its verb disagree about --dry-run and --yes", "");
-        expect(action->has_no_results == is_in(",serve,scan worker,completion,cluster prepare,", name), name,
-               "is wrong about -o and -q", "");
+        expect(action->has_no_results ==
+                   is_in(",serve,scan worker,completion,cluster prepare,", name),
+               name, "is wrong about -o and -q", "");
         for (const struct cli_option *option = action->options;
              option != NULL && option->name != NULL; option++) {
             expect(!is_in(",--dry-run,--yes,-y,--quiet,-q,", option->name), name,
