@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/random.h"
+#include "base/sha256.h"
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_names.h"
 
@@ -388,8 +389,8 @@ static enum error check_identity(X509 *leaf, EVP_PKEY *key, STACK_OF(X509) * cas
     return OK;
 }
 
-enum error tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
-                              struct reason *why)
+static enum error read_and_check(struct bytes certificate, struct bytes key, struct bytes ca,
+                                 struct reason *why)
 {
     X509 *leaf = tls_read_certificate(certificate, "certificate", why);
     STACK_OF(X509) *cas = NULL;
@@ -412,5 +413,27 @@ done:
     sk_X509_pop_free(cas, X509_free);
     X509_free(leaf);
     ERR_clear_error();
+    return error;
+}
+
+/* A node asks about its own identity every few seconds, and reading it takes milliseconds. So a
+ * thread remembers the last one that passed. */
+enum error tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
+                              struct reason *why)
+{
+    static _Thread_local uint8_t passed[SHA256_SIZE];
+    const size_t sizes[] = {certificate.size, key.size};
+    const struct bytes parts[] = {bytes_of(sizes, sizeof sizes), certificate, key, ca};
+    uint8_t hash[SHA256_SIZE];
+    enum error error;
+
+    sha256_of(parts, sizeof parts / sizeof parts[0], hash);
+    if (memcmp(hash, passed, sizeof hash) == 0) {
+        return OK;
+    }
+    error = read_and_check(certificate, key, ca, why);
+    if (error == OK) {
+        memcpy(passed, hash, sizeof hash);
+    }
     return error;
 }
