@@ -24,6 +24,7 @@ struct path {
 struct row {
     const struct route *route;
     uint64_t start, start_mask; /* first_bytes() of the pattern, where most paths differ. */
+    size_t n_alike;             /* The rows right after this one that have the same start. */
     struct bytes components[PATTERN_MAX_COMPONENTS];
     size_t n, n_literals;
     /* Number of components left and right of {name}; left is n if there is none. */
@@ -148,6 +149,19 @@ static void add(struct router *router, const struct route *route)
     router->n++;
 }
 
+/* Most rows are the API's, and follow each other: a path of an image skips them at once. */
+static void count_alike(struct router *router)
+{
+    for (size_t i = router->n; i > 1; i--) {
+        const struct row *next = &router->rows[i - 1];
+        struct row *row = &router->rows[i - 2];
+
+        if (row->start == next->start && row->start_mask == next->start_mask) {
+            row->n_alike = next->n_alike + 1;
+        }
+    }
+}
+
 struct router *router_create(const struct route *const *tables)
 {
     struct router *router;
@@ -165,6 +179,7 @@ struct router *router_create(const struct route *const *tables)
             add(router, route);
         }
     }
+    count_alike(router);
     return router;
 }
 
@@ -243,6 +258,7 @@ enum error router_match(const struct router *router, enum http_method method, st
         const struct row *row = &router->rows[i];
 
         if ((start & row->start_mask) != row->start) {
+            i += row->n_alike;
             continue;
         }
         struct route_match match;
