@@ -95,6 +95,19 @@ static bool is_trusted(const struct http_listener_options *options, const struct
     return false;
 }
 
+/* The other end of the connection, which is read only once. False: it has no IP address. */
+static bool find_peer(struct connection *connection, struct client *out)
+{
+    stream_peer_address(&connection->stream, out->text);
+    if (connection->has_peer) {
+        out->host = connection->peer;
+    } else if (host_read(bytes_of_string(out->text), &out->host) && host_is_address(&out->host)) {
+        connection->peer = out->host;
+        connection->has_peer = true;
+    }
+    return connection->has_peer;
+}
+
 /* False: the connection has no IP address. */
 static bool find_client(const struct exchange *exchange, struct client *out)
 {
@@ -102,8 +115,7 @@ static bool find_client(const struct exchange *exchange, struct client *out)
     struct forwarded forwarded;
     struct bytes item;
 
-    stream_peer_address(&exchange->connection->stream, out->text);
-    if (!host_read(bytes_of_string(out->text), &out->host) || !host_is_address(&out->host)) {
+    if (!find_peer(exchange->connection, out)) {
         return false;
     }
     if (!host_is_loopback(&out->host) && !is_trusted(options, &out->host)) {

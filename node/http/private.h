@@ -8,6 +8,7 @@
 #include "node/access/access.h"
 #include "node/access/known_login.h"
 #include "node/access/token.h"
+#include "node/core/host.h"
 #include "node/http/exchange.h"
 #include "node/http/message.h"
 #include "node/http/remote_name.h"
@@ -107,6 +108,8 @@ struct connection {
     uint64_t flushed;           /* Part of written that was sent to the kernel by the last sweep. */
     uint64_t received, moved;   /* Bytes received; bytes transferred both ways by the last sweep. */
     unsigned slow_sweeps;       /* Consecutive sweeps with almost no progress. */
+    struct host peer;           /* The stream's address, as node/http/network.c has read it. */
+    bool has_peer;
     struct known_login login;
     bool may_have_certificate;             /* The client was asked for one. */
     struct certificate_login *certificate; /* The login it gives; NULL: unknown. */
