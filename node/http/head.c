@@ -72,13 +72,27 @@ static enum error check_header_line(struct bytes line, struct reason *why)
     return OK;
 }
 
+/* Several times as fast as memmem(). */
+const uint8_t *http_line_end(struct bytes text)
+{
+    ptrdiff_t at;
+
+    while ((at = bytes_find(text, '\r')) >= 0 && (size_t)at + 1 < text.size) {
+        if (text.data[at + 1] == '\n') {
+            return text.data + at;
+        }
+        text = bytes_slice(text, (size_t)at + 1, text.size);
+    }
+    return NULL;
+}
+
 enum error http_head_check(struct bytes head, unsigned *status, struct reason *why)
 {
     struct bytes rest = head;
     size_t n = 0;
 
     for (;;) {
-        const uint8_t *end = memmem(rest.data, rest.size, "\r\n", 2);
+        const uint8_t *end = http_line_end(rest);
         struct bytes line;
         enum error error;
 

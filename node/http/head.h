@@ -7,6 +7,8 @@
 /* The strict check of a request's head, before llhttp parses it: refuses everything that two
  * servers in a row could interpret differently (RFC 9112, section 11.2). */
 
+/* The first CRLF; NULL: there is none. */
+const uint8_t *http_line_end(struct bytes text);
 /* head: complete lines that end with CRLF, including the empty one. ERROR_INVALID; ERROR_TOO_LARGE
  * with *status 431. */
 enum error http_head_check(struct bytes head, unsigned *status, struct reason *why) MUST_USE;

@@ -41,7 +41,7 @@ static size_t authorization_size(struct bytes head)
 enum error http_message_find_head(struct bytes input, size_t *size, unsigned *status,
                                   struct reason *why)
 {
-    const uint8_t *line_end = memmem(input.data, input.size, "\r\n", 2);
+    const uint8_t *line_end = http_line_end(input);
     const uint8_t *end = memmem(input.data, input.size, "\r\n\r\n", 4);
     size_t line = line_end == NULL ? input.size : (size_t)(line_end - input.data);
     size_t all = end == NULL ? input.size : (size_t)(end - input.data) + 4;
