@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/hex.h"
 #include "base/memory.h"
 #include "base/stream/stream.h"
 #include "node/access/access.h"
@@ -24,7 +25,7 @@
 #include "store/catalog/machine/catalog.h"
 
 #include <ctype.h>
-#include <inttypes.h>
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +40,7 @@
 struct exchange *exchange_create(struct connection *connection)
 {
     struct exchange *exchange = memory_zero(sizeof *exchange);
+    const uint64_t id = htobe64(connection->listener->next_request++);
 
     exchange->connection = connection;
     exchange->worker = connection->listener->options.worker;
@@ -53,8 +55,7 @@ struct exchange *exchange_create(struct connection *connection)
     }
     identity_clear(&exchange->identity);
     buffer_init(&exchange->rights, AUTH_CONTEXT_RIGHTS_MAX);
-    snprintf(exchange->request.id, sizeof exchange->request.id, "%016" PRIx64,
-             connection->listener->next_request++);
+    hex_format(bytes_of(&id, sizeof id), exchange->request.id);
     buffer_init(&exchange->headers, RESPONSE_MAX);
     buffer_reserve(&exchange->headers, 500);
     buffer_init(&exchange->body, 1); /* exchange_read_body() sets the real limit. */

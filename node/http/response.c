@@ -68,9 +68,25 @@ static bool is_over(const struct exchange *exchange)
 static void append_header(struct buffer *out, const char *name, const char *value)
 {
     buffer_append_string(out, name);
-    buffer_append_string(out, ": ");
+    buffer_append(out, BYTES_LITERAL(": "));
     buffer_append_string(out, value);
-    buffer_append_string(out, "\r\n");
+    buffer_append(out, BYTES_LITERAL("\r\n"));
+}
+
+/* For constant headers, with their line ends. */
+#define APPEND_LINES(out, lines) buffer_append((out), BYTES_LITERAL(lines))
+
+/* Every answer has some numbers, and printf() takes ten times as long. */
+static void append_number(struct buffer *out, uint64_t number)
+{
+    char digits[20];
+    size_t at = sizeof digits;
+
+    do {
+        digits[--at] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    buffer_append(out, bytes_of(digits + at, sizeof digits - at));
 }
 
 static bool is_clean(const char *value)
@@ -116,6 +132,11 @@ void exchange_set_header(struct exchange *exchange, const char *name, const char
         return;
     }
     va_start(args, format);
+    if (strcmp(format, "%s") == 0) {
+        set_header(exchange, name, va_arg(args, const char *));
+        va_end(args);
+        return;
+    }
     n = vsnprintf(shorts, sizeof shorts, format, args);
     va_end(args);
     CHECK(n >= 0);
@@ -145,12 +166,28 @@ void exchange_set_lasting(struct exchange *exchange)
 
 void exchange_set_pushed(struct exchange *exchange)
 {
-    exchange_set_header(exchange, "Content-Disposition", "attachment");
-    exchange_set_header(exchange, "Content-Security-Policy",
-                        "default-src 'none'; sandbox; " NO_FRAMES);
+    APPEND_LINES(&exchange->headers,
+                 "Content-Disposition: attachment\r\n"
+                 "Content-Security-Policy: default-src 'none'; sandbox; " NO_FRAMES "\r\n");
 }
 
 /* --- the head --------------------------------------------------------------------------------- */
+
+static void append_status(struct buffer *out, unsigned status)
+{
+    buffer_append(out, BYTES_LITERAL("HTTP/1.1 "));
+    append_number(out, status);
+    buffer_append_byte(out, ' ');
+    buffer_append_string(out, http_status_text(status));
+    buffer_append(out, BYTES_LITERAL("\r\n"));
+}
+
+static void append_length(struct buffer *out, uint64_t length)
+{
+    buffer_append(out, BYTES_LITERAL("Content-Length: "));
+    append_number(out, length);
+    buffer_append(out, BYTES_LITERAL("\r\n"));
+}
 
 static void append_date(struct http_listener *listener, struct buffer *out)
 {
@@ -214,31 +251,31 @@ static void send_head(struct exchange *exchange, unsigned status, const char *co
                            is_closing(exchange) || is_bare || body_is_in_the_way(exchange);
     buffer_init(&head, RESPONSE_MAX + 4096 + TOGETHER_MAX);
     buffer_reserve(&head, 512 + exchange->headers.size + body.size);
-    buffer_print(&head, "HTTP/1.1 %u %s\r\n", status, http_status_text(status));
+    append_status(&head, status);
     append_date(exchange->connection->listener, &head);
     buffer_append(&head, buffer_view(&exchange->headers));
     /* Some proxies cache everything that does not forbid it, and serve it to everybody. */
     if (has_login(exchange) && !has_set(exchange, "Cache-Control: ")) {
-        append_header(&head, "Cache-Control", "private");
+        APPEND_LINES(&head, "Cache-Control: private\r\n");
     }
     if (!exchange->is_internal && !has_set(exchange, "Content-Security-Policy: ")) {
-        append_header(&head, "Content-Security-Policy", NO_FRAMES);
+        APPEND_LINES(&head, "Content-Security-Policy: " NO_FRAMES "\r\n");
     }
     if (content_type != NULL) {
         append_header(&head, "Content-Type", content_type);
     }
     if (length >= 0 && !has_no_body(status)) {
-        buffer_print(&head, "Content-Length: %lld\r\n", (long long)length);
+        append_length(&head, (uint64_t)length);
     } else if (length < 0 && !is_bare) {
         append_header(&head, "Transfer-Encoding", "chunked");
     }
     /* Docker's oldest clients also try /v1/, and assume that it exists unless told otherwise. */
     if (exchange_is_v2(exchange) ||
         bytes_starts_with(exchange->message.path, BYTES_LITERAL("/v1/"))) {
-        append_header(&head, "Docker-Distribution-API-Version", "registry/2.0");
+        APPEND_LINES(&head, "Docker-Distribution-API-Version: registry/2.0\r\n");
     }
     append_header(&head, "X-Request-Id", exchange->request.id);
-    append_header(&head, "X-Content-Type-Options", "nosniff");
+    APPEND_LINES(&head, "X-Content-Type-Options: nosniff\r\n");
     cors_write(exchange, &head);
     if (exchange->must_close) {
         append_header(&head, "Connection", "close");
@@ -391,7 +428,7 @@ void response_refuse(struct connection *connection, unsigned status, const char 
     buffer_init(&head, 4096);
     json_write(&body, value);
     json_decref(value);
-    buffer_print(&head, "HTTP/1.1 %u %s\r\n", status, http_status_text(status));
+    append_status(&head, status);
     append_date(connection->listener, &head);
     if (status == 429) {
         append_header(&head, "Retry-After", "1");

@@ -88,7 +88,7 @@ void recent_add(struct recent *recent, const struct request_facts *request)
                         .status = request->status,
                         .is_cut = request->is_cut};
 
-    snprintf(item.id, sizeof item.id, "%s", request->origin->id);
+    memcpy(item.id, request->origin->id, sizeof item.id);
     copy_text(item.user, sizeof item.user, request->user);
     copy_text(item.method, sizeof item.method, request->method);
     copy_text(item.path, sizeof item.path, request->path);
