@@ -85,11 +85,16 @@ def by_turns(options, contenders, prepare=lambda: None):
     return found
 
 
+def ratios(ours, theirs):
+    """Of what each turn took: above 1, ours took less."""
+    return [b / a for a, b in zip(ours, theirs)]
+
+
 class Table:
     """Prints each row as soon as it is known."""
 
-    def __init__(self, say):
-        self.say, self.has_head = say, False
+    def __init__(self, say, head):
+        self.say, self.head, self.has_head = say, head, False
         self.busiest = 0  # The share of its core that the load generator used at most.
 
     def client(self, result):
@@ -100,20 +105,20 @@ class Table:
     def line(self, *cells):
         if not self.has_head:
             self.has_head = True
-            self.say("| " + " | ".join(HEAD) + " |")
-            self.say("|" + "---|" * len(HEAD))
+            self.say("| " + " | ".join(self.head) + " |")
+            self.say("|" + "---|" * len(self.head))
         self.say("| " + " | ".join(cells) + " |")
 
     def row(self, work, found, other, aim, megabytes):
         """found: by_turns()'s, Caisson and other in it. The ratio is that of speeds; its median and spread are those
         of the turns."""
         ours, theirs = found["Caisson"], found[other]
-        ratios = [b / a for a, b in zip(ours.seconds, theirs.seconds)]
-        middle = statistics.median(ratios)
+        speeds = ratios(ours.seconds, theirs.seconds)
+        middle = statistics.median(speeds)
         mark = "**" if aim and middle < aim else ""
         cpu = [f"{1000 * statistics.median(one.cpu) / megabytes:.2f}" for one in (ours, theirs) if any(one.cpu)]
         self.line(f"{work}, beside {other}", ours.text(), theirs.text(),
-                  f"{mark}{middle:.2f}{mark} ({min(ratios):.2f} to {max(ratios):.2f})",
+                  f"{mark}{middle:.2f}{mark} ({min(speeds):.2f} to {max(speeds):.2f})",
                   f"{aim}" if aim else "", " : ".join(cpu))
 
     def missing(self, work, why):
@@ -276,30 +281,52 @@ def rows_get(options, table):
 
 # --- tags -----------------------------------------------------------------------------------------
 
+class Manifests:
+    """Gives the servers an image. Each kind of request returns the load generator's result, and comes with a password
+    where the registry has one."""
+
+    def __init__(self, servers):
+        self.runs = itertools.count()  # Each one writes new tags.
+        for server in servers:
+            self.pattern = distribution.image(server.address[1])
+            self.known = self.pattern.replace(distribution.UNIQUE.encode(), b"1")
+            distribution.Pusher(server.address[1]).manifest("v1", self.known)
+
+    @staticmethod
+    def _load(server, clients, count, method, tag, body, header):
+        login = [f"Authorization: Basic {base64.b64encode(':'.join(server.login).encode()).decode()}"] \
+            if server.login else []
+        return distribution.load(server.address[1], clients, f"{count}x", method,
+                                 f"/v2/{distribution.REPOSITORY}/manifests/{tag}", body, [header, *login])
+
+    def _put(self, server, clients, count, body):
+        return self._load(server, clients, count, "PUT", f"t{next(self.runs)}-%", body,
+                          f"Content-Type: {caisson.MANIFEST}")
+
+    def read(self, server, clients, count):
+        return self._load(server, clients, count, "GET", "v1", None, distribution.ACCEPT)
+
+    def tag(self, server, clients, count):
+        """New tags of a manifest that is there."""
+        return self._put(server, clients, count, self.known)
+
+    def new(self, server, clients, count):
+        """New tags, each of a new manifest."""
+        return self._put(server, clients, count, self.pattern)
+
+
 def rows_tags(options, table):
-    """Writes of tags and reads by tag, with a password where the registry has one."""
+    """Writes of tags and reads by tag."""
     with contextlib.ExitStack() as stack:
         if not (peer := enter(stack, table, "tags", lambda: peers.registry(options.beside or "zot"))):
             return
         ours = stack.enter_context(peers.nodes())
-        for server in (ours, peer):
-            manifest = distribution.image(server.address[1]).replace(distribution.UNIQUE.encode(), b"1")
-            distribution.Pusher(server.address[1]).manifest("v1", manifest)
-
-        def measure(server, clients, count, method, tag, body, header):
-            login = [f"Authorization: Basic {base64.b64encode(':'.join(server.login).encode()).decode()}"] \
-                if server.login else []
-            path = f"/v2/{distribution.REPOSITORY}/manifests/{tag.format(next(runs))}"
-            return distribution.load(server.address[1], clients, f"{count}x", method, path, body, [header, *login])
-        runs = itertools.count()  # Each one writes new tags.
-        write = "PUT", "t{}-%", manifest, f"Content-Type: {caisson.MANIFEST}"
-        read = "GET", "v1", None, distribution.ACCEPT
-        for work, request, counts in (("tag writes", write, {1: 500, 16: 3000, 64: 5000}),
-                                      ("reads by tag", read, {1: 5000, 64: 50000})):
+        manifests = Manifests((ours, peer))
+        for work, request, counts in (("tag writes", manifests.tag, {1: 500, 16: 3000, 64: 5000}),
+                                      ("reads by tag", manifests.read, {1: 5000, 64: 50000})):
             for clients, count in counts.items():
                 compare(options, table, f"{count:,} {work}, {clients} at once", (ours, peer),
-                        lambda server, how=(clients, count, *request): measure(server, *how), 1,
-                        count * len(manifest) / MB)
+                        lambda server: request(server, clients, count), 1, count * len(manifests.known) / MB)
 
 
 ROWS = {"links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "get": rows_get,
@@ -326,7 +353,7 @@ def bench_beside(options, say):
         f"docker do: a POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as "
         "with containerd 2. On links, each machine has a network namespace that is limited to 1 Gbit/s each way.")
     say()
-    table = Table(say)
+    table = Table(say, HEAD)
     with contextlib.ExitStack() as stack:
         if options.profile:
             options.profile = stack.enter_context(contextlib.closing(profile_nodes.Profile()))

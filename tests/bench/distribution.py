@@ -105,6 +105,18 @@ def image(port, is_tls=False):
         "annotations": {"number": UNIQUE}}).encode()
 
 
+def image_of(layers):
+    """(blobs, manifest) of an image with these layers. A blob is (data, digest); the config comes first."""
+    digests = [digest for _, digest in layers]
+    config = json.dumps({"architecture": "amd64", "os": "linux",
+                         "rootfs": {"type": "layers", "diff_ids": digests}}).encode()
+    blobs = [(config, caisson.digest_of(config)), *layers]
+    named = [{"mediaType": caisson.CONFIG if data is config else caisson.LAYER, "digest": digest, "size": len(data)}
+             for data, digest in blobs]
+    return blobs, json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": named[0],
+                              "layers": named[1:]}).encode()
+
+
 # --- manifests ------------------------------------------------------------------------------------
 
 def _manifest_contenders(options, ports, digest, connections, method, by_tag):

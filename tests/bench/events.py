@@ -3,7 +3,6 @@ fast receivers and readers get events."""
 import base64
 import contextlib
 import itertools
-import pathlib
 import selectors
 import socket
 import statistics
@@ -12,7 +11,7 @@ import time
 import pytest
 
 import caisson
-import rivals
+import peers
 from distribution import REPOSITORY, Pusher, image, load, rounds, table
 from receiver import Receiver
 
@@ -60,9 +59,7 @@ def writes(options, nodes, hooked):
     contenders = {"without a webhook": lambda: nodes.write(WRITES), "with a webhook": with_webhook}
     with contextlib.ExitStack() as stack:
         if options.earlier:
-            if not pathlib.Path(options.earlier).is_file():
-                raise rivals.Missing(f"there is no {options.earlier}")
-            earlier = stack.enter_context(contextlib.closing(Nodes(pathlib.Path(options.earlier).absolute())))
+            earlier = stack.enter_context(contextlib.closing(Nodes(peers.earlier(options.earlier))))
             contenders = {"before there were events": lambda: earlier.write(WRITES), **contenders}
         found = rounds(options, contenders)
     first = next(iter(found.values()))

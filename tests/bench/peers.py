@@ -1,13 +1,15 @@
-"""The servers that `scripts/bench beside` compares: three nodes of Caisson, and a peer. Each runs on loopback or
+"""The servers that `scripts/bench` compares by turns: three nodes of Caisson, and a peer. Each runs on loopback or
 in a network namespace, with its files in a directory of its own, and is stopped by its id."""
 import contextlib
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
+import time
 
 import caisson
 import go_tool
@@ -17,7 +19,6 @@ import zot
 
 ZOT = ("zotregistry.dev/zot/v2", "v2.1.23")
 ZOT_GO = {"GOTOOLCHAIN": "go1.27.3", "GOEXPERIMENT": "jsonv2", "GOFLAGS": "-mod=mod"}
-TICKS = os.sysconf("SC_CLK_TCK")
 
 
 def get_zot():
@@ -53,12 +54,26 @@ def _cpu_seconds(pid):
     """Of a process and its children, ended threads included."""
     total = 0.0
     with contextlib.suppress(OSError):
-        # What follows the name in brackets: the state is field 3, user and system time are 14 and 15.
-        fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-        total += (int(fields[11]) + int(fields[12])) / TICKS
+        # The clock that clock_getcpuclockid(3) gives, which Python lacks. /proc counts only in ticks of 10 ms.
+        total += time.clock_gettime(~int(pid) << 3 | 2)
         for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
             total += _cpu_seconds(child)
     return total
+
+
+def resident_mib(pid):
+    return int(re.search(r"VmRSS:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
+
+
+def earlier(wanted):
+    """The path of another build of Caisson. wanted: that path, or a commit, which is built once, as for a release."""
+    if os.path.isfile(wanted):
+        return pathlib.Path(wanted).absolute()
+    done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", "--optimised", wanted],
+                          capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise rivals.Missing(f"there is no file {wanted}, and {done.stderr.strip()}")
+    return pathlib.Path(done.stdout.splitlines()[-1])
 
 
 class Server:
@@ -80,12 +95,15 @@ def nodes(binary=None, network=None, name="Caisson"):
     """Three nodes, open to all; clients talk to a follower. binary: another build, beside the usual one."""
     cluster = harness.Nodes(3, binary=binary, extra="open: true", network=network, base_port=6000 if binary else 5000)
     try:
-        node = cluster.leader() % 3 + 1
+        def follower():
+            node = cluster.leader() % 3 + 1
+            return cluster.host(node), cluster.base_port + node
 
         def settled():
             caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 60, "the third copies")
-        yield Server(name, (cluster.host(node), cluster.base_port + node),
-                     [cluster.pid(i) for i in cluster.all()], settled, cluster.admin)
+            server.address = follower()  # Another node may lead by now.
+        server = Server(name, follower(), [cluster.pid(i) for i in cluster.all()], settled, cluster.admin)
+        yield server
     finally:
         cluster.close()
 
@@ -141,14 +159,11 @@ def files(directory):
 
 
 def registry(wanted, network=None):
-    """The registry that --beside names: zot, caisson=PROGRAM, or a command line."""
+    """The registry that --beside names: zot, caisson=COMMIT or FILE, or a command line."""
     if wanted == "zot":
         return _zot(network)
     if wanted == "nginx":
         raise rivals.Missing("nginx serves files and takes no pushes")
     if wanted.startswith("caisson="):
-        program = pathlib.Path(wanted.partition("=")[2]).absolute()
-        if not program.is_file():
-            raise rivals.Missing(f"there is no {program}")
-        return nodes(program, network, "the other Caisson")
+        return nodes(earlier(wanted.partition("=")[2]), network, "the other Caisson")
     return command(wanted, network)
