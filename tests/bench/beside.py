@@ -15,6 +15,7 @@ import threading
 import time
 
 import caisson
+import crane_push
 import distribution
 import docker_push
 import network
@@ -279,6 +280,36 @@ def rows_get(options, table):
                     lambda server, n=connections, m=count: get(server, digest, n, m), 0.95, 500 * count)
 
 
+# --- a real client --------------------------------------------------------------------------------
+
+def rows_crane(options, table):
+    """An image of 100 MB in five layers. Three nodes push beside a zot that syncs, as they do."""
+    wanted = options.beside or "zot"
+    with contextlib.ExitStack() as stack:
+        try:
+            crane = crane_push.Crane(stack.enter_context(tempfile.TemporaryDirectory(prefix="caisson-bench.")))
+            plain, syncing = (stack.enter_context(peers.registry(wanted, syncs=syncs)) for syncs in (False, True))
+        except rivals.Missing as why:
+            table.missing("crane", why)
+            return
+        one, three = (stack.enter_context(peers.nodes(count=count)) for count in (1, 3))
+        layers = []
+
+        def new_image():
+            layers[:] = [docker_push.fresh(20 * MB) for _ in range(5)]
+            crane.prepare(layers)
+
+        def row(work, ours, peer, act, prepare, aim, megabytes):
+            found = by_turns(options, {"Caisson": (lambda _: act(ours), ours), peer.name: (lambda _: act(peer), peer)},
+                             prepare)
+            table.row(f"crane {work}", found, peer.name, aim, megabytes)
+        row("pushes 100 MB in five layers to one node", one, plain, crane.push, new_image, 1.1, 100)
+        row("pushes 100 MB in five layers", three, syncing, crane.push, new_image, 0.8, 100)
+        row("pulls that image", three, syncing, crane.pull, lambda: None, 1.1, 100)
+        row("pushes a new top layer of 2.5 MB", three, syncing, crane.push,
+            lambda: crane.prepare([*layers, docker_push.fresh(2_500_000)]), 1, 2.5)
+
+
 # --- tags -----------------------------------------------------------------------------------------
 
 class Manifests:
@@ -329,8 +360,8 @@ def rows_tags(options, table):
                         lambda server: request(server, clients, count), 1, count * len(manifests.known) / MB)
 
 
-ROWS = {"links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "get": rows_get,
-        "tags": rows_tags}
+ROWS = {"crane": rows_crane, "links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges,
+        "get": rows_get, "tags": rows_tags}
 FOR_FILES = ("pull", "ranges", "get")  # What a server of files can do.
 
 
@@ -348,7 +379,8 @@ def bench_beside(options, say):
     say()
     say(f"Caisson and the peer take turns: medians of {options.turns} turns, and their spread; {options.busy()}. "
         "The ratio compares speeds: above 1, Caisson is faster. Clients talk to a follower. zot keeps one copy and "
-        'syncs nothing; Caisson answers when two disks have the bytes. "The disk alone" is a program that writes, '
+        "syncs nothing without `commit: true`; Caisson answers when two disks have the bytes. "
+        '"The disk alone" is a program that writes, '
         'hashes and syncs two copies; "the link alone" sends the bytes over one TCP connection. Pushes go as those of '
         f"docker do: a POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as "
         "with containerd 2. On links, each machine has a network namespace that is limited to 1 Gbit/s each way.")

@@ -1,6 +1,7 @@
 """The servers that `scripts/bench` compares by turns: three nodes of Caisson, and a peer. Each runs on loopback or
 in a network namespace, with its files in a directory of its own, and is stopped by its id."""
 import contextlib
+import functools
 import os
 import pathlib
 import re
@@ -42,12 +43,13 @@ def get_zot():
     return path
 
 
-def _zot(network):
+def _zot(network, syncs):
     program = zot.find()
     if program is None:
         raise rivals.Missing("zot is not installed; `scripts/bench --get zot` builds it (minutes), "
                              "or put it into PATH")
-    return command(f"{shlex.quote(str(program))} serve {{dir}}/zot.json", network, "zot", zot.configure)
+    return command(f"{shlex.quote(str(program))} serve {{dir}}/zot.json", network,
+                   "zot with `commit: true`" if syncs else "zot", functools.partial(zot.configure, commit=syncs))
 
 
 def _cpu_seconds(pid):
@@ -91,12 +93,13 @@ class Server:
 
 
 @contextlib.contextmanager
-def nodes(binary=None, network=None, name="Caisson"):
-    """Three nodes, open to all; clients talk to a follower. binary: another build, beside the usual one."""
-    cluster = harness.Nodes(3, binary=binary, extra="open: true", network=network, base_port=6000 if binary else 5000)
+def nodes(binary=None, network=None, name="Caisson", count=3):
+    """Nodes that are open to all; clients talk to a follower. binary: another build, beside the usual one."""
+    cluster = harness.Nodes(count, binary=binary, extra="open: true", network=network,
+                            base_port=6000 if binary else 5000)
     try:
         def follower():
-            node = cluster.leader() % 3 + 1
+            node = cluster.leader() % count + 1
             return cluster.host(node), cluster.base_port + node
 
         def settled():
@@ -158,10 +161,10 @@ def files(directory):
         yield Server("nginx", ("127.0.0.1", port), [pid])
 
 
-def registry(wanted, network=None):
-    """The registry that --beside names: zot, caisson=COMMIT or FILE, or a command line."""
+def registry(wanted, network=None, syncs=False):
+    """The registry that --beside names: zot, caisson=COMMIT or FILE, or a command line. syncs: what zot is told."""
     if wanted == "zot":
-        return _zot(network)
+        return _zot(network, syncs)
     if wanted == "nginx":
         raise rivals.Missing("nginx serves files and takes no pushes")
     if wanted.startswith("caisson="):

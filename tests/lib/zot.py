@@ -19,11 +19,12 @@ def find():
     return shutil.which("zot") or shutil.which(go_tool.TOOLS / "zot")
 
 
-def configure(directory, host, port):
-    """Writes the configuration, and returns its path."""
+def configure(directory, host, port, **storage):
+    """Writes the configuration, and returns its path. storage: more settings of that section."""
     path = pathlib.Path(directory) / "zot.json"
     path.write_text(json.dumps({
-        "distSpecVersion": "1.1.1", "storage": {"rootDirectory": f"{directory}/data", "gc": False, "dedupe": True},
+        "distSpecVersion": "1.1.1",
+        "storage": {"rootDirectory": f"{directory}/data", "gc": False, "dedupe": True, **storage},
         "http": {"address": host, "port": str(port)}, "log": {"level": "error"}}))
     return path
 
