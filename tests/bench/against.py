@@ -142,5 +142,7 @@ def bench_against(options, say, program):
         for rows in (row_memory, rows_manifests, rows_small_blobs, rows_image):
             rows(comparison)
     say()
+    if options.turns < 5:
+        say("With fewer than five rounds, chance alone marks rows.")
     say(f"Worse: {'; '.join(comparison.worse)}." if comparison.worse else "No row is worse.")
     return not comparison.worse
