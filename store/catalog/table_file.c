@@ -164,7 +164,7 @@ enum error table_file_open(const char *directory, const char *name, struct table
 void table_file_close(struct table_file *file)
 {
     while (file->n_idle > 0) {
-        mdb_txn_abort(file->idle[--file->n_idle]);
+        mdb_txn_abort(file->idle[--file->n_idle].txn);
     }
     pthread_mutex_destroy(&file->lock);
     if (file->mdb != NULL) {
@@ -295,26 +295,26 @@ bool table_file_keep_ahead(struct table_file *file, uint64_t bytes)
     return free >= bytes / 4 || end + bytes / 4 < file->ahead_end;
 }
 
-/* Creating a reader costs more than all the reads of a request, so some are kept. A reset reader
- * has no view, so LMDB can reuse old pages. */
-static MDB_txn *take_idle(struct table_file *file)
+/* Creating a reader costs more than all the reads of a request, so some are kept. Until the next
+ * commit they keep their view, too: a new view has to look up each table again. Then they are
+ * reset, so that LMDB can reuse old pages. Without an idle reader, txn is NULL. */
+static struct idle_reader take_idle(struct table_file *file)
 {
-    MDB_txn *txn = NULL;
+    struct idle_reader reader = {.txn = NULL};
 
     pthread_mutex_lock(&file->lock);
     if (file->n_idle > 0) {
-        txn = file->idle[--file->n_idle];
+        reader = file->idle[--file->n_idle];
     }
     pthread_mutex_unlock(&file->lock);
-    return txn;
+    return reader;
 }
 
 static void end_view(struct table_file *file, MDB_txn *txn)
 {
-    mdb_txn_reset(txn);
     pthread_mutex_lock(&file->lock);
     if (file->n_idle < TABLE_FILE_IDLE) {
-        file->idle[file->n_idle++] = txn;
+        file->idle[file->n_idle++] = (struct idle_reader){.txn = txn, .has_view = true};
         txn = NULL;
     }
     pthread_mutex_unlock(&file->lock);
@@ -323,18 +323,35 @@ static void end_view(struct table_file *file, MDB_txn *txn)
     }
 }
 
+static void drop_idle_views(struct table_file *file)
+{
+    pthread_mutex_lock(&file->lock);
+    for (size_t i = 0; i < file->n_idle; i++) {
+        if (file->idle[i].has_view) {
+            mdb_txn_reset(file->idle[i].txn);
+            file->idle[i].has_view = false;
+        }
+    }
+    pthread_mutex_unlock(&file->lock);
+}
+
 /* LMDB keeps the roots of the last two commits in turns; a reader notes the number of the last
  * commit and then copies its roots. If two more commits pass in between, the reader gets the newest
  * roots, maybe before their commit is complete, and the next view could be older than this one. So
- * begin again unless that number is still the last. */
+ * begin again unless that number is still the last. That also renews a kept view that is out of
+ * date. */
 static int begin_view(struct table_file *file, MDB_txn **txn)
 {
-    MDB_txn *idle = take_idle(file);
+    struct idle_reader idle = take_idle(file);
     MDB_envinfo info;
-    int code = idle != NULL ? mdb_txn_renew(idle)
-                            : mdb_txn_begin(file->mdb, NULL, MDB_RDONLY, &idle);
+    int code = 0;
 
-    *txn = idle;
+    if (idle.txn == NULL) {
+        code = mdb_txn_begin(file->mdb, NULL, MDB_RDONLY, &idle.txn);
+    } else if (!idle.has_view) {
+        code = mdb_txn_renew(idle.txn);
+    }
+    *txn = idle.txn;
     while (code == 0 && (code = mdb_env_info(file->mdb, &info)) == 0 &&
            info.me_last_txnid != mdb_txn_id(*txn)) {
         mdb_txn_reset(*txn);
@@ -390,4 +407,5 @@ void table_file_commit(struct catalog_txn *txn, uint64_t applied_index)
                   mdb_strerror(code));
     }
     txn->mdb = NULL;
+    drop_idle_views(txn->file);
 }

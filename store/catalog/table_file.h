@@ -13,6 +13,11 @@
 
 #define TABLE_FILE_IDLE 16
 
+struct idle_reader {
+    MDB_txn *txn;
+    bool has_view; /* Otherwise it is reset. */
+};
+
 struct table_file {
     MDB_env *mdb;
     MDB_dbi tables[TABLE_N];
@@ -22,7 +27,7 @@ struct table_file {
     uint64_t ahead_end;   /* See table_file_keep_ahead(). */
     bool is_map_full;     /* A warning was logged. */
     pthread_mutex_t lock; /* Protects the idle readers: */
-    MDB_txn *idle[TABLE_FILE_IDLE];
+    struct idle_reader idle[TABLE_FILE_IDLE];
     size_t n_idle;
     /* Private to the catalog, under its lock. */
     unsigned references;

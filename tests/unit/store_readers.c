@@ -7,6 +7,7 @@
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/table.h"
+#include "store/catalog/table_file.h"
 #include "tests/lib/catalog_fuzz.h"
 
 #include <pthread.h>
@@ -124,10 +125,45 @@ static void test_readers__see_whole_states(void **state)
     fixture_release(&fixture);
 }
 
+static size_t pages_of(struct catalog *catalog)
+{
+    struct catalog_txn txn;
+    MDB_envinfo info;
+
+    catalog_read(catalog, &txn);
+    assert_int_equal(mdb_env_info(txn.file->mdb, &info), 0);
+    catalog_read_end(&txn);
+    return info.me_last_pgno;
+}
+
+/* An idle reader with an old view would keep LMDB from reusing pages: ten or more for each entry.
+ */
+static void test_readers__keep_no_old_view_when_idle(void **state)
+{
+    struct catalog_txn early, late;
+    struct catalog_fixture fixture;
+    size_t before;
+
+    (void)state;
+    fixture_init(&fixture);
+    before = pages_of(fixture.catalog);
+    catalog_read(fixture.catalog, &early);
+    catalog_read(fixture.catalog, &late);
+    catalog_read_end(&early);
+    assert_int_equal(fixture_blob(&fixture, "dev/a", "one"), OK);
+    catalog_read_end(&late);
+    for (int i = 0; i < 200; i++) {
+        assert_int_equal(fixture_blob(&fixture, "dev/a", "one"), OK);
+    }
+    assert_true(pages_of(fixture.catalog) < before + 200);
+    fixture_release(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_readers__see_whole_states),
+        cmocka_unit_test(test_readers__keep_no_old_view_when_idle),
     };
 
     return cmocka_run_group_tests_name("store/readers", tests, NULL, NULL);
