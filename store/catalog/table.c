@@ -210,28 +210,20 @@ enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key
 }
 
 /* Remove the old record from the hash, and save it for undo. */
-static bool forget_old(struct catalog_txn *txn, enum table table, struct bytes key)
+static void forget_old(struct catalog_txn *txn, enum table table, struct bytes key,
+                       struct bytes old)
 {
-    struct bytes old;
-
-    if (table_get(txn, table, key, &old) != OK) {
-        return false;
-    }
     undo_note(&txn->catalog->undo, table, key, &old);
     state_hash_subtract(txn->hash, table, key, old);
-    return true;
 }
 
 void table_put(struct catalog_txn *txn, enum table table, struct bytes key, struct bytes value)
 {
     struct buffer *scratch = &txn->catalog->scratch;
-    MDB_val mdb_key, mdb_value;
+    MDB_val mdb_key, mdb_value, old;
     int code;
 
     PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
-    if (!forget_old(txn, table, key)) {
-        undo_note(&txn->catalog->undo, table, key, NULL);
-    }
     changes_note(&txn->catalog->changes, table, key);
     state_hash_add(txn->hash, table, key, value);
     /* Copy both, because LMDB must not read from pages that it is about to change. */
@@ -239,9 +231,18 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
     buffer_append(scratch, key);
     buffer_append(scratch, value);
     CHECK(buffer_status(scratch) == OK);
-    mdb_key = (MDB_val){key.size, scratch->data};
-    mdb_value = (MDB_val){value.size, scratch->data + key.size};
-    code = mdb_put(txn->mdb, dbi_of(txn, table), &mdb_key, &mdb_value, 0);
+    key = bytes_of(scratch->data, key.size);
+    mdb_key = val_of(key);
+    old = mdb_value = (MDB_val){value.size, scratch->data + key.size};
+    /* Most keys are new, and need only this one search. For the others it finds the old value. */
+    code = mdb_put(txn->mdb, dbi_of(txn, table), &mdb_key, &old, MDB_NOOVERWRITE);
+    if (code == 0) {
+        undo_note(&txn->catalog->undo, table, key, NULL);
+    } else if (code == MDB_KEYEXIST) {
+        forget_old(txn, table, key, bytes_of_val(&old));
+        mdb_key = val_of(key);
+        code = mdb_put(txn->mdb, dbi_of(txn, table), &mdb_key, &mdb_value, 0);
+    }
     if (code != 0) {
         table_failed(txn, table, code);
     }
@@ -250,13 +251,15 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
 enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes key)
 {
     struct buffer *scratch = &txn->catalog->scratch;
+    struct bytes old;
     MDB_val mdb_key;
     int code;
 
     PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
-    if (!forget_old(txn, table, key)) {
+    if (table_get(txn, table, key, &old) != OK) {
         return ERROR_NOT_FOUND;
     }
+    forget_old(txn, table, key, old);
     changes_note(&txn->catalog->changes, table, key);
     buffer_clear(scratch);
     buffer_append(scratch, key);
