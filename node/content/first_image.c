@@ -2,9 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/hex.h"
 #include "base/json.h"
 #include "node/content/manifest_parse.h"
 #include "store/catalog/content/manifests.h"
+
+#include <ctype.h>
+#include <string.h>
 
 #define VALUES_MAX 20000u
 
@@ -49,4 +53,33 @@ json_t *first_image_parse(struct bytes text)
         return NULL;
     }
     return root;
+}
+
+/* Does text have an escape like \u0061 for a character of key? */
+static bool has_escape_for(struct bytes text, const char *key)
+{
+    static const char start[] = "\\u00";
+    const uint8_t *at;
+
+    while ((at = memmem(text.data, text.size, start, sizeof start - 1)) != NULL) {
+        uint8_t digits[2], character;
+
+        text = bytes_slice(text, (size_t)(at - text.data) + sizeof start - 1, text.size);
+        if (text.size < sizeof digits) {
+            break;
+        }
+        digits[0] = (uint8_t)tolower(text.data[0]);
+        digits[1] = (uint8_t)tolower(text.data[1]);
+        if (hex_parse(bytes_of(digits, sizeof digits), &character, 1) &&
+            strchr(key, character) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool first_image_may_have(struct bytes text, const char *key)
+{
+    return text.size > 0 &&
+           (memmem(text.data, text.size, key, strlen(key)) != NULL || has_escape_for(text, key));
 }

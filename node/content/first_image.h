@@ -25,5 +25,8 @@ struct first_image first_image_find(struct catalog_txn *txn, struct bytes reposi
 
 /* Parse a config, or annotations. NULL: the text is empty or no JSON. The caller owns it. */
 json_t *first_image_parse(struct bytes text);
+/* False: no object in this JSON has the key, which consists of letters, dots and dashes. Far
+ * cheaper than parsing, and most images lack the labels that each push looks for. */
+bool first_image_may_have(struct bytes text, const char *key);
 
 #endif

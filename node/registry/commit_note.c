@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/content/first_image.h"
 #include "node/content/manifest_load.h"
 #include "node/content/manifest_parse.h"
 #include "node/core/control/control.h"
@@ -68,7 +69,7 @@ static void config_cb(struct manifest_load *load, enum error error, struct bytes
 {
     json_t *config = NULL;
 
-    if (error == OK &&
+    if (error == OK && first_image_may_have(content, LABEL) &&
         json_parse_foreign(content, CONFIG_MAX, CONFIG_VALUES_MAX, &config, NULL) != OK) {
         config = NULL; /* Continue without a config. */
     }
@@ -116,7 +117,7 @@ void commit_note(struct exchange *exchange, const struct digest *digest,
     if (manifest->subject.algorithm != 0 || !is_wanted(exchange, digest)) {
         return;
     }
-    if (known == NULL && text.size > 0) {
+    if (known == NULL && first_image_may_have(text, LABEL)) {
         annotations = json_loadb((const char *)text.data, text.size, 0, NULL);
         known = json_member_string(annotations, LABEL);
     }

@@ -32,9 +32,15 @@ static uint64_t read_label(const json_t *labels)
     return expiry_parse(json_member_bytes(labels, LABEL));
 }
 
+/* NULL also if the label is not in it. */
+static json_t *parse_for_label(struct bytes text)
+{
+    return first_image_may_have(text, LABEL) ? first_image_parse(text) : NULL;
+}
+
 static uint64_t read_annotations(struct bytes text)
 {
-    json_t *object = first_image_parse(text);
+    json_t *object = parse_for_label(text);
     uint64_t in_ms = read_label(object);
 
     json_decref(object);
@@ -44,7 +50,7 @@ static uint64_t read_annotations(struct bytes text)
 static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
 {
     struct expiry *expiry = container_of(load, struct expiry, load);
-    json_t *config = error == OK ? first_image_parse(content) : NULL;
+    json_t *config = error == OK ? parse_for_label(content) : NULL;
 
     expiry->in_ms = read_label(json_object_get(json_object_get(config, "config"), "Labels"));
     json_decref(config);

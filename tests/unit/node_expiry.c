@@ -1,6 +1,7 @@
 /* How long images say that their tags last. */
 
 #include "base/bytes.h"
+#include "node/content/first_image.h"
 #include "node/registry/expiry.h"
 #include "tests/lib/test.h"
 
@@ -33,9 +34,32 @@ static void test_expiry__reads_what_builds_write(void **state)
     }
 }
 
+static void test_expiry__finds_its_label_however_it_is_spelled(void **state)
+{
+    static const struct {
+        const char *text;
+        bool may_have;
+    } cases[] = {{"{\"quay.expires-after\":\"2w\"}", true},
+                 {"{\"\\u0071uay.expires-after\":\"2w\"}", true},
+                 {"{\"a\":\"\\u0026\",\"quay\\u002Eexpires-after\":\"2w\"}", true},
+                 {"{\"created_by\":\"make \\u0026\\u0026 make install\"}", false},
+                 {"{\"quay.expires\":\"2w\"}", false},
+                 {"\"\\u007", false},
+                 {"", false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(first_image_may_have(bytes_of_string(cases[i].text), "quay.expires-after"),
+                         cases[i].may_have);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_expiry__reads_what_builds_write)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_expiry__reads_what_builds_write),
+        cmocka_unit_test(test_expiry__finds_its_label_however_it_is_spelled),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
