@@ -292,7 +292,9 @@ static size_t add_things(const struct automatic_watch *watch, size_t end, bool a
     return n;
 }
 
-bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
+/* Write the command for what was found next. Its things take long to clear, so it is apart from the
+ * search, which runs after each change of the catalog. */
+static void take_found(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
 {
     struct automatic_thing things[AUTOMATIC_THINGS_MAX];
     char promotion[PROMOTION_ID_SIZE + 1];
@@ -301,19 +303,6 @@ bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct
     struct command_id id;
     size_t end, n;
 
-    if (watch->next == watch->n_found) {
-        if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
-            watch->is_all = true;
-        }
-        if (!watch->is_all && (watch->n_heads == 0 || watch->n_stages == 0)) {
-            watch->n_heads = 0;
-            return false;
-        }
-        search_all(watch);
-    }
-    if (watch->next == watch->n_found) {
-        return false;
-    }
     CHECK(watch->next < watch->n_found);
     first = &watch->found[watch->next];
     for (end = watch->next; end < watch->n_found && compare_found(&watch->found[end], first) == 0;
@@ -332,5 +321,23 @@ bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct
     command_promotion_automatic(out, &id, BYTES_LITERAL("caisson"), bytes_of_string(promotion),
                                 bytes_of_string(stage->pipeline->name),
                                 bytes_of_string(stage->stage->name), first->time_ms, things, n);
+}
+
+bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
+{
+    if (watch->next == watch->n_found) {
+        if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
+            watch->is_all = true;
+        }
+        if (!watch->is_all && (watch->n_heads == 0 || watch->n_stages == 0)) {
+            watch->n_heads = 0;
+            return false;
+        }
+        search_all(watch);
+    }
+    if (watch->next == watch->n_found) {
+        return false;
+    }
+    take_found(watch, now_ms, out);
     return true;
 }

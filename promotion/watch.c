@@ -67,7 +67,7 @@ struct promotion_watch {
     size_t n;
     /* Of the current turn: topics that changed (0: empty slot), and other changes. */
     uint64_t *slots;
-    bool is_listed, are_copies, is_all;
+    bool has_topics, is_listed, are_copies, is_all;
 };
 
 static bool is_in(const enum table *list, size_t n, enum table table)
@@ -145,7 +145,11 @@ static void visit_change(void *data, const struct change *change)
         watch->is_all = watch->is_all || !(IN(of_copies, change->table) || IN(idle, change->table));
         return;
     }
-    *slot_of(watch, topic) = topic;
+    /* Promotions that are not listed yet depend on nothing but their own records. */
+    if (watch->n > 0 || change->table == TABLE_PROMOTIONS) {
+        *slot_of(watch, topic) = topic;
+        watch->has_topics = true;
+    }
 }
 
 static bool is_woken(const struct promotion_watch *watch, const struct watched *watched)
@@ -407,8 +411,10 @@ void promotion_watch_turn(struct promotion_watch *watch, struct watch_turn *turn
 {
     struct catalog_txn txn;
 
-    memset(watch->slots, 0, SLOTS_N * sizeof *watch->slots);
-    watch->are_copies = watch->is_all = false;
+    if (watch->has_topics) {
+        memset(watch->slots, 0, SLOTS_N * sizeof *watch->slots);
+    }
+    watch->has_topics = watch->are_copies = watch->is_all = false;
     if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
         watch->is_all = true;
         watch->is_listed = false;

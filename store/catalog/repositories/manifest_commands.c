@@ -213,16 +213,13 @@ static size_t list_missing(struct catalog_txn *txn, const struct put_body *put,
     return n;
 }
 
-static bool references_are_present(struct catalog_txn *txn, const struct put_body *put,
-                                   struct outcome *outcome)
+static void refuse_missing(struct catalog_txn *txn, const struct put_body *put,
+                           struct outcome *outcome)
 {
     struct digest missing[MISSING_MAX];
-    size_t n = put->allow_missing ? 0 : list_missing(txn, put, missing);
+    size_t n = list_missing(txn, put, missing);
     char text[DIGEST_TEXT_MAX];
 
-    if (n == 0) {
-        return true;
-    }
     pack_array(&outcome->body, n);
     for (size_t i = 0; i < n; i++) {
         pack_digest(&outcome->body, &missing[i]);
@@ -232,7 +229,23 @@ static bool references_are_present(struct catalog_txn *txn, const struct put_bod
                        "repository " BYTES_FMT " lacks %s%s, which the manifest refers to: push "
                        "that first",
                        BYTES_ARG(put->repository), text, n > 1 ? " and more" : "");
-    return false;
+}
+
+static bool references_are_present(struct catalog_txn *txn, const struct put_body *put,
+                                   struct outcome *outcome)
+{
+    struct reference reference;
+
+    if (put->allow_missing) {
+        return true;
+    }
+    REFERENCE_FOR_EACH (reference, &put->facts) {
+        if (!reference.external && !is_present(txn, put->repository, &reference)) {
+            refuse_missing(txn, put, outcome);
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool put_size_check(struct catalog_txn *txn, const struct put_body *put,
