@@ -462,7 +462,8 @@ static void recognise_client(struct exchange *exchange)
         log_in_with_session(exchange);
         return;
     }
-    if (header.size == 0 && certificate_log_in(exchange)) {
+    if (header.size == 0) {
+        (void)certificate_log_in(exchange); /* Without one, the client is anonymous. */
         go_on(exchange);
         return;
     }
