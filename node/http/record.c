@@ -33,7 +33,7 @@ static bool is_of_interest(const struct exchange *exchange)
             (exchange->peer_node != 0 && exchange_header(exchange, "X-Request-Id").size > 0));
 }
 
-void exchange_record(struct exchange *exchange, bool is_whole)
+static void note(const struct exchange *exchange, bool is_whole)
 {
     struct bytes target = exchange->message.target;
     ptrdiff_t query = bytes_find(target, '?');
@@ -52,14 +52,18 @@ void exchange_record(struct exchange *exchange, bool is_whole)
         .sent = exchange->message.method == HTTP_HEAD_ ? 0 : exchange->sent,
         .ms = clock_monotonic_ms() - exchange->started_ms,
         .ended_ms = clock_wall_ms(),
+        .agent = exchange_header(exchange, "User-Agent"),
     };
 
-    if (exchange->is_recorded || !is_of_interest(exchange)) {
-        return;
-    }
-    exchange->is_recorded = true;
-    facts.agent = exchange_header(exchange, "User-Agent");
     traffic_note(exchange->worker->traffic, &facts);
+}
+
+void exchange_record(struct exchange *exchange, bool is_whole)
+{
+    if (!exchange->is_recorded && is_of_interest(exchange)) {
+        exchange->is_recorded = true;
+        note(exchange, is_whole);
+    }
 }
 
 void exchange_record_why(struct exchange *exchange, const char *message)
