@@ -86,7 +86,7 @@ enum error prepare_recover(const struct prepare_order *order, struct reason *why
                            ? OK
                            : volume_begin(directory, order->recover_of, NULL, why);
 
-    FAILPOINT("prepare.after_note");
+    FAILPOINT("prepare.before_recovery");
     if (error == OK) {
         error = cluster_recover(&recovery, why);
     }

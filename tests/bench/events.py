@@ -33,7 +33,7 @@ class Nodes(caisson.Cluster):
         return self.base_port + self.leader() % 3 + 1
 
     def write(self, n):
-        """Tags a second, by 16 clients."""
+        """New manifests a second, each with a tag, by 16 clients."""
         return load(self.follower(), 16, f"{n}x", "PUT", f"/v2/{REPOSITORY}/manifests/t{next(names)}-%",
                     self.manifest, [f"Content-Type: {caisson.MANIFEST}"])["per_second"]
 
@@ -63,7 +63,7 @@ def writes(options, nodes, hooked):
             contenders = {"before there were events": lambda: earlier.write(WRITES), **contenders}
         found = rounds(options, contenders)
     first = next(iter(found.values()))
-    return [[f"tags a second, {name}", f"{rate:,.0f} ({rate / first:.2f})",
+    return [[f"new manifests a second, {name}", f"{rate:,.0f} ({rate / first:.2f})",
              "0.95" if options.earlier and name == "without a webhook" else ""] for name, rate in found.items()]
 
 
@@ -158,7 +158,7 @@ def bench_events(options, say):
         lines += [latency(hooked, receiver), *burst(hooked, receiver), failover(hooked, receiver), readers(hooked)]
     say("## Events and webhooks")
     say()
-    say(f"Three nodes; clients write to a follower. Tags a second are by 16 clients, medians of {options.turns} runs "
+    say(f"Three nodes; clients write to a follower. 16 clients push new manifests: medians of {options.turns} runs "
         f"by turns, with the ratio to the first row. The receiver is a Python program, and shares the machine; "
         f"{options.busy()}.")
     say()

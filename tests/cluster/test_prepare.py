@@ -383,7 +383,7 @@ def test_a_recovery_survives_kills_and_keeps_the_old_cluster_out(pods):
     pods.waits(1, "waiting for node-2")
     pods.prepare(3)
     pods.ends(3, STOPPED, "gives up")
-    pods.killed_at(2, ["prepare.after_note", "recovery.before_commit", "recovery.after_commit",
+    pods.killed_at(2, ["prepare.before_recovery", "recovery.before_commit", "recovery.after_commit",
                        "recovery.between_parts", "recovery.before_identity", "recovery.after_identity",
                        "prepare.before_secret", "prepare.after_secret"])
     new = pods.cluster(2)

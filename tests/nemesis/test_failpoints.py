@@ -39,9 +39,10 @@ pytestmark = [
 
 
 def of_nodes():
-    """Those of `caisson cluster recover` have a test of their own, in test_recovery.py; those of the bucket and
-    of readiness only shorten times."""
-    return [name for name in harness.failpoints() if not name.startswith(("recovery.", "bucket.", "readiness."))]
+    """Those of `caisson cluster recover` and `prepare` have tests of their own, in test_recovery.py and
+    test_prepare.py; those of backups, the bucket and readiness only shorten times."""
+    others = ("recovery.", "prepare.", "backup.", "bucket.", "readiness.")
+    return [name for name in harness.failpoints() if not name.startswith(others)]
 
 
 def test_failpoint__names_are_unique_and_enough():
