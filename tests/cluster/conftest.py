@@ -1,6 +1,5 @@
 """Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a run share and must leave unchanged
 (all nodes up), and `fresh_cluster`, a factory for tests that need their own."""
-import os
 import subprocess
 import sys
 
@@ -71,15 +70,28 @@ def hub():
         yield made
 
 
+@pytest.fixture(scope="session")
+def debug_binary():
+    """The program with failpoints, for long tests."""
+    if not caisson.DEBUG.exists():
+        pytest.skip(f"{caisson.DEBUG} is missing: scripts/test --long builds it")
+    return caisson.DEBUG
+
+
 @pytest.fixture
-def short_times(monkeypatch, tmp_path):
-    """For nodes that start after this, the bucket's minutes last two seconds. That takes a build with failpoints."""
-    program = os.environ.get("CAISSON_DEBUG", str(caisson.ROOT / "build" / "debug" / "caisson"))
-    if not os.path.exists(program):
-        pytest.skip(f"{program} is missing: scripts/test --long builds it")
-    (tmp_path / "short-times").write_text("bucket.short_times errors\n")
-    monkeypatch.setenv("CAISSON", program)
-    monkeypatch.setenv("CAISSON_FAILPOINTS", str(tmp_path / "short-times"))
+def failpoints(debug_binary, monkeypatch, tmp_path):
+    """Nodes that start after this have failpoints, and follow the plan in the file that this returns."""
+    plan = tmp_path / "plan"
+    plan.write_text("")
+    monkeypatch.setenv("CAISSON", str(debug_binary))
+    monkeypatch.setenv("CAISSON_FAILPOINTS", str(plan))
+    return plan
+
+
+@pytest.fixture
+def short_times(failpoints):
+    """For nodes that start after this, the bucket's minutes last two seconds."""
+    failpoints.write_text("bucket.short_times errors\n")
 
 
 @pytest.fixture(scope="module")

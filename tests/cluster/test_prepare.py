@@ -162,7 +162,7 @@ class Pods(caisson.Cluster):
         self.kill(node)
         plan = self.dir / f"plan-{node}"
         plan.write_text(fail + "\n")
-        self.spawn(node, [*UNSHARE, *unshare, "sh", "-c", MOUNT, self.dir / "account", caisson.BINARY, "cluster",
+        self.spawn(node, [*UNSHARE, *unshare, "sh", "-c", MOUNT, self.dir / "account", caisson.DEBUG, "cluster",
                           "prepare", *self.arguments(node), *self.options, *options], CAISSON_FAILPOINTS=plan,
                    **environment)
 
@@ -224,11 +224,9 @@ class Pods(caisson.Cluster):
 
 
 @pytest.fixture(name="api", scope="module")
-def _api(binary, tmp_path_factory):
+def _api(binary, debug_binary, tmp_path_factory):
     if not shutil.which("etcd") or subprocess.run([*UNSHARE, "true"], timeout=60, check=False).returncode != 0:
         pytest.skip("needs etcd (scripts/setup --long) and mount namespaces")
-    if b"CAISSON_FAILPOINTS" not in caisson.BINARY.read_bytes():
-        pytest.skip("needs a build with failpoints")
     try:
         tools = [conda_tool.install(*tool) for tool in (conda_tool.KUBERNETES, conda_tool.HELM)]
     except conda_tool.CannotRun as why:

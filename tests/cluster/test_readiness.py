@@ -15,16 +15,9 @@ SLOW = "repair_rate: 1KiB\n"
 
 
 @pytest.fixture
-def hurry(monkeypatch, tmp_path):
-    """Returns a function that shortens the patience of running nodes. That takes a build with failpoints."""
-    program = os.environ.get("CAISSON_DEBUG", str(caisson.ROOT / "build" / "debug" / "caisson"))
-    if not os.path.exists(program):
-        pytest.skip(f"{program} is missing: scripts/test --long builds it")
-    plan = tmp_path / "plan"
-    plan.write_text("")
-    monkeypatch.setenv("CAISSON", program)
-    monkeypatch.setenv("CAISSON_FAILPOINTS", str(plan))
-    return lambda: plan.write_text("readiness.short_times errors\n")
+def hurry(failpoints):
+    """Returns a function that shortens the patience of running nodes."""
+    return lambda: failpoints.write_text("readiness.short_times errors\n")
 
 
 def says(cluster, node, path=SAFE):
@@ -86,6 +79,7 @@ def test_an_emptied_node_is_safe_when_its_content_is_back_even_under_pushes(fres
         pushes.result()
 
 
+@pytest.mark.long
 def test_nobody_waits_for_what_cannot_be_had(hurry, fresh_cluster):
     cluster = fresh_cluster(extra=SLOW)
     push_without(cluster, 3)
@@ -119,6 +113,7 @@ def test_nobody_waits_for_what_cannot_be_had(hurry, fresh_cluster):
                        "one stands in")
 
 
+@pytest.mark.long
 def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry, fresh_cluster):
     cluster = fresh_cluster()
     # Only the log listens at its new address.

@@ -13,8 +13,7 @@ import tempfile
 import caisson
 
 ROOT = caisson.ROOT
-# With failpoints; built by scripts/test --long for the sanitizers anyway.
-DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
+DEBUG = caisson.DEBUG
 EXIT_FAIL_STOP = 70
 EXIT_FAILPOINT = 86
 POINT = re.compile(r'FAILPOINT(?:_FAILS)?\("([^"]+)"\)')
