@@ -137,8 +137,8 @@ static void test_replay__a_lone_member_shows_what_was_committed(void **state)
     (void)state;
     form(&cluster);
     node = follower_of(&cluster);
-    consensus_status(leader_of(&cluster)->consensus, &status);
-    watch = (struct mark_watch){node, status.progress.commit_index};
+    /* Not from the status, which is published later and may lack the last command. */
+    watch = (struct mark_watch){node, leader_of(&cluster)->consensus->raft.commit_index};
     assert_true(cluster_wait(&cluster, is_marked, &watch, WAIT_MS));
     for (size_t i = 0; i < 3; i++) {
         member_stop(&cluster.nodes[i]);
