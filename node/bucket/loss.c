@@ -1,8 +1,9 @@
 /* Objects that a read finds missing, or wrong for the second time:
  *
- *   read owner.json --it is as expected--> bucket.lost
+ *   read owner.json --it is as expected--> if missing: ask again --still so--> bucket.lost
  *
  * An empty bucket, a wrong prefix or a proxy that answers anything must make nothing count as lost.
+ * The second question is for such a fault that ends between the read and that of owner.json.
  * Nothing is tried again here: the next read finds the same. */
 
 #include "node/bucket/loss.h"
@@ -22,6 +23,7 @@
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/private.h"
+#include "node/s3/s3.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -36,10 +38,11 @@ struct loss {
     struct list link;
     struct reads *reads;
     struct object_name name;
-    const char *finding;
+    bool is_missing; /* Otherwise wrong. */
+    enum { LOSS_OWNER, LOSS_ASKING, LOSS_PROPOSING } step;
     struct owner_wait wait;
+    struct s3_request request;
     struct control_propose propose;
-    bool is_proposing;
 };
 
 static bool is_same(const struct object_name *a, const struct object_name *b)
@@ -62,9 +65,52 @@ static void proposed_cb(struct control_propose *propose, enum error error,
 
     if (error == OK && result->error == OK) {
         digest_format(&loss->name.digest, digest);
-        LOG_ERROR("the bucket's object of %s %s, and counts as lost", digest, loss->finding);
+        LOG_ERROR("the bucket's object of %s %s, and counts as lost", digest,
+                  loss->is_missing ? "is missing" : "had wrong content twice");
     }
     loss_over(loss);
+}
+
+static void propose(struct loss *loss)
+{
+    struct worker *home = loss->reads->home;
+    struct command_id id;
+
+    loss->step = LOSS_PROPOSING;
+    command_id_make(&id);
+    buffer_init(&loss->propose.bytes, COMMAND_SIZE_MAX);
+    command_bucket_lost(&loss->propose.bytes, &id, peers_self(home->peers), &loss->name, 1);
+    control_propose(home, &loss->propose, proposed_cb);
+}
+
+static void asked_cb(struct s3_request *request, enum error error, const struct reason *why)
+{
+    struct loss *loss = container_of(request, struct loss, request);
+
+    (void)why;
+    if (error != OK && request->result == S3_NO_KEY) {
+        propose(loss);
+    } else {
+        loss_over(loss);
+    }
+}
+
+/* With GET, because the answer to a HEAD has no code. */
+static void ask_again(struct loss *loss)
+{
+    static const struct s3_events events = {.done = asked_cb};
+    struct bucket *bucket = loss->reads->home->bucket;
+    const struct bucket_record *record = bucket_current(bucket);
+    char key[OBJECT_KEY_MAX];
+
+    if (record == NULL) {
+        loss_over(loss);
+        return;
+    }
+    object_key(record, &loss->name, key);
+    loss->step = LOSS_ASKING;
+    s3_send(bucket_s3(bucket), &loss->request,
+            &(struct s3_ask){.operation = S3_GET, .key = key, .size = 1}, &events);
 }
 
 static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
@@ -72,7 +118,6 @@ static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
     struct loss *loss = container_of(wait, struct loss, wait);
     struct worker *home = loss->reads->home;
     struct catalog_txn txn;
-    struct command_id id;
     bool is_expected;
 
     catalog_read(home->catalog, &txn);
@@ -82,16 +127,14 @@ static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
     catalog_read_end(&txn);
     if (!is_expected) {
         loss_over(loss);
-        return;
+    } else if (loss->is_missing) {
+        ask_again(loss);
+    } else {
+        propose(loss);
     }
-    loss->is_proposing = true;
-    command_id_make(&id);
-    buffer_init(&loss->propose.bytes, COMMAND_SIZE_MAX);
-    command_bucket_lost(&loss->propose.bytes, &id, peers_self(home->peers), &loss->name, 1);
-    control_propose(home, &loss->propose, proposed_cb);
 }
 
-static void loss_begin(struct reads *reads, const struct object_name *name, const char *finding)
+static void loss_begin(struct reads *reads, const struct object_name *name, bool is_missing)
 {
     struct loss *loss;
     size_t n = 0;
@@ -107,7 +150,7 @@ static void loss_begin(struct reads *reads, const struct object_name *name, cons
     loss = memory_zero(sizeof *loss);
     loss->reads = reads;
     loss->name = *name;
-    loss->finding = finding;
+    loss->is_missing = is_missing;
     list_append(&reads->losses, &loss->link);
     periodic_begin(&reads->downloads->job);
     owner_read(reads->home->bucket, &loss->wait, owner_cb);
@@ -115,7 +158,7 @@ static void loss_begin(struct reads *reads, const struct object_name *name, cons
 
 void loss_note_missing(struct reads *reads, const struct object_name *name)
 {
-    loss_begin(reads, name, "is missing");
+    loss_begin(reads, name, true);
 }
 
 void loss_note_wrong(struct reads *reads, const struct object_name *name)
@@ -123,7 +166,7 @@ void loss_note_wrong(struct reads *reads, const struct object_name *name)
     for (size_t i = 0; i < SUSPECTS_MAX; i++) {
         if (is_same(&reads->suspects[i], name)) {
             reads->suspects[i].number = 0;
-            loss_begin(reads, name, "had wrong content twice");
+            loss_begin(reads, name, false);
             return;
         }
     }
@@ -135,8 +178,11 @@ void loss_cancel_all(struct reads *reads)
     LIST_FOR_EACH (item, &reads->losses) {
         struct loss *loss = container_of(item, struct loss, link);
 
-        if (!loss->is_proposing) {
+        if (loss->step == LOSS_OWNER) {
             owner_cancel(&loss->wait);
+            loss_over(loss);
+        } else if (loss->step == LOSS_ASKING) {
+            s3_cancel(&loss->request);
             loss_over(loss);
         }
     }

@@ -171,6 +171,20 @@ def test_a_damaged_object_is_lost_and_a_push_repairs_it(site, damage):
     caisson.wait_until(lambda: site.has_object(blob), 60, "it is written again")
 
 
+def test_a_fault_that_ends_before_the_owner_is_read_makes_nothing_lost(site):
+    blob, gets = site.cold("brief", 100_000), []
+
+    def missing_once(request):
+        gets.append(request.headers.get("Range"))
+        return buckets.error(404, "NoSuchKey") if len(gets) == 1 else None
+
+    with site.answering(blob, missing_once):
+        blob.get()
+        caisson.wait_until(lambda: "bytes=0-0" in gets, 30, "the node asks again")
+    caisson.wait_until(blob.pulls, 30, "it is served")
+    assert site.has_object(blob) and f"{blob.digest} is missing" not in "".join(map(site.cluster.log, NODES))
+
+
 @pytest.mark.parametrize("status, code", [(404, "NoSuchKey"), (404, "NoSuchBucket"), (403, "AccessDenied")])
 def test_a_bucket_that_gives_nothing_makes_nothing_lost(site, status, code):
     def says_why(node):
