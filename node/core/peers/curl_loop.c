@@ -3,12 +3,15 @@
 #include "base/assert.h"
 #include "base/memory.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 struct watched_socket {
     uv_poll_t poll;
     struct curl_loop *curl;
     curl_socket_t fd;
+    int duplicate; /* Polled in the place of fd, or -1. */
 };
 
 static void handle_closed(struct curl_loop *curl)
@@ -43,6 +46,40 @@ static void poll_cb(uv_poll_t *poll, int status, int events)
     curl->moved(curl);
 }
 
+/* When libcurl 7.88 gives up a socket that is still connecting, it closes it first and says so
+ * afterwards, and not through CURLOPT_CLOSESOCKETFUNCTION. By then the number may be another's. So
+ * such a socket is polled through a duplicate, unless no descriptor is left. NULL: libuv refuses.
+ */
+static struct watched_socket *watch(struct curl_loop *curl, curl_socket_t fd,
+                                    bool may_be_connecting)
+{
+    struct watched_socket *socket = memory_zero(sizeof *socket);
+    int duplicate = may_be_connecting ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+
+    if (uv_poll_init_socket(curl->loop, &socket->poll, duplicate >= 0 ? duplicate : fd) != 0) {
+        if (duplicate >= 0) {
+            close(duplicate);
+        }
+        free(socket);
+        return NULL;
+    }
+    socket->curl = curl;
+    socket->fd = fd;
+    socket->duplicate = duplicate;
+    curl->n_handles++;
+    curl_multi_assign(curl->multi, fd, socket);
+    return socket;
+}
+
+static void unwatch(struct watched_socket *socket)
+{
+    curl_multi_assign(socket->curl->multi, socket->fd, NULL);
+    uv_close((uv_handle_t *)&socket->poll, socket_close_cb);
+    if (socket->duplicate >= 0) {
+        close(socket->duplicate);
+    }
+}
+
 static int socket_cb(CURL *easy, curl_socket_t fd, int what, void *data, void *socket_data)
 {
     struct curl_loop *curl = data;
@@ -52,23 +89,15 @@ static int socket_cb(CURL *easy, curl_socket_t fd, int what, void *data, void *s
     if (curl->uses_socket != NULL) {
         curl->uses_socket(easy, fd, what != CURL_POLL_REMOVE);
     }
+    if (socket != NULL && (what == CURL_POLL_REMOVE || socket->duplicate >= 0)) {
+        unwatch(socket);
+        socket = NULL;
+    }
     if (what == CURL_POLL_REMOVE) {
-        if (socket != NULL) {
-            curl_multi_assign(curl->multi, fd, NULL);
-            uv_close((uv_handle_t *)&socket->poll, socket_close_cb);
-        }
         return 0;
     }
-    if (socket == NULL) {
-        socket = memory_zero(sizeof *socket);
-        socket->curl = curl;
-        socket->fd = fd;
-        if (uv_poll_init_socket(curl->loop, &socket->poll, fd) != 0) {
-            free(socket);
-            return -1;
-        }
-        curl->n_handles++;
-        curl_multi_assign(curl->multi, fd, socket);
+    if (socket == NULL && (socket = watch(curl, fd, what == CURL_POLL_OUT)) == NULL) {
+        return -1;
     }
     events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);
     return uv_poll_start(&socket->poll, events, poll_cb) == 0 ? 0 : -1;
