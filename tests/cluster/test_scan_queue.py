@@ -48,7 +48,10 @@ def wait_listed(worker, name):
     caisson.wait_until(lambda: name in [one["name"] for one in listed(worker, "workers")], 60, "the worker asks")
 
 
-def test_a_promotion_goes_first_and_the_list_shows_what_each_may_see(cluster, worker):
+def test_a_promotion_goes_first_and_the_list_shows_what_each_may_see(fresh_cluster):
+    # Among the many images of the shared cluster, workers get jobs before the leader has found all.
+    cluster = fresh_cluster()
+    worker = new_worker(cluster)
     name = worker.name
     caisson.expect(put_json(cluster, 1, f"{API}/pipelines/{name}", {
         "keys": {"registry": {"scanner": name}}, "stages": [

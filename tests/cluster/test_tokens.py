@@ -139,6 +139,7 @@ def test_tokens_by_post(cluster, place):
 def test_tokens_without_a_login(cluster, place):
     """Only for public images; a wrong password never counts as no login."""
     cluster.push_image(1, "tokens/public", "1.0", "public", place)
+    name, _ = new_user(cluster, "token-mistaken", ["pull"], "tokens/**")  # Other tests use up the free mistakes.
     public = {"grant": [{"repositories": "tokens/public", "actions": ["pull"]}]}
     done = cluster.call(2, "/api/v1/access/subjects/anonymous", "POST", public)
     assert done.status == 200, done
@@ -153,7 +154,7 @@ def test_tokens_without_a_login(cluster, place):
                 assert ask(cluster, other, token, "/v2/tokens/public/blobs/uploads/", "POST", b"").status == 401
             for scope in ("repository:tokens/app:pull", "repository:tokens/absent:pull", "registry:catalog:*"):
                 assert cluster.call(node, f"/token?scope={scope}", auth=None).status == 401, scope
-            wrong = cluster.call(node, "/token?scope=repository:tokens/public:pull", auth=(place[0], "wrong"))
+            wrong = cluster.call(node, "/token?scope=repository:tokens/public:pull", auth=(name, "wrong"))
             assert wrong.status == 401
     finally:
         public["revoke"] = public.pop("grant")
