@@ -30,8 +30,7 @@ static uint32_t extend_bitwise(uint32_t crc, struct bytes bytes)
 }
 
 #if defined(__x86_64__)
-#include <nmmintrin.h>
-#include <wmmintrin.h>
+#include <immintrin.h>
 
 /* The instruction for this sum is slow while another thread uses the same core; multiplying is not.
  * A vector is moved past n bytes by multiplying its halves with x^(8n + 31) and x^(8n - 33) modulo
@@ -74,14 +73,56 @@ extend_lanes(uint32_t crc, const uint8_t *at, size_t size)
                          (uint64_t)_mm_extract_epi64(d, 1));
 }
 
+/* The same with vectors of 512 bits, at twice the speed. */
+#define WIDE      __attribute__((target("avx512f,vpclmulqdq")))
+#define WIDE_SIZE 256u
+#define WIDE_MIN  4096u /* Less is not worth waking the wide units. */
+#define PAST_WIDE 0xb9e02b86, 0xdcb17aa4
+
+WIDE static inline __m512i moved_wide(__m512i vector, __m512i past, __m512i next)
+{
+    return _mm512_xor_si512(_mm512_xor_si512(_mm512_clmulepi64_epi128(vector, past, 0x00),
+                                             _mm512_clmulepi64_epi128(vector, past, 0x11)),
+                            next);
+}
+
+/* size: a multiple of WIDE_SIZE, not 0. The sum of out, from 0, is that of the bytes, from crc. */
+WIDE static void fold_wide(uint32_t crc, const uint8_t *at, size_t size, uint8_t out[LANES_SIZE])
+{
+    const __m512i past_wide = _mm512_broadcast_i32x4(_mm_set_epi64x(PAST_WIDE));
+    const __m512i past_lanes = _mm512_broadcast_i32x4(_mm_set_epi64x(PAST_LANES));
+    const uint8_t *end = at + size;
+    __m512i a = _mm512_xor_si512(_mm512_loadu_si512(at), _mm512_maskz_set1_epi32(1, (int)crc));
+    __m512i b = _mm512_loadu_si512(at + 64), c = _mm512_loadu_si512(at + 128);
+    __m512i d = _mm512_loadu_si512(at + 192);
+
+    for (at += WIDE_SIZE; at < end; at += WIDE_SIZE) {
+        a = moved_wide(a, past_wide, _mm512_loadu_si512(at));
+        b = moved_wide(b, past_wide, _mm512_loadu_si512(at + 64));
+        c = moved_wide(c, past_wide, _mm512_loadu_si512(at + 128));
+        d = moved_wide(d, past_wide, _mm512_loadu_si512(at + 192));
+    }
+    d = moved_wide(moved_wide(moved_wide(a, past_lanes, b), past_lanes, c), past_lanes, d);
+    _mm512_storeu_si512(out, d);
+}
+
 __attribute__((target("sse4.2"))) static uint32_t extend_sse42(uint32_t crc, struct bytes bytes)
 {
     const uint8_t *at = bytes.data;
     size_t left = bytes.size;
-    uint64_t wide = crc;
+    uint64_t sum = crc;
 
+    if (left >= WIDE_MIN && __builtin_cpu_supports("avx512f") &&
+        __builtin_cpu_supports("vpclmulqdq")) {
+        uint8_t folded[LANES_SIZE];
+
+        fold_wide(crc, at, left - left % WIDE_SIZE, folded);
+        sum = extend_lanes(0, folded, sizeof folded);
+        at += left - left % WIDE_SIZE;
+        left %= WIDE_SIZE;
+    }
     if (left >= LANES_SIZE && __builtin_cpu_supports("pclmul")) {
-        wide = extend_lanes(crc, at, left - left % LANES_SIZE);
+        sum = extend_lanes((uint32_t)sum, at, left - left % LANES_SIZE);
         at += left - left % LANES_SIZE;
         left %= LANES_SIZE;
     }
@@ -89,9 +130,9 @@ __attribute__((target("sse4.2"))) static uint32_t extend_sse42(uint32_t crc, str
         uint64_t word;
 
         memcpy(&word, at, sizeof word);
-        wide = _mm_crc32_u64(wide, word);
+        sum = _mm_crc32_u64(sum, word);
     }
-    crc = (uint32_t)wide;
+    crc = (uint32_t)sum;
     for (; left > 0; left--, at++) {
         crc = _mm_crc32_u8(crc, *at);
     }
