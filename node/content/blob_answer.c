@@ -39,22 +39,29 @@ void blob_answer_headers(struct exchange *exchange, const struct digest *digest)
     exchange_set_lasting(exchange);
 }
 
-void blob_answer_begin(struct blob_answer *answer, const char *type)
+/* Set the headers for one range, or for the whole; returns the status. */
+static unsigned range_headers(struct blob_answer *answer)
 {
     const struct blob_range *range = &answer->range;
 
     blob_answer_headers(answer->exchange, &answer->digest);
-    if (answer->parts != NULL) {
-        blob_parts_begin(answer->parts, answer->exchange, type);
-        return;
-    }
     if (range->is_partial) {
         exchange_set_header(answer->exchange, "Content-Range",
                             "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, range->first,
                             range->first + range->length - 1, answer->record.size);
     }
-    exchange_start(answer->exchange, range->is_partial ? 206 : 200, "application/octet-stream",
-                   (int64_t)range->length);
+    return range->is_partial ? 206 : 200;
+}
+
+void blob_answer_begin(struct blob_answer *answer, const char *type)
+{
+    if (answer->parts != NULL) {
+        blob_answer_headers(answer->exchange, &answer->digest);
+        blob_parts_begin(answer->parts, answer->exchange, type);
+    } else {
+        exchange_start(answer->exchange, range_headers(answer), "application/octet-stream",
+                       (int64_t)answer->range.length);
+    }
 }
 
 void blob_answer_content(struct blob_answer *answer, struct bytes content)
@@ -63,13 +70,12 @@ void blob_answer_content(struct blob_answer *answer, struct bytes content)
     struct exchange *exchange = answer->exchange;
 
     CHECK(content.size == answer->record.size);
-    if (!exchange_is_gone(exchange)) {
+    if (answer->parts == NULL) {
+        exchange_send(exchange, range_headers(answer), "application/octet-stream",
+                      bytes_slice(content, (size_t)offset, (size_t)length));
+    } else if (!exchange_is_gone(exchange)) {
         blob_answer_begin(answer, NULL);
-        if (answer->parts == NULL) {
-            exchange_write(exchange, bytes_slice(content, (size_t)offset, (size_t)length));
-        }
-        while (answer->parts != NULL &&
-               blob_parts_next(answer->parts, exchange, &offset, &length)) {
+        while (blob_parts_next(answer->parts, exchange, &offset, &length)) {
             exchange_write(exchange, bytes_slice(content, (size_t)offset, (size_t)length));
         }
         exchange_end(exchange);

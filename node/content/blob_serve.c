@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/pool.h"
@@ -35,6 +36,8 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+
+#define SMALL_MAX (16u * 1024) /* Up to this size, a copy costs less than a second packet. */
 
 struct open_work {
     struct blob_answer *answer;
@@ -99,6 +102,38 @@ static bool serve_check_next(void *data, struct exchange *exchange, uint64_t *of
     return blob_parts_next(check->parts, exchange, offset, length);
 }
 
+static void count_disk_pull(const struct blob_answer *answer)
+{
+    if (blob_answer_has_object(answer) && answer->resort == NULL) {
+        answer->worker->content->cold->disk_pulls++;
+    }
+}
+
+/* Send small content that was checked a moment ago in one write with its head. True: answer is over
+ * and blob released. */
+static bool serve_small(struct blob_answer *answer, struct open_blob *blob)
+{
+    uint64_t size = open_blob_size(blob);
+    uint8_t *content;
+    bool is_read;
+    size_t n;
+
+    if (size > SMALL_MAX || exchange_is_gone(answer->exchange) ||
+        !open_blob_is_checked(blob, 0, size)) {
+        return false;
+    }
+    content = memory_alloc((size_t)size + 1);
+    is_read = durable_read_at(open_blob_fd(blob), content, (size_t)size, 0, &n, NULL) == OK &&
+              n == answer->record.size;
+    if (is_read) {
+        open_blob_release(blob);
+        count_disk_pull(answer);
+        blob_answer_content(answer, bytes_of(content, n));
+    }
+    free(content);
+    return is_read;
+}
+
 static void serve_file(struct blob_answer *answer, struct open_blob *blob)
 {
     struct serve_check *check;
@@ -107,9 +142,7 @@ static void serve_file(struct blob_answer *answer, struct open_blob *blob)
         open_blob_release(blob);
         return;
     }
-    if (blob_answer_has_object(answer) && answer->resort == NULL) {
-        answer->worker->content->cold->disk_pulls++;
-    }
+    count_disk_pull(answer);
     check = memory_zero(sizeof *check);
     check->blob = blob;
     check->repair = answer->worker->content->repair;
@@ -179,14 +212,14 @@ static void open_work_cb(struct pool_work *work)
     if (open->is_new) { /* Bad ones are not shared. */
         open->blob = open_blobs_share(answer->worker->content->open_blobs, open->blob);
     }
-    if (open->status == OK) {
-        serve_file(answer, open->blob);
-        blob_answer_over(answer);
-    } else {
+    if (open->status != OK) {
         if (open->blob != NULL) {
             open_blob_release(open->blob);
         }
         serve_elsewhere(answer, open->status, &open->why);
+    } else if (!serve_small(answer, open->blob)) {
+        serve_file(answer, open->blob);
+        blob_answer_over(answer);
     }
     free(open);
 }
@@ -197,6 +230,9 @@ static void serve_local(struct blob_answer *answer)
     struct open_blob *blob = open_blobs_find(blobs, &answer->digest);
     struct open_work *open;
 
+    if (blob != NULL && serve_small(answer, blob)) {
+        return;
+    }
     if (blob != NULL && (answer->record.size > BLOB_CHECKED_MAX ||
                          open_blob_is_checked(blob, 0, answer->record.size))) {
         serve_file(answer, blob);

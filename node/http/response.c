@@ -327,6 +327,15 @@ void exchange_answer(struct exchange *exchange, unsigned status, const char *con
     if (!exchange_make_room(exchange, body.size)) {
         return;
     }
+    exchange_send(exchange, status, content_type, body);
+}
+
+void exchange_send(struct exchange *exchange, unsigned status, const char *content_type,
+                   struct bytes body)
+{
+    if (is_over(exchange)) {
+        return;
+    }
     exchange->status = status;
     if (body.size <= TOGETHER_MAX && sends_body(exchange)) {
         send_head(exchange, status, content_type, (int64_t)body.size, body);

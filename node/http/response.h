@@ -38,6 +38,9 @@ void exchange_fail_as(struct exchange *exchange, unsigned status, const char *co
 void exchange_start(struct exchange *exchange, unsigned status, const char *content_type,
                     int64_t length);
 void exchange_write(struct exchange *exchange, struct bytes piece);
+/* The same as start, one write and end; a small body leaves together with the head. */
+void exchange_send(struct exchange *exchange, unsigned status, const char *content_type,
+                   struct bytes body);
 size_t exchange_queued(const struct exchange *exchange);
 /* Call before start: may this many bytes wait in memory until the client receives them? False: too
  * many are waiting, and an error was answered. Complete answers check this themselves. */
