@@ -5,9 +5,11 @@
  *   bench_base_http_load PORT CONNECTIONS SECONDS METHOD PATH [BODY-FILE|- [HEADER]...]
  *
  * A '%' in PATH becomes a number that no other request of the run has; so do 20 zeros in the body,
- * where every body has to be another. SECONDS may be a number of requests instead: 1000x. One line
- * of JSON comes out; an answer that is not 2xx counts as failed. "busy" is the part of the time
- * that this program kept a core busy: near 1, it is what was measured. */
+ * where every body has to be another. A PATH that ends in %FIRST,STEP,END gets the numbers from
+ * FIRST on instead, STEP apart and modulo END. SECONDS may be a number of requests instead: 1000x.
+ * The kernel discards the bodies of answers without copying them. One line of JSON comes out; an
+ * answer that is not 2xx counts as failed. "busy" is the part of the time that this program kept a
+ * core busy: near 1, it is what was measured. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -25,6 +27,7 @@
 #include <strings.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 4096
@@ -56,7 +59,8 @@ struct load {
     int epoll, port;
     struct connection *connections;
     size_t n_connections, n_open;
-    uint64_t next, until_ns;
+    const char *path_rest; /* After the number. */
+    uint64_t next, step, end, until_ns;
     uint64_t n_left; /* To begin; without end when the time decides. */
     uint64_t *samples, n_samples, n_failed, n_bytes;
     unsigned bad_status;
@@ -98,10 +102,9 @@ static void begin(struct connection *connection)
 
     buffer_clear(&connection->out);
     buffer_print(&connection->out, "%s %.*s", load->method, before, load->path);
-    load->next++;
     load->n_left--;
     if (mark != NULL) {
-        buffer_print(&connection->out, "%llu%s", (unsigned long long)load->next, mark + 1);
+        buffer_print(&connection->out, "%llu%s", (unsigned long long)load->next, load->path_rest);
     }
     if (load->mark != NULL) {
         char number[sizeof BODY_MARK];
@@ -109,6 +112,7 @@ static void begin(struct connection *connection)
         (void)snprintf(number, sizeof number, "%020llu", (unsigned long long)load->next);
         memcpy(load->mark, number, sizeof number - 1);
     }
+    load->next = (load->next + load->step) % load->end;
     buffer_print(&connection->out, " HTTP/1.1\r\nHost: 127.0.0.1:%d\r\n", load->port);
     buffer_append(&connection->out, buffer_view(&load->headers));
     buffer_append(&connection->out, BYTES_LITERAL("\r\n"));
@@ -168,11 +172,11 @@ static void read_head(struct connection *connection, const char *end)
 
 static void take(struct connection *connection)
 {
-    static char scratch[1u << 18];
+    static char scratch[1u << 24]; /* Never touched: MSG_TRUNC. */
     bool in_body = connection->has_head;
     char *to = in_body ? scratch : connection->head + connection->head_size;
     size_t room = in_body ? sizeof scratch : HEAD_MAX - 1 - connection->head_size;
-    ssize_t n = read(connection->fd, to, room);
+    ssize_t n = recv(connection->fd, to, room, in_body ? MSG_TRUNC : 0);
     const char *end;
 
     if (n < 0 && errno == EAGAIN) {
@@ -275,7 +279,7 @@ static void report(struct load *load, double seconds)
     qsort(load->samples, load->n_samples, sizeof *load->samples, compare);
     printf("{\"connections\": %zu, \"answers\": %llu, \"failed\": %llu, \"bad_status\": %u, "
            "\"per_second\": %.1f, \"mb_per_second\": %.1f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, "
-           "\"max_ms\": %.3f, \"busy\": %.2f, \"seconds\": %.3f}\n",
+           "\"max_ms\": %.3f, \"busy\": %.2f, \"seconds\": %.6f}\n",
            load->n_connections, (unsigned long long)load->n_samples,
            (unsigned long long)load->n_failed, load->bad_status, (double)load->n_samples / seconds,
            (double)load->n_bytes / 1e6 / seconds, percentile_ms(load, 0.5),
@@ -310,14 +314,33 @@ static void read_extent(struct load *load, const char *text, uint64_t begun_ns)
     CHECK(load->n_left >= load->n_connections);
 }
 
+static void read_numbers(struct load *load)
+{
+    const char *mark = strchr(load->path, '%');
+    char *rest;
+
+    load->next = clock_wall_ms() * 1000; /* Numbers that an earlier run did not have either. */
+    load->step = 1;
+    load->end = UINT64_MAX;
+    load->path_rest = mark != NULL ? mark + 1 : "";
+    if (strchr(load->path_rest, ',') != NULL) {
+        load->next = strtoull(load->path_rest, &rest, 10);
+        CHECK(*rest == ',');
+        load->step = strtoull(rest + 1, &rest, 10);
+        CHECK(*rest == ',');
+        load->end = strtoull(rest + 1, &rest, 10);
+        CHECK(*rest == '\0' && load->end > 0);
+        load->path_rest = "";
+    }
+}
+
 static void read_arguments(struct load *load, int argc, char **argv)
 {
     load->port = (int)strtol(argv[1], NULL, 10);
     load->n_connections = strtoul(argv[2], NULL, 10);
     load->method = argv[4];
     load->path = argv[5];
-    /* Numbers that an earlier run did not have either. */
-    load->next = clock_wall_ms() * 1000;
+    read_numbers(load);
     CHECK(load->n_connections > 0 && load->n_connections <= CONNECTIONS_MAX);
     buffer_init(&load->body, REQUEST_MAX / 2);
     buffer_init(&load->headers, HEAD_MAX);
