@@ -36,6 +36,15 @@ def is_slower(ratios):
     return high < 1 and middle < TOLERATED
 
 
+def count_for(seconds, least, trial):
+    """A count from least on that takes about so many seconds, by trial(count)."""
+    count = least
+    trial(count)  # First requests are slow: their password is hashed, for one.
+    while (took := trial(count)) < seconds / 4:
+        count *= 3
+    return max(least, round(count * seconds / took))
+
+
 class Comparison:
     """Measures rows on both servers, and prints each as soon as it is known."""
 
@@ -64,11 +73,7 @@ class Comparison:
         def trial(count):
             """The faster one's seconds: a hiccup of either must not make the rounds too short."""
             return min(measure(server, count) for server in self.servers.values())
-        count, seconds = least, self.options.seconds
-        trial(count)  # First requests are slow: their password is hashed, for one.
-        while (took := trial(count)) < seconds / 4:
-            count *= 3
-        count = max(least, round(count * seconds / took))
+        count = count_for(self.options.seconds, least, trial)
         self.row(work, count * each, lambda server, _: measure(server, count))
 
 
@@ -130,7 +135,7 @@ def rows_image(comparison):
 
 def bench_against(options, say, program):
     """Whether today's build is nowhere worse than the program. A request that fails raises."""
-    say(f"## Against {options.against}")
+    say(f"## Against {options.against.partition('=')[0]}")
     say()
     say(f"Three nodes each; clients talk to a follower. Medians of {options.turns} rounds of about {options.seconds:g} "
         "s, and their spread without the best and the worst tenth. Ratios above 1: today's build is faster, or takes "

@@ -1,5 +1,5 @@
-"""The first table of docs/reference/benchmarks.md: Caisson by turns with zot, nginx and what the machine
-does by hand. Each row is one kind of work, and a NAME of `scripts/bench`; `--beside` chooses the peer."""
+"""Caisson by turns with a peer and with what the machine does by hand: the turns, and the closer looks that use them.
+Each row is one kind of work, and a NAME of `scripts/bench`; `--beside` chooses the peer."""
 import base64
 import contextlib
 import hashlib
@@ -15,19 +15,16 @@ import threading
 import time
 
 import caisson
-import crane_push
 import distribution
 import docker_push
 import network
 import peers
-import profile_nodes
 import rivals
 
 RANGES = caisson.ROOT / "build" / "tests" / "bench_base_ranges"
 MB = 1_000_000
 PIECE = 8 << 20  # Of a range.
 LINK = "1gbit"
-HEADING = "## Pushes and pulls"
 HEAD = ["work", "Caisson, ms", "beside it, ms", "speed ratio", "aim", "CPU of the servers, ms a MB"]
 
 
@@ -272,44 +269,6 @@ def rows_ranges(options, table):
                     lambda server, n=at_once: get_ranges(server, digest, 1000 * MB, n), 0.95, 1000)
 
 
-def rows_get(options, table):
-    """Whole blobs."""
-    with readable(options, table, "GET of 500 MB", 500, "nginx") as (ours, peer, digest):
-        for connections, count in ((1, 4), (16, 16)):
-            compare(options, table, f"GET of 500 MB, {connections} at once", (ours, peer),
-                    lambda server, n=connections, m=count: get(server, digest, n, m), 0.95, 500 * count)
-
-
-# --- a real client --------------------------------------------------------------------------------
-
-def rows_crane(options, table):
-    """An image of 100 MB in five layers. Three nodes push beside a zot that syncs, as they do."""
-    wanted = options.beside or "zot"
-    with contextlib.ExitStack() as stack:
-        try:
-            crane = crane_push.Crane(stack.enter_context(tempfile.TemporaryDirectory(prefix="caisson-bench.")))
-            plain, syncing = (stack.enter_context(peers.registry(wanted, syncs=syncs)) for syncs in (False, True))
-        except rivals.Missing as why:
-            table.missing("crane", why)
-            return
-        one, three = (stack.enter_context(peers.nodes(count=count)) for count in (1, 3))
-        layers = []
-
-        def new_image():
-            layers[:] = [docker_push.fresh(20 * MB) for _ in range(5)]
-            crane.prepare(layers)
-
-        def row(work, ours, peer, act, prepare, aim, megabytes):
-            found = by_turns(options, {"Caisson": (lambda _: act(ours), ours), peer.name: (lambda _: act(peer), peer)},
-                             prepare)
-            table.row(f"crane {work}", found, peer.name, aim, megabytes)
-        row("pushes 100 MB in five layers to one node", one, plain, crane.push, new_image, 1.1, 100)
-        row("pushes 100 MB in five layers", three, syncing, crane.push, new_image, 0.8, 100)
-        row("pulls that image", three, syncing, crane.pull, lambda: None, 1.1, 100)
-        row("pushes a new top layer of 2.5 MB", three, syncing, crane.push,
-            lambda: crane.prepare([*layers, docker_push.fresh(2_500_000)]), 1, 2.5)
-
-
 # --- tags -----------------------------------------------------------------------------------------
 
 class Manifests:
@@ -324,18 +283,18 @@ class Manifests:
             distribution.Pusher(server.address[1]).manifest("v1", self.known)
 
     @staticmethod
-    def _load(server, clients, count, method, tag, body, header):
-        login = [f"Authorization: Basic {base64.b64encode(':'.join(server.login).encode()).decode()}"] \
-            if server.login else []
+    def load(server, clients, count, method, tag, body=None):
+        headers = [f"Content-Type: {caisson.MANIFEST}" if body else distribution.ACCEPT]
+        if server.login:
+            headers.append(f"Authorization: Basic {base64.b64encode(':'.join(server.login).encode()).decode()}")
         return distribution.load(server.address[1], clients, f"{count}x", method,
-                                 f"/v2/{distribution.REPOSITORY}/manifests/{tag}", body, [header, *login])
+                                 f"/v2/{distribution.REPOSITORY}/manifests/{tag}", body, headers)
 
     def _put(self, server, clients, count, body):
-        return self._load(server, clients, count, "PUT", f"t{next(self.runs)}-%", body,
-                          f"Content-Type: {caisson.MANIFEST}")
+        return self.load(server, clients, count, "PUT", f"t{next(self.runs)}-%", body)
 
     def read(self, server, clients, count):
-        return self._load(server, clients, count, "GET", "v1", None, distribution.ACCEPT)
+        return self.load(server, clients, count, "GET", "v1")
 
     def tag(self, server, clients, count):
         """New tags of a manifest that is there."""
@@ -360,40 +319,21 @@ def rows_tags(options, table):
                         lambda server: request(server, clients, count), 1, count * len(manifests.known) / MB)
 
 
-ROWS = {"crane": rows_crane, "links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges,
-        "get": rows_get, "tags": rows_tags}
-FOR_FILES = ("pull", "ranges", "get")  # What a server of files can do.
+ROWS = {"links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "tags": rows_tags}
 
 
-def chosen(options):
-    """The names of the rows to measure."""
-    if options.rows:
-        return options.rows
-    if options.beside == "nginx":
-        return list(FOR_FILES)
-    return [name for name in ROWS if name != "tags" or options.beside]  # Tags have sections of their own.
-
-
-def bench_beside(options, say):
-    say(HEADING)
-    say()
+def bench_row(name, options, say):
     say(f"Caisson and the peer take turns: medians of {options.turns} turns, and their spread; {options.busy()}. "
-        "The ratio compares speeds: above 1, Caisson is faster. Clients talk to a follower. zot keeps one copy and "
-        "syncs nothing without `commit: true`; Caisson answers when two disks have the bytes. "
+        "The ratio compares speeds: above 1, Caisson is faster; in bold, it misses its aim. Clients talk to a "
+        "follower. zot keeps one copy and syncs nothing; Caisson answers when two disks have the bytes. "
         '"The disk alone" is a program that writes, '
         'hashes and syncs two copies; "the link alone" sends the bytes over one TCP connection. Pushes go as those of '
         f"docker do: a POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as "
         "with containerd 2. On links, each machine has a network namespace that is limited to 1 Gbit/s each way.")
     say()
     table = Table(say, HEAD)
-    with contextlib.ExitStack() as stack:
-        if options.profile:
-            options.profile = stack.enter_context(contextlib.closing(profile_nodes.Profile()))
-        for name in chosen(options):
-            ROWS[name](options, table)
+    ROWS[name](options, table)
+    say()
+    if table.busiest:
+        say(f"The load generator used at most {table.busiest * 100:.0f} % of a core.")
         say()
-        if table.busiest:
-            say(f"The load generator of the pulls used at most {table.busiest * 100:.0f} % of a core.")
-            say()
-        if options.profile:
-            options.profile.print(say)

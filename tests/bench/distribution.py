@@ -1,5 +1,5 @@
-"""The sections of scripts/bench about the distribution API: manifests, blobs, pushes, growth. What is
-compared takes turns in one run: a warm-up, then rounds, and the median of each."""
+"""The closer looks of scripts/bench at the distribution API: manifests, blobs, pushes. What is compared takes turns in
+one run: a warm-up, then rounds, and the median of each."""
 import concurrent.futures
 import hashlib
 import http.client
@@ -30,8 +30,9 @@ def load(port, connections, extent, method, path, body=None, headers=()):
         file.write(body or b"")
         file.flush()
         done = subprocess.run([str(LOAD), str(port), str(connections), str(extent), method, path,
-                               file.name if body else "-", *headers], check=True, text=True,
+                               file.name if body else "-", *headers], check=False, text=True,
                               capture_output=True)
+    assert done.returncode == 0, f"{method} {path}: {done.stderr}"
     result = json.loads(done.stdout)
     if result["failed"]:
         raise AssertionError(f"{method} {path}: {result}")
@@ -353,54 +354,3 @@ def _push_line(label, threads, rate):
                                                                     "docker-registry", "floor")),
             f"{rate['follower'] / rate['docker-registry']:.2f}",
             f"{rate['floor'] / rate['follower']:.2f}"]
-
-
-# --- growth ---------------------------------------------------------------------------------------
-
-def _list_all(port, is_paged=True):
-    """(tags, pages, seconds) of listing a repository by pages of 1,000."""
-    pusher, target = Pusher(port), f"/v2/{REPOSITORY}/tags/list" + ("?n=1000" if is_paged else "")
-    tags, pages, begun = 0, 0, time.perf_counter()
-    while target:
-        headers, content = pusher.call("GET", target)
-        tags += len(json.loads(content)["tags"])
-        pages += 1
-        link = re.match(r'<([^>]+)>; *rel="?next', headers.get("Link") or "")
-        target = link.group(1) if link else None
-    return tags, pages, time.perf_counter() - begun
-
-
-def _grow(port, connections, tags, manifest):
-    """Adds tags; how many a second."""
-    return load(port, connections, f"{tags}x", "PUT", f"/v2/{REPOSITORY}/manifests/t%", manifest,
-                [f"Content-Type: {caisson.MANIFEST}"])["per_second"]
-
-
-def bench_growth(options, say):
-    say("## Many tags in a repository")
-    say()
-    lines = []
-    with tempfile.TemporaryDirectory(prefix="caisson-bench.") as at, \
-            rivals.registry(pathlib.Path(at)) as theirs, rivals.cluster(3) as three:
-        for name, port, sizes in (("Caisson", three.base_port + 1, (10, 1000, 100_000)),
-                                  ("docker-registry", theirs, (10, 1000))):
-            manifest = image(port).replace(UNIQUE.encode(), b"one for all")
-            Pusher(port).manifest("v1", manifest)
-            there = 1
-            for size in sizes:
-                pushed = _grow(port, min(16, size - there), size - there, manifest)
-                there = size
-                listed = [_list_all(port) for _ in range(options.turns + 1)][1:]
-                tags, pages, _ = listed[0]
-                took = statistics.median(seconds for _, _, seconds in listed)
-                got = statistics.median(
-                    load(port, 16, options.seconds, "GET", f"/v2/{REPOSITORY}/manifests/v1", None,
-                         [ACCEPT])["per_second"] for _ in range(options.turns))
-                lines.append([name, f"{tags:,}", f"{pushed:.0f}", f"{got:.0f}", str(pages),
-                              f"{took * 1000:.1f}", f"{took * 1000 / pages:.2f}"])
-    say("16 connections add tags to one manifest. Then tags are read with GET, and all tags are listed "
-        "in pages of 1,000 (docker-registry has no pages, so it was only tested with up to 1,000 "
-        f"tags); {options.busy()}.")
-    say()
-    table(say, ["", "tags", "tags pushed per second", "GET by tag per second", "pages",
-                "all listed, ms", "ms a page"], lines)

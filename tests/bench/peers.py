@@ -1,16 +1,18 @@
 """The servers that `scripts/bench` compares by turns: three nodes of Caisson, and a peer. Each runs on loopback or
 in a network namespace, with its files in a directory of its own, and is stopped by its id."""
 import contextlib
-import functools
+import json
 import os
 import pathlib
 import re
 import shlex
 import shutil
 import signal
+import ssl
 import subprocess
 import tempfile
 import time
+import urllib.request
 
 import caisson
 import go_tool
@@ -20,6 +22,8 @@ import zot
 
 ZOT = ("zotregistry.dev/zot/v2", "v2.1.23")
 ZOT_GO = {"GOTOOLCHAIN": "go1.27.3", "GOEXPERIMENT": "jsonv2", "GOFLAGS": "-mod=mod"}
+ZOT_LOGIN = ("bench", "bench")
+ZOT_HASH = "$2b$05$XiymMrb2tR2br4uELylfOOTIMu2ISlJDD1A3lXVXOmptjxOHSIGOe"  # At the cost that `htpasswd -B` takes.
 
 
 def get_zot():
@@ -43,13 +47,22 @@ def get_zot():
     return path
 
 
-def _zot(network, syncs):
+def _zot(network, syncs, tls):
     program = zot.find()
     if program is None:
         raise rivals.Missing("zot is not installed; `scripts/bench --get zot` builds it (minutes), "
                              "or put it into PATH")
+
+    def configure(at, host, port):
+        path = zot.configure(at, host, port, commit=syncs)
+        if tls:
+            path.with_name("htpasswd").write_text(f"{ZOT_LOGIN[0]}:{ZOT_HASH}\n")
+            settings = json.loads(path.read_text())
+            settings["http"] |= {"tls": {"cert": str(tls[0]), "key": str(tls[1])},
+                                 "auth": {"htpasswd": {"path": f"{at}/htpasswd"}}}
+            path.write_text(json.dumps(settings))
     return command(f"{shlex.quote(str(program))} serve {{dir}}/zot.json", network,
-                   "zot with `commit: true`" if syncs else "zot", functools.partial(zot.configure, commit=syncs))
+                   "zot, `commit: true`" if syncs else "zot", configure, ZOT_LOGIN if tls else None)
 
 
 def _cpu_seconds(pid):
@@ -63,12 +76,14 @@ def _cpu_seconds(pid):
     return total
 
 
-def resident_mib(pid):
-    return int(re.search(r"VmRSS:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
+def resident_mib(pid, kind="VmRSS"):
+    return int(re.search(rf"{kind}:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
 
 
 def earlier(wanted):
-    """The path of another build of Caisson. wanted: that path, or a commit, which is built once, as for a release."""
+    """The path of another build of Caisson. wanted: a commit, which is built once, as for a release; that path; or
+    COMMIT=PATH, which says what the program was built from."""
+    wanted = wanted.split("=", 1)[-1]
     if os.path.isfile(wanted):
         return pathlib.Path(wanted).absolute()
     done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", "--optimised", wanted],
@@ -83,7 +98,17 @@ class Server:
 
     def __init__(self, name, address, pids, settled=None, login=None):
         self.name, self.address, self.pids, self.login = name, address, pids, login
-        self.settle = settled or (lambda: None)  # Returns once it has nothing left to do.
+        self.settled = settled or (lambda: None)
+
+    def settle(self):
+        """Returns once it has nothing left to do: work that it puts off must not slow the next contender."""
+        self.settled()
+        until = time.monotonic() + 5
+        while time.monotonic() < until:
+            before = self.cpu_seconds()
+            time.sleep(0.04)
+            if self.cpu_seconds() - before < 0.01:
+                return
 
     def cpu_seconds(self):
         return sum(_cpu_seconds(pid) for pid in self.pids)
@@ -93,26 +118,43 @@ class Server:
 
 
 @contextlib.contextmanager
-def nodes(binary=None, network=None, name="Caisson", count=3):
-    """Nodes that are open to all; clients talk to a follower. binary: another build, beside the usual one."""
-    cluster = harness.Nodes(count, binary=binary, extra="open: true", network=network,
-                            base_port=6000 if binary else 5000)
+def nodes(binary=None, network=None, name="Caisson", count=3, at_leader=False, tls=None):
+    """Nodes that are open to all; clients talk to a follower. binary: another build, beside the usual one. With tls, a
+    certificate and its key, clients need TLS and a login."""
+    extra = "log_segment_size: 64MiB" + ("" if tls else "\nopen: true")  # The default, which tests lower.
+    cluster = harness.Nodes(count, binary=binary, extra=extra, network=network, base_port=6000 if binary else 5000)
     try:
-        def follower():
-            node = cluster.leader() % count + 1
+        secure = _secure_follower(cluster, tls) if tls else None
+
+        def asked():
+            node = secure or (cluster.leader() if at_leader else cluster.leader() % count + 1)
             return cluster.host(node), cluster.base_port + node
 
         def settled():
             caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 60, "the third copies")
-            server.address = follower()  # Another node may lead by now.
-        server = Server(name, follower(), [cluster.pid(i) for i in cluster.all()], settled, cluster.admin)
+            server.address = asked()  # Another node may lead by now.
+        server = Server(name, asked(), [cluster.pid(i) for i in cluster.all()], settled, cluster.admin)
         yield server
     finally:
         cluster.close()
 
 
+def _secure_follower(cluster, tls):
+    """The number of one that now speaks TLS to clients. The others do not, because the harness cannot."""
+    node = 2 if cluster.leader() == 3 else 3
+    cluster.stop(node)
+    with open(cluster.dir / f"node-{node}.yaml", "a", encoding="utf-8") as file:
+        file.write(f"tls:\n  certificate: {tls[0]}\n  key: {tls[1]}\n")
+    cluster.launch(node)
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(
+        context=ssl.create_default_context(cafile=tls[0])))
+    caisson.wait_until(lambda: opener.open(f"https://{cluster.address(node, 0)}/readyz", timeout=3).close() is None,
+                       20, f"node {node} is ready with TLS")
+    return node
+
+
 @contextlib.contextmanager
-def command(words, network=None, name="the peer", configure=None):
+def command(words, network=None, name="the peer", configure=None, login=None):
     """A registry by its command line, with {port}, {host} and {dir} filled in; on a network it is node 5. configure
     writes its files, given the three."""
     if network and "{host}" not in words and not configure:
@@ -128,7 +170,7 @@ def command(words, network=None, name="the peer", configure=None):
                 stdout=log, stderr=log, start_new_session=True) as process:
             try:
                 _wait(process, host, port, log, line)
-                yield Server(name, (host, port), [process.pid])
+                yield Server(name, (host, port), [process.pid], login=login)
             finally:
                 _stop(process)
 
@@ -161,12 +203,13 @@ def files(directory):
         yield Server("nginx", ("127.0.0.1", port), [pid])
 
 
-def registry(wanted, network=None, syncs=False):
-    """The registry that --beside names: zot, caisson=COMMIT or FILE, or a command line. syncs: what zot is told."""
+def registry(wanted, network=None, syncs=False, tls=None):
+    """The registry that --beside names: zot, caisson=COMMIT or FILE, or a command line. syncs: what zot is told; tls:
+    as for nodes()."""
     if wanted == "zot":
-        return _zot(network, syncs)
+        return _zot(network, syncs, tls)
     if wanted == "nginx":
         raise rivals.Missing("nginx serves files and takes no pushes")
     if wanted.startswith("caisson="):
-        return nodes(earlier(wanted.partition("=")[2]), network, "the other Caisson")
+        return nodes(earlier(wanted.partition("=")[2]), network, "the other Caisson", tls=tls)
     return command(wanted, network)

@@ -55,6 +55,16 @@ def test_every_described_key_of_the_configuration_exists():
 
 def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
     section = (caisson.ROOT / "README.md").read_text().split("\n## Figures\n")[1].split("\n## ")[0]
-    figures = re.findall(r"\| ([\d.]+) ms", section)
-    cells = re.findall(r"\| ([\d.]+) ", (caisson.ROOT / "docs/reference/benchmarks.md").read_text())
-    assert figures and set(figures) <= set(cells)
+    page = (caisson.ROOT / "docs/reference/benchmarks.md").read_text()
+    rows = [row.rstrip("| ") for row in re.findall(r"^\| .*", section, re.M)[1:]]
+    assert rows and [row for row in rows if row not in page] == []
+
+
+def test_the_benchmarks_have_a_table_for_each_question():
+    """`scripts/bench --write` finds the place of a table by the command that stands before it."""
+    source = (caisson.ROOT / "tests/bench/questions.py").read_text()
+    page = (caisson.ROOT / "docs/reference/benchmarks.md").read_text()
+    names = ["--write", *re.findall(r'"([a-z-]+)": ask_', source)]
+    before = re.split(r"(?:^\|.*\n)+", page, flags=re.M)[:len(names)]
+    assert [[name for name in names if f"`scripts/bench {name}`" in text] for text in before] == [
+        [name] for name in names]
