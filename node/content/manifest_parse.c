@@ -112,10 +112,17 @@ static int next_letter(const char **text)
 {
     static const char long_s[] = "\xc5\xbf", kelvin[] = "\xe2\x84\xaa";
     const char *at = *text;
-    bool is_s = strncmp(at, long_s, 2) == 0, is_k = strncmp(at, kelvin, 3) == 0;
 
-    *text += is_s ? 2 : is_k ? 3 : 1;
-    return is_s ? 's' : is_k ? 'k' : tolower((unsigned char)*at);
+    if (at[0] == long_s[0] && at[1] == long_s[1]) {
+        *text += 2;
+        return 's';
+    }
+    if (at[0] == kelvin[0] && at[1] == kelvin[1] && at[2] == kelvin[2]) {
+        *text += 3;
+        return 'k';
+    }
+    *text += 1;
+    return *at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at;
 }
 
 static bool looks_like(const char *key, const char *name)
