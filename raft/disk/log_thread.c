@@ -95,8 +95,8 @@ void log_thread_queue(struct log_thread *log, struct log_request *request)
     uv_mutex_lock(&log->lock);
     PRE(!log->is_stopping);
     list_append(&log->queue, &request->link);
-    uv_cond_signal(&log->wake);
     uv_mutex_unlock(&log->lock);
+    uv_cond_signal(&log->wake); /* After the unlock, or the thread would wake up only to wait. */
 }
 
 void log_thread_times(struct log_thread *log, struct sync_times *out)
