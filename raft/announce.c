@@ -3,6 +3,7 @@
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/io.h"
+#include "raft/pace.h"
 
 /* The last index that follower i may apply when told: it is on its disk, and committed. */
 static raft_index tellable(const struct raft *raft, unsigned i)
@@ -29,7 +30,8 @@ void announce_commit(struct consensus *consensus)
         if (announced->id != id) { /* A member's place changes when one before it leaves. */
             *announced = (struct announced){.id = id};
         }
-        if (id != consensus->id && index > announced->index) {
+        if (id != consensus->id && index > announced->index &&
+            !pace_puts_off(consensus, announced->index)) {
             announced->index = index;
             /* libraft's tick sends a heartbeat to a follower that seems to have been sent nothing
              * for a while. */

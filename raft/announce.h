@@ -7,7 +7,8 @@ struct consensus;
  * heartbeat, so that a write through a follower sees its own result only a heartbeat later. Each
  * follower is told once it has stored the committed entry, because libraft forgets a commit index
  * that arrives earlier. Call it once a turn, at the leader; it sends nothing while an entry that
- * carries the commit index is on its way. */
+ * carries the commit index is on its way, and in a busy log only what somebody waits for
+ * (raft/pace.h). */
 void announce_commit(struct consensus *consensus);
 
 #endif

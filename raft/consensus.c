@@ -29,6 +29,7 @@
 #include "raft/links/transport.h"
 #include "raft/machine.h"
 #include "raft/membership.h"
+#include "raft/pace.h"
 #include "raft/peer_message.h"
 #include "raft/propose.h"
 #include "raft/read_index.h"
@@ -214,6 +215,7 @@ static void check_cb(uv_check_t *check)
     uv_idle_stop(&consensus->idle);
     if (consensus->has_moved) {
         consensus->has_moved = false;
+        consensus_publish(consensus);
         proposals_retry(consensus);
         reads_again(consensus);
         status_publish(consensus);
@@ -266,6 +268,7 @@ static void timer_cb(uv_timer_t *timer)
         core_schedule(consensus);
         return;
     }
+    pace_tick(consensus);
     check_majority(consensus);
     leader_check_search(consensus);
     look_for_first_leader(consensus);
@@ -346,6 +349,7 @@ static void set_up_loop(struct consensus *consensus)
     consensus->check.data = consensus;
     consensus->idle.data = consensus;
     consensus->timer.data = consensus;
+    pace_init(consensus);
     uv_check_start(&consensus->check, check_cb);
 }
 
@@ -543,7 +547,8 @@ static void raft_closed_cb(struct raft *raft)
     consensus_cancel(consensus);
     machine_forget_results(consensus);
     consensus->life = LIFE_CLOSED;
-    consensus->open_handles = 3;
+    consensus->open_handles = 4;
+    uv_close((uv_handle_t *)&consensus->pace.timer, handle_closed_cb);
     uv_close((uv_handle_t *)&consensus->check, handle_closed_cb);
     uv_close((uv_handle_t *)&consensus->idle, handle_closed_cb);
     uv_close((uv_handle_t *)&consensus->timer, handle_closed_cb);
@@ -583,6 +588,7 @@ void consensus_stop(struct consensus *consensus, void (*closed_cb)(void *data), 
     consensus->closed_cb = closed_cb;
     consensus->closed_data = data;
     consensus->life = LIFE_HANDOVER;
+    consensus_publish(consensus);
     consensus->stop_at_ms = core_now(consensus) + consensus->election_timeout_ms;
     if (is_running && consensus->raft.state == RAFT_LEADER && core_voters(consensus) > 1 &&
         consensus_transfer(consensus, 0, &why) != OK) {

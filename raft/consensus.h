@@ -35,8 +35,8 @@ struct entry {
     uint64_t time_ms;
     const struct bytes *commands;
     size_t n;
-    /* Another entry is applied directly after this one, before anything else runs: the machine may
-     * publish both at once, and report the older applied_index() until then. */
+    /* Another entry or publish() follows before any reader needs this one: the machine may hold it
+     * back from its readers, and report the older applied_index(), until then. */
     bool is_followed;
 };
 
@@ -48,6 +48,9 @@ struct machine {
     /* Apply an entry: all of its commands, one result each, appended to results[i] (initialised,
      * limit RESULT_SIZE_MAX). Cannot fail: a refused command has a result too. */
     void (*apply)(void *data, const struct entry *entry, struct buffer *results);
+    /* Let readers see the entries that were held back, if any. NULL: an entry is_followed only by
+     * another one, before anything else runs. */
+    void (*publish)(void *data);
     /* The cost of applying a command, as the size of a plain command with the same cost, since a
      * small command may undo many large ones. Entries are filled by weight, because applying one
      * delays everything behind it. NULL: the command's own size. */
@@ -180,6 +183,10 @@ void consensus_read_index(struct consensus *consensus, struct read_index *read, 
 /* Wait until the local machine has applied index (X-Min-Raft-Index). ERROR_TIMEOUT. */
 void consensus_wait_applied(struct consensus *consensus, struct read_index *read, uint64_t index,
                             uint64_t timeout_ms, read_index_cb cb);
+
+/* Have the machine publish what it holds back (raft/pace.h), for a caller that needs it between
+ * two entries, as for a dry run. The waits above do this themselves. */
+void consensus_publish(struct consensus *consensus);
 
 /* --- members --------------------------------------------------------------------------------- */
 

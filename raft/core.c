@@ -4,7 +4,9 @@
 #include "base/error.h"
 #include "raft/consensus.h"
 #include "raft/guard.h"
+#include "raft/links/frame.h"
 #include "raft/links/transport.h"
+#include "raft/pace.h"
 #include "raft/peer_message.h"
 
 static void idle_cb(uv_idle_t *idle)
@@ -50,6 +52,9 @@ bool core_send(struct consensus *consensus, uint64_t to, unsigned kind,
     struct buffer body;
     bool is_sent = false;
 
+    if (kind == FRAME_PROPOSE_RESULT || kind == FRAME_READ_INDEX_RESULT) {
+        pace_want(consensus, message->index);
+    }
     buffer_init(&body, COMMAND_SIZE_MAX + 1024u);
     peer_message_encode(&body, message);
     if (buffer_status(&body) == OK && consensus->io.transport != NULL) {

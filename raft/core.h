@@ -10,6 +10,7 @@
 #include "raft/io.h"
 #include "raft/links/frame.h"
 #include "raft/membership.h"
+#include "raft/pace.h"
 #include "raft/propose.h"
 #include "raft/read_index.h"
 #include "raft/replay.h"
@@ -77,6 +78,7 @@ struct consensus {
     struct divergence divergence;
     struct slow_disk slow_disk;
     struct replay replay;
+    struct pace pace;
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */
     uint64_t cut_off_ms;   /* When the majority became unreachable; 0: it is reachable. */

@@ -17,6 +17,7 @@
 #include "raft/envelope.h"
 #include "raft/guard_configuration.h"
 #include "raft/io_snapshot.h"
+#include "raft/pace.h"
 #include "raft/replay.h"
 
 #define SNAPSHOT_REST 8u /* Between the starts of two snapshots, in durations of the first. */
@@ -92,7 +93,8 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
     entry.commands = envelope.commands;
     entry.n = envelope.n;
     replay_limit(consensus, entry.index);
-    entry.is_followed = is_followed(&consensus->raft, entry.index);
+    entry.is_followed = pace_holds(consensus, entry.index) ||
+                        is_followed(&consensus->raft, entry.index);
     for (size_t i = 0; i < envelope.n; i++) {
         buffer_init(&consensus->results[i], RESULT_SIZE_MAX);
     }
@@ -117,6 +119,7 @@ static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n
         guard_configuration_follows(&consensus->raft, raft_last_applied(&consensus->raft) + 1)) {
         return RAFT_BUSY;
     }
+    consensus_publish(consensus);
     view = machine->snapshot_open(machine->data, &index);
     if (view == NULL) {
         return RAFT_BUSY;
@@ -173,6 +176,7 @@ static int restore(struct raft_fsm *fsm, struct raft_buffer *buf)
     if (snapshot_token_parse(buf, &index, &term) != OK) {
         fail_stop("snapshot without a file");
     }
+    consensus_publish(consensus);
     if (index > machine->applied_index(machine->data)) {
         LOG_INFO("restoring snapshot %llu of term %llu", (unsigned long long)index,
                  (unsigned long long)term);

@@ -18,6 +18,7 @@
 #include "raft/links/frame.h"
 #include "raft/links/transport.h"
 #include "raft/links/transport_peers.h"
+#include "raft/pace.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -448,7 +449,7 @@ void consensus_want_members(struct consensus *consensus, const struct member *me
     }
     memcpy(membership->wanted, members, n * sizeof *members);
     membership->n_wanted = n;
-    membership->wanted_at = raft_last_applied(&consensus->raft);
+    membership->wanted_at = pace_published(consensus);
     membership->refused = NULL;
 }
 

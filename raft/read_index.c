@@ -282,6 +282,7 @@ static void call_back_applied(struct consensus *consensus, struct list *list)
         struct read_index *read = container_of(link, struct read_index, link);
 
         if (read->index <= raft_last_applied(&consensus->raft)) {
+            consensus_publish(consensus);
             finish(read, OK);
         }
     }

@@ -27,6 +27,11 @@ static void apply(void *data, const struct entry *entry, struct buffer *results)
     catalog_apply(data, &copy, results);
 }
 
+static void publish(void *data)
+{
+    catalog_publish(data);
+}
+
 static size_t weigh(void *data, struct bytes command)
 {
     return command_cost(data, command);
@@ -69,6 +74,7 @@ struct machine catalog_machine(struct catalog *catalog)
     return (struct machine){.data = catalog,
                             .applied_index = applied_index,
                             .apply = apply,
+                            .publish = publish,
                             .weigh = weigh,
                             .state_hash = state_hash,
                             .snapshot_open = snapshot_open,

@@ -244,6 +244,7 @@ static void try_command(struct control *control, struct control_propose *request
 {
     struct buffer command = request->bytes;
 
+    consensus_publish(control->consensus);
     buffer_init(&request->bytes, command.limit);
     request->difference = catalog_try(control->catalog, buffer_view(&command),
                                       agreed_time_ms(request->worker), shortfalls_note,

@@ -481,9 +481,11 @@ static void store_state(struct catalog_txn *txn)
     buffer_release(&value);
 }
 
-/* Commit the applied entries, so that readers see them. */
-static void commit_applied(struct catalog *catalog)
+void catalog_publish(struct catalog *catalog)
 {
+    if (catalog->applying.mdb == NULL) {
+        return;
+    }
     store_state(&catalog->applying);
     table_file_commit(&catalog->applying, catalog->state.index);
     (void)catalog_has_room(catalog);
@@ -511,7 +513,7 @@ void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
     catalog->state.index = entry->index;
     catalog->state.term = entry->term;
     if (!entry->is_followed || catalog->changes.n_pending >= CHANGES_KEPT / 2) {
-        commit_applied(catalog);
+        catalog_publish(catalog);
     }
 }
 

@@ -30,8 +30,7 @@ struct catalog_entry {
     uint64_t index, term, time_ms;
     const struct bytes *commands;
     size_t n;
-    /* The next entry is applied right after this one, before anything else on this thread. Readers
-     * may then see both at once, which halves the cost. */
+    /* Readers need not see it before the next entry or catalog_publish(), which halves the cost. */
     bool is_followed;
 };
 
@@ -49,6 +48,8 @@ void catalog_keep_ahead(struct catalog *catalog, uint64_t bytes);
 bool catalog_has_room(struct catalog *catalog);
 void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
                    struct buffer *results);
+/* Let readers see all applied entries. On the thread that applies. */
+void catalog_publish(struct catalog *catalog);
 /* A dry run: apply one command as if it were the next entry, at this time, and leave no trace.
  * Appends its result, which has the applied index. Returns its difference_of_command(), which the
  * caller owns; NULL if it failed. inspect sees the state after a success, and may add to the

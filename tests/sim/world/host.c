@@ -6,6 +6,7 @@
 #include "node/core/control/catalog_machine.h"
 #include "promotion/command_table.h"
 #include "raft/consensus.h"
+#include "raft/core.h"
 #include "raft/membership.h"
 #include "raft/surviving_state.h"
 #include "store/catalog/access/joining.h"
@@ -32,6 +33,7 @@
 #define ROWS_MAX        256u
 #define START_AFTER_US  2500000u
 #define ANNOUNCE_MS     5000u
+#define PACED_SEEDS     8u /* One in so many. */
 
 /* --- the product's machine, with checks ------------------------------------------------------- */
 
@@ -47,11 +49,26 @@ static void apply(void *data, const struct entry *entry, struct buffer *results)
         fiber_sleep(draw(0, 100000));
     }
     host->is_in_transaction = copy.is_followed;
+    /* The clients are too few to keep a log busy (raft/pace.h). */
+    if (host->consensus != NULL && host->consensus->machine.publish != NULL && one_in(2)) {
+        host->consensus->pace.is_busy = true;
+    }
     if (host->world->bug == BUG_STATE_DIFFERS && host->number == 1 && one_in(100)) {
         copy.time_ms++;
     }
     catalog_machine(data).apply(data, &copy, results);
     if (catalog_applied_index(data) == entry->index) {
+        check_applied(host);
+    }
+}
+
+static void publish(void *data)
+{
+    struct host *host = host_current();
+
+    catalog_publish(data);
+    host->is_in_transaction = false;
+    if (catalog_applied_index(data) != host->last_applied) {
         check_applied(host);
     }
 }
@@ -200,6 +217,7 @@ static bool open_consensus(struct host *host, struct reason *why)
     bool bootstraps = host->bootstraps;
 
     options.machine.apply = apply;
+    options.machine.publish = host->world->seed % PACED_SEEDS == 0 ? publish : NULL;
     options.machine.restore = restore;
     host_directory(host, directory);
     host_address(host, address);
@@ -390,6 +408,9 @@ static void host_drop(struct host *host, bool kernel_lives)
     network_drop(host, kernel_lives);
     fibers_drop(host);
     if (host->catalog != NULL && !host->catalog_is_kept) {
+        if (host->catalog->applying.mdb != NULL) {
+            table_file_abort(&host->catalog->applying);
+        }
         mdb_env_close(host->catalog->current->mdb);
     }
     gone(host);
