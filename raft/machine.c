@@ -21,6 +21,7 @@
 #include "raft/replay.h"
 
 #define SNAPSHOT_REST 8u /* Between the starts of two snapshots, in durations of the first. */
+#define SNAPSHOT_BUSY 4u /* So many times the threshold, while the log is busy. */
 
 /* An entry in libraft's log, a ring whose first entry is offset + 1. */
 static const struct raft_entry *entry_at(const struct raft_log *log, raft_index index)
@@ -55,9 +56,11 @@ static bool is_followed(const struct raft *raft, raft_index index)
 static void count_unsaved(struct consensus *consensus, size_t n)
 {
     uint64_t rest_ms = SNAPSHOT_REST * consensus->snapshot_took_ms;
+    uint64_t threshold = consensus->snapshot_threshold;
 
+    threshold *= consensus->pace.is_busy ? SNAPSHOT_BUSY : 1;
     consensus->n_unsaved += n;
-    if (consensus->n_unsaved >= consensus->snapshot_threshold && consensus->view == NULL &&
+    if (consensus->n_unsaved >= threshold && consensus->view == NULL &&
         core_now(consensus) - consensus->snapshot_began_ms >= rest_ms) {
         raft_set_snapshot_threshold(&consensus->raft, 1);
     }
