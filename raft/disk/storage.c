@@ -484,7 +484,12 @@ void storage_status(struct storage *storage, struct storage_status *out)
         out->syncs = times.count;
         out->sync_sum_us = times.sum_us;
         memcpy(out->sync_classes, times.classes, sizeof out->sync_classes);
-        sync_times_percentiles(&times, &out->sync_p50_us, &out->sync_p99_us);
+        if (storage->sorted.syncs != times.count) {
+            storage->sorted.syncs = times.count;
+            sync_times_percentiles(&times, &storage->sorted.p50_us, &storage->sorted.p99_us);
+        }
+        out->sync_p50_us = storage->sorted.p50_us;
+        out->sync_p99_us = storage->sorted.p99_us;
         out->log_bytes = log_thread_bytes(&storage->log);
         out->is_low_space = log_thread_is_low(&storage->log);
     }

@@ -42,6 +42,10 @@ struct storage {
     uint64_t next_index;
     struct snapshot_about newest; /* index 0: there is none. */
     struct incoming incoming;
+    /* The percentiles after so many syncs: sorting at each tick would keep an idle node busy. */
+    struct {
+        uint64_t syncs, p50_us, p99_us;
+    } sorted;
     void (*closed_cb)(void *data);
     void *closed_data;
     int lock_fd;
