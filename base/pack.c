@@ -136,28 +136,24 @@ static bool head_fixed(uint8_t c, struct value_head *head)
 static bool head_wide(uint8_t c, struct bytes rest, struct value_head *head)
 {
     static const struct {
-        uint8_t code;
-        uint8_t width;
-        enum value_kind kind;
-    } wide[] = {{0xc4, 1, VALUE_BIN},    {0xc5, 2, VALUE_BIN},    {0xc6, 4, VALUE_BIN},
-                {0xcc, 1, VALUE_UINT},   {0xcd, 2, VALUE_UINT},   {0xce, 4, VALUE_UINT},
-                {0xcf, 8, VALUE_UINT},   {0xd9, 1, VALUE_STRING}, {0xda, 2, VALUE_STRING},
-                {0xdb, 4, VALUE_STRING}, {0xdc, 2, VALUE_ARRAY},  {0xdd, 4, VALUE_ARRAY}};
-    size_t i, k;
+        uint8_t width; /* 0: no such head. */
+        uint8_t kind;
+    } wide[256] = {
+        [0xc4] = {1, VALUE_BIN},    [0xc5] = {2, VALUE_BIN},    [0xc6] = {4, VALUE_BIN},
+        [0xcc] = {1, VALUE_UINT},   [0xcd] = {2, VALUE_UINT},   [0xce] = {4, VALUE_UINT},
+        [0xcf] = {8, VALUE_UINT},   [0xd9] = {1, VALUE_STRING}, [0xda] = {2, VALUE_STRING},
+        [0xdb] = {4, VALUE_STRING}, [0xdc] = {2, VALUE_ARRAY},  [0xdd] = {4, VALUE_ARRAY}};
+    size_t size = 1u + wide[c].width;
+    uint64_t number = 0;
 
-    for (i = 0; i < sizeof wide / sizeof wide[0]; i++) {
-        if (wide[i].code != c || rest.size < 1u + wide[i].width) {
-            continue;
-        }
-        head->kind = wide[i].kind;
-        head->size = 1u + wide[i].width;
-        head->number = 0;
-        for (k = 1; k < head->size; k++) {
-            head->number = head->number << 8 | rest.data[k];
-        }
-        return true;
+    if (size == 1 || rest.size < size) {
+        return false;
     }
-    return false;
+    for (size_t i = 1; i < size; i++) {
+        number = number << 8 | rest.data[i];
+    }
+    *head = (struct value_head){(enum value_kind)wide[c].kind, number, size};
+    return true;
 }
 
 static bool head_fits(const struct value_head *head, size_t left)
