@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
+#include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
 #include "node/core/worker.h"
@@ -16,6 +17,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#define WAIT_MS   5000
+#define WAIT_SIZE (8u * 1024 * 1024) /* Less is fetched too quickly to be worth asking twice. */
 
 static void call_done(struct peer_request *request, enum error error, const struct reason *why)
 {
@@ -58,4 +62,17 @@ void fetch_call(struct worker *worker, const struct session *session, uint64_t i
             call_one(worker, ids[i], &session->digest, index);
         }
     }
+}
+
+bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
+                    size_t n)
+{
+    uint64_t now_ms = agreed_time_ms(worker);
+    size_t n_up = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        n_up += !peers_is_down(worker->peers, holders[i]);
+    }
+    return n_up >= 2 && blob->size >= WAIT_SIZE && now_ms >= blob->created_ms &&
+           now_ms - blob->created_ms < WAIT_MS;
 }

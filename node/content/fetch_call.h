@@ -1,16 +1,27 @@
 #ifndef NODE_CONTENT_FETCH_CALL_H
 #define NODE_CONTENT_FETCH_CALL_H
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Tells the members that should have new content, and lack it, to fetch it now: POST
  * /internal/v1/blobs/{digest}/fetch?index=N. A member that misses the call finds the content at its
  * next walk (node/content/repair.h). */
 
+struct blob_record;
 struct session;
 struct worker;
 
 /* The log has the finished upload at this index. Nothing waits for the answers. */
 void fetch_call(struct worker *worker, const struct session *session, uint64_t index);
+
+/* The third copy of a large layer must not slow the client's next layer. So for its first five
+ * seconds, content that two of these holders can give is not fetched by or from a node where
+ * uploads_are_streaming(). The GET then has the header, and such a holder answers FETCH_LATER. */
+bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
+                    size_t n);
+#define FETCH_CAN_WAIT_HEADER "Caisson-Can-Wait"
+#define FETCH_LATER           409
 
 #endif

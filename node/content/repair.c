@@ -22,6 +22,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/damage_report.h"
+#include "node/content/fetch_call.h"
 #include "node/content/holder_updates.h"
 #include "node/content/repair_progress.h"
 #include "node/content/repair_state.h"
@@ -279,12 +280,14 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
     repair->n_busy--;
     uv_mutex_lock(&repair->lock);
     repair->status.fetched += error == OK;
-    repair->status.failed += error != OK;
+    repair->status.failed += error != OK && !fetch->is_put_off;
     repair->status.fetched_bytes += bytes;
     uv_mutex_unlock(&repair->lock);
     if (error == OK) {
         repair_note_holder(repair, peers_self(repair->worker->peers), &fetch->digest,
                            fetch->as_of_ms);
+    } else if (fetch->is_put_off) {
+        repair_request_pushed(repair, &fetch->digest);
     } else {
         digest_format(&fetch->digest, text);
         LOG_WARN("%s could not be fetched from its holders: %s", text, error_text(error));
@@ -385,8 +388,13 @@ static void repair_begin(struct repair *repair, const struct want *want)
     struct blob_record blob;
     size_t n = want_holders(repair, want, holders, &blob), i = 0;
     bool has_object = blob.has_object && repair->worker->content->cold != NULL;
+    bool can_wait = !want->is_urgent && fetch_can_wait(repair->worker, &blob, holders, n);
 
     if (n == 0 && !has_object) {
+        return;
+    }
+    if (can_wait && uploads_are_streaming(repair->worker->content->uploads)) {
+        repair_request_pushed(repair, &want->digest);
         return;
     }
     if (!has_room(repair, blob.size, blob.is_replaceable)) {
@@ -400,6 +408,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
     repair->slots[i].is_busy = true;
     repair->slots[i].fetch.size = blob.size;
     repair->slots[i].fetch.has_object = has_object;
+    repair->slots[i].fetch.can_wait = can_wait;
     repair->slots[i].fetch.limit = limit_of(repair, want);
     repair->n_busy++;
     periodic_begin(&repair->job);

@@ -23,6 +23,7 @@
 #include "node/content/cold.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
+#include "node/content/fetch_call.h"
 #include "node/content/transfer_rate.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
@@ -209,6 +210,11 @@ static void fetch_done(struct peer_request *request, enum error error, const str
     (void)why;
     PRE(fetch->is_asking);
     fetch->is_asking = false;
+    if (error == OK && fetch->can_wait && peer_status(request) == FETCH_LATER) {
+        fetch->is_put_off = true;
+        fetch->status = ERROR_BUSY;
+    }
+    fetch->can_wait = false; /* What has begun goes on. */
     fetch_seal(fetch);
     fetch->outcome = error == OK && !fetch_is_answered(fetch) ? ERROR_PEER : error;
     fetch->n_fruitless = fetch->received - fetch->begun_at >= PIECE_SIZE ? 0
@@ -270,6 +276,9 @@ static void fetch_ask(struct repair_fetch *fetch)
         snprintf(text, sizeof text, "bytes=%" PRIu64 "-", fetch->begun_at);
         peer_request_header(&fetch->request, "Range", bytes_of_string(text));
     }
+    if (fetch->can_wait) {
+        peer_request_header(&fetch->request, FETCH_CAN_WAIT_HEADER, BYTES_LITERAL("1"));
+    }
     peer_request_start(fetch->worker->peers, &fetch->request);
 }
 
@@ -312,6 +321,7 @@ void repair_fetch_start(struct repair_fetch *fetch, struct worker *worker,
     *fetch = (struct repair_fetch){.limit = fetch->limit,
                                    .size = fetch->size,
                                    .has_object = fetch->has_object,
+                                   .can_wait = fetch->can_wait,
                                    .digest = *digest,
                                    .worker = worker,
                                    .cb = cb};

@@ -21,6 +21,8 @@ struct repair_fetch {
     struct transfer_limit *limit; /* Set by the owner before the start. */
     uint64_t size;                /* Of the content; also set by the owner. */
     bool has_object;              /* The same: if no holder gives it, the bucket may. */
+    bool can_wait;                /* The same: fetch_can_wait(). */
+    bool is_put_off;              /* It ended because the holder asks to come again. */
     struct digest digest;
     uint64_t received; /* Bytes received so far. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */

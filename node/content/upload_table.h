@@ -31,7 +31,8 @@ struct uploads {
     struct list finished; /* Sessions with stored content, oldest first; not counted in n. */
     struct list dropped;  /* Unlinked sessions, which the sweep frees with their bytes. */
     size_t n, n_finished, n_dropped;
-    size_t reserved; /* Memory of all sessions. */
+    size_t reserved;             /* Memory of all sessions. */
+    uint64_t streaming_until_ms; /* uploads_are_streaming() */
     /* Canceled copies of other nodes' uploads, to refuse requests that were already on their way
      * and would create them again. */
     char forgotten[UPLOADS_FORGOTTEN][UPLOAD_UUID_SIZE + 1];

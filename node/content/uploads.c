@@ -27,6 +27,7 @@
 #define SWEEP_MS          10000
 #define UPLOADS_TOTAL_MAX 10000
 #define FINISHED_MAX      1000 /* Clients repeat a PUT soon or never. */
+#define STREAMING_MS      250  /* Longer than a client's pause between two layers. */
 
 /* Call with the lock held. The session is no longer open: move it to the finished ones. If there
  * are too many, the oldest is unlinked and returned, to be freed. */
@@ -232,12 +233,25 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
     } else {
         session_charge(session, session->charged + more);
     }
+    if (more >= PIECE_SIZE) {
+        uploads->streaming_until_ms = clock_monotonic_ms() + STREAMING_MS;
+    }
     uv_mutex_unlock(&uploads->lock);
     /* That limit shrinks with the free space, so it is the first sign of a full disk. */
     if (error == ERROR_DENIED && uploads->bytes_per_actor == 0 && uploads_add_note(uploads, why)) {
         return ERROR_FULL;
     }
     return error;
+}
+
+bool uploads_are_streaming(struct uploads *uploads)
+{
+    uint64_t until_ms;
+
+    uv_mutex_lock(&uploads->lock);
+    until_ms = uploads->streaming_until_ms;
+    uv_mutex_unlock(&uploads->lock);
+    return clock_monotonic_ms() < until_ms;
 }
 
 uint64_t session_size(const struct session *session)

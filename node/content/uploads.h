@@ -118,6 +118,8 @@ enum error uploads_check_last_space(struct uploads *uploads, struct reason *why)
 /* Call before more bytes are written to a session. ERROR_FULL as above; ERROR_DENIED: its user has
  * too many unfinished bytes on this node. */
 enum error session_take_room(struct session *session, uint64_t more, struct reason *why) MUST_USE;
+/* Has a client's upload, or a copy of one, just brought a whole piece? */
+bool uploads_are_streaming(struct uploads *uploads);
 /* Size of an open session. */
 uint64_t session_size(const struct session *session);
 /* Reserve memory for this many bytes of the session. False, and nothing changes: more than

@@ -5,6 +5,7 @@ import email
 import email.policy
 import random
 import socket
+import threading
 import time
 
 import pytest
@@ -157,6 +158,26 @@ def test_twenty_pushes_of_one_blob_at_once(cluster):
 
 
 # --- reads ----------------------------------------------------------------------------------------
+
+def test_third_copies_do_not_wait_for_an_upload_without_end(cluster):
+    location, is_over = start_upload(cluster, 1, "blobs/endless"), threading.Event()
+
+    def pieces():
+        while not is_over.wait(0.1):
+            yield bytes(512 * 1024)
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        upload = pool.submit(cluster.call, 1, location, "PATCH", pieces(), OCTETS)
+        try:
+            digests = [cluster.push_blob(1, "blobs/endless", content(i, 8 * 1024 * 1024)) for i in range(2)]
+            caisson.wait_until(lambda: all(file_of(cluster, node, digest).exists()
+                                           for node in (1, 2, 3) for digest in digests), 15, "three copies")
+        finally:
+            is_over.set()
+    assert upload.result().status == 202
+    assert cluster.call(1, location, "DELETE").status == 204
+    assert not [node for node in (1, 2, 3) for digest in digests if f"{digest} could not" in cluster.log(node)]
+
 
 def test_reads_and_ranges_at_every_node(cluster):
     data = content("ranges", 2048)

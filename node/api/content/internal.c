@@ -19,6 +19,7 @@
 #include "node/content/blob_serve.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
+#include "node/content/fetch_call.h"
 #include "node/content/repair.h"
 #include "node/content/replicate.h"
 #include "node/content/upload_request.h"
@@ -103,6 +104,11 @@ static void get_blob(struct exchange *exchange)
     struct digest digest;
 
     if (!internal_digest(exchange, exchange_parameter(exchange, "digest"), &digest)) {
+        return;
+    }
+    if (exchange_header(exchange, FETCH_CAN_WAIT_HEADER).size > 0 &&
+        uploads_are_streaming(exchange_worker(exchange)->content->uploads)) {
+        exchange_answer(exchange, FETCH_LATER, NULL, BYTES_NONE);
         return;
     }
     stat = memory_zero(sizeof *stat);
