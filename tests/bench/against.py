@@ -89,6 +89,9 @@ def rows_manifests(comparison):
     manifests = beside.Manifests(comparison.servers.values())
     for work, request, crowds in (("reads by tag", manifests.read, (1, 64)), ("tag writes", manifests.tag, (1, 16, 64)),
                                   ("new manifests", manifests.new, (1, 16))):
+        if request == manifests.new:  # And for the rows after it, which push content, too.
+            for server in comparison.servers.values():
+                server.quiet_seconds = peers.FILING_SECONDS
         for clients in crowds:
             comparison.repeated(f"{work} a second, {clients} at once", 16 + 4 * clients,
                                 lambda server, count: request(server, clients, count)["seconds"])

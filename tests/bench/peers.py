@@ -22,6 +22,7 @@ import zot
 
 ZOT = ("zotregistry.dev/zot/v2", "v2.1.23")
 ZOT_GO = {"GOTOOLCHAIN": "go1.27.3", "GOEXPERIMENT": "jsonv2", "GOFLAGS": "-mod=mod"}
+FILING_SECONDS = 0.65  # Nodes write the files of small content later, with shorter pauses than this.
 ZOT_LOGIN = ("bench", "bench")
 ZOT_HASH = "$2b$05$XiymMrb2tR2br4uELylfOOTIMu2ISlJDD1A3lXVXOmptjxOHSIGOe"  # At the cost that `htpasswd -B` takes.
 
@@ -99,6 +100,7 @@ class Server:
     def __init__(self, name, address, pids, settled=None, login=None):
         self.name, self.address, self.pids, self.login = name, address, pids, login
         self.settled = settled or (lambda: None)
+        self.quiet_seconds = 0.04  # So long without work means that it has none left.
 
     def settle(self):
         """Returns once it has nothing left to do: work that it puts off must not slow the next contender."""
@@ -106,8 +108,8 @@ class Server:
         until = time.monotonic() + 5
         while time.monotonic() < until:
             before = self.cpu_seconds()
-            time.sleep(0.04)
-            if self.cpu_seconds() - before < 0.01:
+            time.sleep(self.quiet_seconds)
+            if self.cpu_seconds() - before < 0.01 + 0.08 * self.quiet_seconds:
                 return
 
     def cpu_seconds(self):

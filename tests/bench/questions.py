@@ -80,6 +80,7 @@ def ask_crane(options, answer, enter):
     one, three = enter(peers.nodes(name="one node", count=1)), enter(peers.nodes())
     discards, one_copy, two_copies = (enter(sink.running(name, copies)) for copies, name in
                                       enumerate(("discarding", "one copy by hand", "two copies by hand")))
+    one.quiet_seconds = three.quiet_seconds = 0.15  # For the files of the config and the manifest.
     layers = []
 
     def next_image():
@@ -201,6 +202,8 @@ def ask_earlier(options, answer, enter):
     for work, request, aims in (("reads by tag", manifests.read, {64: 1}),
                                 ("tag writes", manifests.tag, {1: 1, 16: 1, 64: 1}),
                                 ("new manifests", manifests.new, {16: 2})):
+        if request == manifests.new:
+            servers[0].quiet_seconds = peers.FILING_SECONDS
         for clients, aim in aims.items():
             row_of_requests(options, answer, at, servers, work, clients, seconds_of(request), aim)
 
