@@ -165,9 +165,9 @@ def test_no_push_fails_during_an_upgrade(fresh_cluster, way):
     pushes.check_content()
 
 
-@pytest.fixture(name="released", scope="module", params=("oldest", "newest"))
+@pytest.fixture(name="released", scope="module", params=("oldest", "previous"))
 def _released(request):
-    """Returns the program of the oldest release that can be upgraded, or of the last one."""
+    """Returns the program of the oldest release that can be upgraded, or of the last one of a lower level."""
     done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", request.param], capture_output=True,
                           text=True, timeout=1800, check=False)
     if done.returncode == 77:
