@@ -11,7 +11,9 @@
 #include "base/stream/stream_private.h"
 #include "base/tls/tls_session.h"
 
+#include <linux/sockios.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 
 /* Bytes that the kernel did not take at once. */
 struct queued_write {
@@ -143,6 +145,18 @@ void stream_write_parts(struct stream *stream, const struct bytes *parts, size_t
 size_t stream_queued(const struct stream *stream)
 {
     return stream->queued;
+}
+
+size_t stream_unsent(const struct stream *stream)
+{
+    uv_os_fd_t fd;
+    int held = 0;
+
+    if (stream->unsent_max > STREAM_UNSENT_MAX &&
+        uv_fileno((const uv_handle_t *)&stream->tcp, &fd) == 0) {
+        (void)ioctl(fd, SIOCOUTQNSD, &held);
+    }
+    return stream->queued + (size_t)held;
 }
 
 static void on_shutdown(uv_shutdown_t *request, int status)

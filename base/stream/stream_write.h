@@ -14,6 +14,9 @@ void stream_write_parts(struct stream *stream, const struct bytes *parts, size_t
 
 /* Bytes that the kernel has not taken yet. */
 size_t stream_queued(const struct stream *stream);
+/* The same, plus what waits in the kernel if its bound was raised (stream_bound_unsent()): a large
+ * buffer would hide a slow reader's progress for minutes. */
+size_t stream_unsent(const struct stream *stream);
 /* True if the stream failed or was closed, perhaps by the last call: it accepts no more data, and
  * closed follows. */
 bool stream_is_closing(const struct stream *stream);

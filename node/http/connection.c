@@ -567,7 +567,7 @@ static bool is_taking(const struct connection *c, size_t queued)
 void connection_sweep(struct connection *connection, uint64_t now)
 {
     size_t queued = stream_queued(&connection->stream);
-    uint64_t flushed = connection->written - queued;
+    uint64_t flushed = connection->written - stream_unsent(&connection->stream);
 
     if (is_taking(connection, queued)) {
         connection->deadline_ms = now + (connection->state == CONNECTION_LINGER

@@ -298,7 +298,7 @@ void listener_forget(struct connection *connection)
 static void count_slowness(struct connection *c)
 {
     size_t queued = stream_queued(&c->stream);
-    uint64_t moved = c->written - queued + c->received;
+    uint64_t moved = c->written - stream_unsent(&c->stream) + c->received;
     bool waits = queued > 0 || (c->exchange != NULL && exchange_wants_body(c->exchange));
 
     if (waits && moved - c->moved < SLOW_BYTES) {
