@@ -33,12 +33,15 @@
 
 /* The minimum to read or check at once, and the maximum to send in one turn. */
 #define WINDOW    (1024u * 1024)
-#define AHEAD_MAX (4u * WINDOW)
+#define AHEAD_MAX (8u * WINDOW)
 #define AT_ONCE   (16u * 1024) /* Up to this size, a file is sent without waiting for a turn. */
 #define FAST_MS   50   /* A client that receives all prepared data within this time is fast. */
 #define TRUSTS_MS 1000 /* How long data read by the pool is assumed to be in the page cache. */
-/* Number of fast clients per worker with a large buffer in the kernel. */
-#define WIDE_MAX 16
+/* Number of fast clients per worker with a buffer of one window in the kernel; the first few of
+ * them get as much as Linux allows by default. */
+#define WIDE_MAX    16
+#define WIDEST_MAX  4
+#define WIDEST_SIZE (4u * WINDOW)
 
 struct file_send {
     struct exchange *exchange;
@@ -70,9 +73,10 @@ static void file_widen(struct file_send *send)
     struct worker *worker = exchange->worker;
     uint64_t n_windows = send->taken / WINDOW;
 
-    if (!send->is_wide && !exchange->is_internal && worker->n_wide < WIDE_MAX && n_windows > 3 &&
+    if (!send->is_wide && !exchange->is_internal && worker->n_wide < WIDE_MAX && n_windows > 0 &&
         uv_now(&worker->loop) - send->begun_ms < n_windows * FAST_MS) {
-        stream_bound_unsent(&exchange->connection->stream, WINDOW);
+        stream_bound_unsent(&exchange->connection->stream,
+                            worker->n_wide < WIDEST_MAX ? WIDEST_SIZE : WINDOW);
         send->is_wide = true;
         worker->n_wide++;
     }
