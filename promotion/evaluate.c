@@ -163,7 +163,6 @@ static void check_holds(struct catalog_txn *txn, const struct promotion *promoti
 /* An object in the bucket counts as two copies, and is added to *n_objects. */
 static size_t copies_of(struct catalog_txn *txn, const struct digest *digest, size_t *n_objects)
 {
-    uint64_t holders[HOLDERS_MAX];
     struct blob_record blob;
     bool is_in_bucket;
 
@@ -172,7 +171,7 @@ static size_t copies_of(struct catalog_txn *txn, const struct digest *digest, si
     }
     is_in_bucket = blob.has_object && catalog_has_bucket(txn);
     *n_objects += is_in_bucket;
-    return catalog_live_holders(txn, &blob, holders) + (is_in_bucket ? 2 : 0);
+    return catalog_durable_copies(txn, &blob) + (is_in_bucket ? 2 : 0);
 }
 
 /* Metadata must not get ahead of the bytes: every blob needs two copies, or one in a cluster of

@@ -112,7 +112,7 @@ static bool store(const struct command_context *context, struct bytes repository
 
     for (size_t i = 0; i < RECEIPT_PIECES; i++) {
         const struct made_manifest *piece = &pieces[i];
-        const struct claim claim = {piece->holders, piece->n_holders, piece->as_of_ms};
+        const struct claim claim = {piece->holders, piece->n_holders, piece->as_of_ms, BYTES_NONE};
 
         if (!claim_check(context->txn, &piece->digest, piece->as_of_ms, outcome) ||
             !write_quorum_check(context->txn, repository, &piece->digest, &claim, outcome)) {

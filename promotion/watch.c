@@ -41,7 +41,7 @@ static const enum table idle[] = {
     TABLE_PROOFS,        TABLE_USERS_OF,       TABLE_CANDIDATES,       TABLE_UNTAGGED,
     TABLE_PINS,          TABLE_REVISIONS,      TABLE_COMMITS,          TABLE_COMMIT_OF,
     TABLE_CONFIRMATIONS, TABLE_EVENTS,         TABLE_WEBHOOKS,         TABLE_WEBHOOK_STATES,
-    TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS};
+    TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS,          TABLE_UNFILED};
 
 #define SLOTS_N      ((size_t)CHANGES_KEPT * 2) /* A power of two; half full at most. */
 #define NEVER        UINT64_MAX

@@ -356,7 +356,6 @@ static void set_up_loop(struct consensus *consensus)
 static void set_up_raft(struct consensus *consensus, const struct consensus_options *options)
 {
     struct raft *raft = &consensus->raft;
-    unsigned trailing = or_default(options->snapshot_trailing, SNAPSHOT_TRAILING);
     unsigned threshold = or_default(options->snapshot_threshold, SNAPSHOT_THRESHOLD);
     char address[IO_ADDRESS_MAX];
 
@@ -375,7 +374,8 @@ static void set_up_raft(struct consensus *consensus, const struct consensus_opti
     raft_set_heartbeat_timeout(raft, consensus->heartbeat_ms);
     raft_set_install_snapshot_timeout(raft, INSTALL_SNAPSHOT_TIMEOUT_MS);
     raft_set_snapshot_threshold(raft, consensus->snapshot_threshold);
-    raft_set_snapshot_trailing(raft, trailing);
+    consensus->snapshot_trailing = or_default(options->snapshot_trailing, SNAPSHOT_TRAILING);
+    raft_set_snapshot_trailing(raft, consensus->snapshot_trailing);
     raft_set_max_catch_up_rounds(raft, CATCH_UP_ROUNDS);
     raft_set_max_catch_up_round_duration(raft, CATCH_UP_ROUND_MS);
 }

@@ -260,6 +260,7 @@ struct consensus_status {
     uint64_t fsync_classes[FSYNC_CLASSES_N]; /* per class (raft/disk/numbers.h). */
     int64_t clock_offset_ms; /* The time that an entry would get now, less the monotonic clock's. */
     uint64_t elections, guard_held, guard_clamped_acks, guard_clamped_commits;
+    uint64_t unsaved_bytes; /* Of the applied entries that no snapshot has yet. */
     unsigned states_differ; /* Members with a different state at the same index. */
     bool has_quorum; /* This node has recently heard a majority, as leader or through its leader. */
     struct member_status members[CONSENSUS_MEMBERS_MAX];

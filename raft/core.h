@@ -45,7 +45,7 @@ struct consensus {
     struct machine machine;
     bool (*is_retired)(void *data, uint64_t id);
     void *data;
-    unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold;
+    unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
     enum consensus_life life;
 
     struct io io;
@@ -55,6 +55,7 @@ struct consensus {
     void *view; /* The machine's frozen view of the snapshot under way. */
     bool wants_snapshot;
     uint64_t n_unsaved;         /* Commands applied since the last snapshot began. */
+    uint64_t unsaved_bytes;     /* The size of their entries. */
     uint64_t snapshot_began_ms; /* The last snapshot, and how long it took. */
     uint64_t snapshot_took_ms;
     bool is_log_full, is_machine_full, is_low_space; /* is_low_space: one of the two. */

@@ -22,6 +22,9 @@
 
 #define SNAPSHOT_REST 8u /* Between the starts of two snapshots, in durations of the first. */
 #define SNAPSHOT_BUSY 4u /* So many times the threshold, while the log is busy. */
+/* libraft keeps its log in memory, so large entries must leave it sooner than their number says. */
+#define SNAPSHOT_DUE_BYTES (16u * 1024 * 1024)
+#define TRAILING_BYTES     (32u * 1024 * 1024)
 
 /* An entry in libraft's log, a ring whose first entry is offset + 1. */
 static const struct raft_entry *entry_at(const struct raft_log *log, raft_index index)
@@ -53,15 +56,16 @@ static bool is_followed(const struct raft *raft, raft_index index)
 /* Entries after the newest snapshot are applied again after a crash. libraft counts entries, which
  * hold one command or many, so count the commands too. Under a load that would cause one snapshot
  * after another, pause between them, so that most of the time is left for the load. */
-static void count_unsaved(struct consensus *consensus, size_t n)
+static void count_unsaved(struct consensus *consensus, size_t n, size_t size)
 {
     uint64_t rest_ms = SNAPSHOT_REST * consensus->snapshot_took_ms;
     uint64_t threshold = consensus->snapshot_threshold;
 
     threshold *= consensus->pace.is_busy ? SNAPSHOT_BUSY : 1;
     consensus->n_unsaved += n;
-    if (consensus->n_unsaved >= threshold && consensus->view == NULL &&
-        core_now(consensus) - consensus->snapshot_began_ms >= rest_ms) {
+    consensus->unsaved_bytes += size;
+    if ((consensus->n_unsaved >= threshold || consensus->unsaved_bytes >= SNAPSHOT_DUE_BYTES) &&
+        consensus->view == NULL && core_now(consensus) - consensus->snapshot_began_ms >= rest_ms) {
         raft_set_snapshot_threshold(&consensus->raft, 1);
     }
 }
@@ -87,7 +91,7 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
         fail_stop("log entry %llu cannot be read: it is damaged, or a newer version wrote it",
                   (unsigned long long)entry.index);
     }
-    count_unsaved(consensus, envelope.n);
+    count_unsaved(consensus, envelope.n, buf->len);
     if (entry.index <= machine->applied_index(machine->data)) {
         return 0;
     }
@@ -108,6 +112,23 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
     FAILPOINT("apply.after_entry");
     divergence_applied(consensus, entry.index);
     return 0;
+}
+
+/* The number of applied entries that stay behind a snapshot, for members that lag. Never 0, which
+ * marks the leader's snapshot. */
+static unsigned count_trailing(struct consensus *consensus)
+{
+    const struct raft_log *log = &consensus->raft.log;
+    raft_index index = raft_last_applied(&consensus->raft);
+    uint64_t bytes = 0;
+
+    for (unsigned n = 1; n < consensus->snapshot_trailing && index > log->offset; n++) {
+        bytes += entry_at(log, index--)->buf.len;
+        if (bytes >= TRAILING_BYTES) {
+            return n;
+        }
+    }
+    return consensus->snapshot_trailing;
 }
 
 static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n_bufs)
@@ -135,7 +156,8 @@ static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n
     FAILPOINT("snapshot.begin");
     consensus->view = view;
     consensus->wants_snapshot = false;
-    consensus->n_unsaved = 0;
+    consensus->n_unsaved = consensus->unsaved_bytes = 0;
+    raft_set_snapshot_trailing(&consensus->raft, count_trailing(consensus));
     consensus->snapshot_began_ms = core_now(consensus);
     raft_set_snapshot_threshold(&consensus->raft, consensus->snapshot_threshold);
     *bufs = raft_malloc(sizeof **bufs);

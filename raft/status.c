@@ -166,6 +166,7 @@ void status_publish(struct consensus *consensus)
         .guard_held = consensus->guard.counters.held,
         .guard_clamped_acks = consensus->guard.counters.clamped_acks,
         .guard_clamped_commits = consensus->guard.counters.clamped_commits,
+        .unsaved_bytes = consensus->unsaved_bytes,
         .has_quorum = has_quorum(consensus),
         .states_differ = divergence_count(consensus),
     };

@@ -32,7 +32,10 @@
 #include "node/http/file.h"
 #include "node/http/response.h"
 #include "store/blobs/chunk_sums.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/unfiled.h"
+#include "store/catalog/table.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -253,6 +256,30 @@ static void serve_local(struct blob_answer *answer)
     pool_start(&answer->worker->loop, &open->work, open_work, open_work_cb);
 }
 
+/* False: it was filed after its record was read, which then gets the new holders. */
+static bool serve_unfiled(struct blob_answer *answer)
+{
+    struct catalog_txn txn;
+    struct blob_record filed;
+    struct buffer content;
+    bool is_unfiled;
+
+    buffer_init(&content, UNFILED_SIZE_MAX);
+    catalog_read(answer->worker->catalog, &txn);
+    is_unfiled = catalog_unfiled_read(&txn, &answer->digest, &content);
+    if (!is_unfiled && catalog_blob(&txn, &answer->digest, &filed) == OK) {
+        answer->record.n_holders = catalog_live_holders(&txn, &filed, answer->record.holders);
+    }
+    catalog_read_end(&txn);
+    if (is_unfiled && exchange_make_room(answer->exchange, content.size)) {
+        blob_answer_content(answer, buffer_view(&content));
+    } else if (is_unfiled) {
+        blob_answer_over(answer);
+    }
+    buffer_release(&content);
+    return is_unfiled;
+}
+
 /* --- conditions ------------------------------------------------------------------------------ */
 
 bool if_match_refuses(struct exchange *exchange, const char *digest)
@@ -314,8 +341,8 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
                          "the range is outside of the blob's %" PRIu64 " bytes", record->size);
         return false;
     }
-    if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 && !record->has_object &&
-        !local_only) {
+    if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 &&
+        !blob_needs_no_holder(record) && !local_only) {
         /* After this answer, clients push the blob again, which repairs it. */
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
                       &(struct reason){"no node has a good copy of this blob: push it again"});
@@ -338,7 +365,9 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
     answer->is_uncached = reach == REACH_UNCACHED;
     answer->resort = resort;
     exchange_hold(exchange);
-    serve_local(answer);
+    if (!record->is_unfiled || !serve_unfiled(answer)) {
+        serve_local(answer);
+    }
     return true;
 }
 

@@ -18,14 +18,15 @@
 #include "store/blobs/read.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A load tries four sources, and its owner keeps struct manifest_load until the callback:
+/* A load tries five sources, and its owner keeps struct manifest_load until the callback:
  *
- *   the cache --miss--> queue --> this disk --missing or damaged--> each holder --> the bucket
+ *   the cache --> the catalog --filed--> queue --> this disk --> each holder --> the bucket
  *
  * The cache belongs to one worker, so it needs no lock. Its keys are digests, so entries never
  * become stale; the least recently used go when it has MANIFEST_CACHE_BYTES. It knows nothing of
@@ -270,6 +271,20 @@ static void read_done_cb(struct pool_work *work)
     read_next(cache);
 }
 
+static bool load_unfiled(struct manifest_load *load)
+{
+    struct catalog_txn txn;
+    bool is_unfiled;
+
+    catalog_read(load->worker->catalog, &txn);
+    is_unfiled = catalog_unfiled_read(&txn, &load->digest, &load->content);
+    catalog_read_end(&txn);
+    if (is_unfiled) { /* Content beyond the limit fails as it does from any other source. */
+        load_over(load, buffer_status(&load->content) == OK ? OK : ERROR_UNAVAILABLE);
+    }
+    return is_unfiled;
+}
+
 void pullable_load_start(struct worker *worker, struct manifest_load *load,
                          const struct pullable *content, size_t limit, manifest_load_cb cb)
 {
@@ -287,8 +302,10 @@ void pullable_load_start(struct worker *worker, struct manifest_load *load,
         return;
     }
     buffer_init(&load->content, limit);
-    list_append(&worker->content->manifests->waiting, &load->link);
-    read_next(worker->content->manifests);
+    if (!load_unfiled(load)) {
+        list_append(&worker->content->manifests->waiting, &load->link);
+        read_next(worker->content->manifests);
+    }
 }
 
 static void find_and_load(struct worker *worker, struct manifest_load *load,

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "node/content/manifest_parse.h"
 #include "node/content/replicate.h"
+#include "node/content/small_content.h"
 #include "node/content/upkeep/reporter.h"
 #include "node/core/config.h"
 #include "node/core/control/control.h"
@@ -24,6 +25,7 @@
 #include "node/http/response.h"
 #include "node/registry/commit_note.h"
 #include "node/registry/expiry.h"
+#include "node/registry/manifest_sizes.h"
 #include "node/registry/pushed_at.h"
 #include "node/registry/request.h"
 #include "promotion/record/attachment.h"
@@ -47,7 +49,8 @@
  *
  *   body -> read and check -> digest -> durable on write_quorum nodes -> manifest.put in the log
  *
- * The last two run in parallel if the log knows of enough copies on other nodes. Meanwhile, the
+ * The last two are one step if the entry carries the manifest (node/content/small_content.h), and
+ * run in parallel if the log knows of enough copies on other nodes. Meanwhile, the
  * image is searched for an expiry of its tags; if there is one, tag.expire follows. 201 means that
  * all succeeded; otherwise the first failure is the answer. The exchange owns the push, and is held
  * during each step. The entry sets the manifest and all tags at once, and its apply checks the
@@ -73,6 +76,7 @@ struct push {
     struct pushed_at pushed;
     struct expiry expiry;
     struct control_propose expire;
+    bool is_in_log; /* The entry has the content, which is durable with it. */
     bool is_durable, is_answered;
     bool has_expiry_result; /* The expiry is known. */
     bool is_expiry_done;    /* The tags do not expire, or the log has their expiry. */
@@ -237,6 +241,7 @@ static void propose(struct push *push)
     put.holders = push->replicate.holders;
     put.n_holders = push->replicate.is_known ? 0 : push->replicate.n_holders;
     put.as_of_ms = push->replicate.as_of_ms;
+    put.content = push->is_in_log ? push->content : BYTES_NONE;
     put.allow_missing = exchange_worker(exchange)->self->config->allow_sparse;
     put.condition = push->condition;
     put.expected = push->expected;
@@ -298,65 +303,6 @@ static bool settle_digest(struct push *push)
     return true;
 }
 
-/* Size of the content, if the repository has it. */
-static bool size_in(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                    bool is_manifest, uint64_t *size)
-{
-    struct manifest_record manifest;
-    struct blob_record blob;
-
-    if (is_manifest) {
-        if (catalog_manifest(txn, repository, digest, &manifest) != OK) {
-            return false;
-        }
-        *size = manifest.size;
-        return true;
-    }
-    if (catalog_linked_blob(txn, repository, digest, &blob) != OK) {
-        return false;
-    }
-    *size = blob.size;
-    return true;
-}
-
-static enum error refuse_size(const struct digest *digest, uint64_t stated, uint64_t size,
-                              struct reason *why)
-{
-    char text[DIGEST_TEXT_MAX];
-
-    digest_format(digest, text);
-    return fail(why, ERROR_MANIFEST_INVALID,
-                "the manifest states a size of %llu bytes for %s, which has %llu: clients would "
-                "refuse to pull it",
-                (unsigned long long)stated, text, (unsigned long long)size);
-}
-
-/* Clients compare pulled content with the size in its descriptor. The log judges unknown content:
- * it is missing, or newer than this node's catalog. */
-static enum error check_sizes(const struct push *push, struct catalog_txn *txn, struct bytes name,
-                              struct reason *why)
-{
-    const struct manifest *manifest = &push->manifest;
-    enum error error = OK;
-    uint64_t size;
-    size_t i;
-
-    if (manifest->subject.algorithm != 0 && size_in(txn, name, &manifest->subject, true, &size) &&
-        size != manifest->subject_size) {
-        return refuse_size(&manifest->subject, manifest->subject_size, size, why);
-    }
-    for (i = 0; i < manifest->n_references; i++) {
-        const struct reference *ref = &manifest->references[i];
-
-        if (!size_in(txn, name, &ref->digest, ref->kind == REFERENCE_MANIFEST, &size)) {
-            error = ref->external ? error : ERROR_MANIFEST_BLOB_UNKNOWN;
-        } else if (size != ref->size) {
-            return refuse_size(&ref->digest, ref->size, size, why);
-        }
-    }
-    return error;
-}
-
 /* Check sizes and quotas before the manifest is written to any disk, so that a refusal leaves
  * nothing behind. ERROR_MANIFEST_BLOB_UNKNOWN: this node lacks some of the manifest's
  * references. */
@@ -373,7 +319,7 @@ static enum error check_catalog(struct push *push, struct reason *why)
                                             push->manifest.references, push->manifest.n_references,
                                             agreed_time_ms(exchange_worker(push->exchange)), why);
         if (error == OK) {
-            error = check_sizes(push, &txn, name, why);
+            error = manifest_check_sizes(&push->manifest, &txn, name, why);
         }
     }
     catalog_read_end(&txn);
@@ -460,6 +406,13 @@ static void dated_cb(struct pushed_at *pushed)
     exchange_hold(exchange);
     expiry_find(exchange_worker(exchange), &push->expiry, exchange_parameter(exchange, "name"),
                 &push->manifest, expiry_found_cb);
+    if (small_content_goes_in_log(exchange_worker(exchange), exchange_parameter(exchange, "name"),
+                                  &push->digest, push->content.size)) {
+        push->is_in_log = push->is_durable = true;
+        propose(push);
+        exchange_release(exchange);
+        return;
+    }
     push->replicate.data = push;
     replicate_start(exchange_worker(exchange), &push->replicate,
                     exchange_parameter(exchange, "name"), &push->digest, push->content,

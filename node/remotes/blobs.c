@@ -135,7 +135,7 @@ static bool find_size(struct blob_pull *pull, struct catalog_txn *txn, uint64_t 
 static bool is_reachable(struct catalog_txn *txn, struct worker *worker, struct blob_record *record)
 {
     uint64_t live[HOLDERS_MAX];
-    bool is_reachable = false;
+    bool is_reachable = record->is_unfiled;
 
     record->n_holders = catalog_live_holders(txn, record, live);
     memcpy(record->holders, live, record->n_holders * sizeof live[0]);

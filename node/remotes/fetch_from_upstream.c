@@ -355,15 +355,13 @@ static bool manifest_look_up(struct upstream_fetch *fetch, const struct digest *
     struct lookup *lookup = fetch->lookup;
     struct remotes *remotes = lookup->remotes;
     struct remote_answer *answer = remote_answer_make();
-    uint64_t live[HOLDERS_MAX];
     struct blob_record blob;
     struct catalog_txn txn;
     bool is_held;
 
     answer->digest = *digest;
     catalog_read(remotes->home->catalog, &txn);
-    is_held = catalog_blob(&txn, digest, &blob) == OK &&
-              catalog_live_holders(&txn, &blob, live) > 0;
+    is_held = catalog_blob(&txn, digest, &blob) == OK && catalog_durable_copies(&txn, &blob) > 0;
     catalog_read_end(&txn);
     if (!is_held || !complete_from_catalog(remotes, lookup, answer)) {
         remote_answer_release(answer);

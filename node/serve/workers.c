@@ -17,6 +17,7 @@
 #include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
 #include "node/content/content.h"
+#include "node/content/filer.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/cutter.h"
@@ -57,7 +58,8 @@
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
  *   readiness --> remotes --> cold --> bucket --> recheck --> releaser --> prover --> sweep -->
- *   retainer --> collector --> scrub --> repair --> mirrors --> promoter --> acme --> uploads */
+ *   retainer --> collector --> scrub --> filer --> repair --> mirrors --> promoter --> acme -->
+ *   uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -127,6 +129,7 @@ static void open_tasks(struct node *node)
     unsigned i;
 
     node->repair = repair_open(&options);
+    node->filer = filer_open(&node->workers[0]);
     scrub.repair = node->repair;
     scrub_open(&scrub, &node->upkeep.scrub);
     open_collection(node);
@@ -313,11 +316,18 @@ static void repair_closed_cb(void *data)
     mirrors_close(worker->node->mirrors, mirrors_closed_cb, worker);
 }
 
-static void scrub_closed_cb(void *data)
+static void filer_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     repair_close(worker->node->repair, repair_closed_cb, worker);
+}
+
+static void scrub_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    filer_close(worker->node->filer, filer_closed_cb, worker);
 }
 
 static void collector_closed_cb(void *data)

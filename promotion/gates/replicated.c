@@ -70,14 +70,13 @@ static void count_closure(const struct gate_input *input, const struct promotion
                           struct copies_count *count)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    uint64_t holders[HOLDERS_MAX];
     struct blob_record blob;
     size_t i;
 
     for (i = 0; i < item->closure.n; i++) {
         const struct digest *digest = &item->closure.entries[i].digest;
         bool is_known = catalog_blob(input->txn, digest, &blob) == OK;
-        size_t copies = is_known ? catalog_live_holders(input->txn, &blob, holders) : 0;
+        size_t copies = is_known ? catalog_durable_copies(input->txn, &blob) : 0;
         uint64_t since_ms =
             input->now_ms > settings->within_ms ? input->now_ms - settings->within_ms : 0;
         bool is_unproven = settings->within_ms > 0 &&

@@ -14,6 +14,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/memory.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/path.h"
@@ -25,6 +26,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -61,12 +63,10 @@ static void place_undo(struct blob_store *store, int directory, const char *path
     uv_mutex_unlock(&store->lock);
 }
 
-/* One attempt: OK, ERROR_EXISTS if the name is taken, or another error. */
-static enum error place_once(struct blob_store *store, const char *staging,
-                             const struct digest *digest, const char *path, struct reason *why)
+/* Only the rename: OK, ERROR_EXISTS if the name is taken, or another error. */
+static enum error place_name(struct blob_store *store, const char *staging, int directory,
+                             const char *path, struct stat *placed, struct reason *why)
 {
-    int directory = blob_directory(store, digest);
-    struct stat placed = {.st_ino = 0};
     int rv, code;
 
     FAILPOINT("blob.before_rename");
@@ -74,7 +74,7 @@ static enum error place_once(struct blob_store *store, const char *staging,
     rv = rename_new(store->uploads, staging, directory, path);
     code = errno;
     if (rv == 0) {
-        (void)fstatat(directory, path, &placed, AT_SYMLINK_NOFOLLOW);
+        (void)fstatat(directory, path, placed, AT_SYMLINK_NOFOLLOW);
     }
     uv_mutex_unlock(&store->lock);
     FAILPOINT("blob.after_rename");
@@ -82,11 +82,22 @@ static enum error place_once(struct blob_store *store, const char *staging,
         return code == EEXIST ? ERROR_EXISTS
                               : fail_errno(why, code, "move the upload to blob %s", path + 3);
     }
-    if (blob_shard_sync(directory, path, why) != OK) {
+    return OK;
+}
+
+/* One attempt, with the same results. */
+static enum error place_once(struct blob_store *store, const char *staging,
+                             const struct digest *digest, const char *path, struct reason *why)
+{
+    int directory = blob_directory(store, digest);
+    struct stat placed = {.st_ino = 0};
+    enum error error = place_name(store, staging, directory, path, &placed, why);
+
+    if (error == OK && blob_shard_sync(directory, path, why) != OK) {
         place_undo(store, directory, path, &placed);
         return ERROR_IO;
     }
-    return OK;
+    return error;
 }
 
 enum error blob_place(struct blob_store *store, const char *staging, const struct digest *digest,
@@ -164,4 +175,113 @@ enum error blob_save(struct blob_store *store, const struct digest *digest, stru
         chunk_sums_release(&sums);
     }
     return blob_place(store, name, digest, why);
+}
+
+/* --- many small blobs: each step for all of them, and one sync after it ----------------------- */
+
+struct staged {
+    char name[STAGING_NAME_MAX];
+    bool is_staged, is_named;
+    struct stat placed;
+};
+
+static enum error stage(struct blob_store *store, struct bytes content, struct staged *staged,
+                        struct reason *why)
+{
+    int fd;
+    enum error error = staging_create(store, staged->name, &fd, why);
+
+    if (error != OK) {
+        return error;
+    }
+    staged->is_staged = true;
+    error = durable_write_at(fd, content, 0, why);
+    if (error == OK) {
+        error = staging_mark(store, fd, why);
+    }
+    if (close(fd) != 0 && error == OK) {
+        error = fail_errno(why, errno, "close a small blob's file");
+    }
+    return error;
+}
+
+static enum error place_staged(struct blob_store *store, struct small_blob *blob,
+                               struct staged *staged, struct reason *why)
+{
+    char path[BLOB_PATH_MAX];
+    enum error error;
+
+    blob_path(&blob->digest, path);
+    error = place_name(store, staged->name, blob_directory(store, &blob->digest), path,
+                       &staged->placed, why);
+    staged->is_named = error == OK;
+    staged->is_staged = error != OK && error != ERROR_EXISTS;
+    if (error == ERROR_EXISTS) {
+        error = blob_place(store, staged->name, &blob->digest, why);
+        blob->is_saved = error == OK;
+    }
+    return error;
+}
+
+/* Linux reports each write that failed on this file system since fd was opened or last synced. */
+static enum error sync_all(int fd, struct reason *why)
+{
+    return syncfs(fd) == 0 ? OK : fail_errno(why, errno, "sync the blobs' file system");
+}
+
+static void staged_end(struct blob_store *store, struct small_blob *blob,
+                       const struct staged *staged, bool is_synced)
+{
+    char path[BLOB_PATH_MAX];
+
+    if (staged->is_staged) {
+        staging_remove(store, staged->name);
+    } else if (staged->is_named && is_synced) {
+        blob->is_saved = true;
+    } else if (staged->is_named) {
+        blob_path(&blob->digest, path);
+        place_undo(store, blob_directory(store, &blob->digest), path, &staged->placed);
+    }
+}
+
+static enum error save_at_once(struct blob_store *store, struct small_blob *blobs, size_t n,
+                               struct reason *why)
+{
+    int fd = openat(store->uploads, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct staged *staged;
+    enum error error = OK;
+
+    if (fd < 0) {
+        return fail_errno(why, errno, "open uploads/");
+    }
+    staged = memory_zero(n * sizeof *staged);
+    for (size_t i = 0; i < n && error == OK; i++) {
+        error = stage(store, blobs[i].content, &staged[i], why);
+    }
+    error = error != OK ? error : sync_all(fd, why);
+    for (size_t i = 0; i < n && error == OK; i++) {
+        error = place_staged(store, &blobs[i], &staged[i], why);
+    }
+    error = error != OK ? error : sync_all(fd, why);
+    for (size_t i = 0; i < n; i++) {
+        staged_end(store, &blobs[i], &staged[i], error == OK);
+    }
+    free(staged);
+    close(fd);
+    return error;
+}
+
+enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
+                          struct reason *why)
+{
+    enum error error = OK;
+
+    if (n >= BLOBS_SYNCED_AT_ONCE) {
+        return save_at_once(store, blobs, n, why);
+    }
+    for (size_t i = 0; i < n && error == OK; i++) {
+        error = blob_save(store, &blobs[i].digest, blobs[i].content, why);
+        blobs[i].is_saved = error == OK;
+    }
+    return error;
 }

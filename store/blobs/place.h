@@ -2,16 +2,28 @@
 #define STORE_BLOBS_PLACE_H
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "store/blobs/private.h"
 
 /* The last steps of a commit: a staging file is synced and moved to the blob's name. */
 
-struct digest;
-
 /* Write a small blob in one call, in the same commit order. Blocks. */
 enum error blob_save(struct blob_store *store, const struct digest *digest, struct bytes content,
                      struct reason *why) MUST_USE;
+
+struct small_blob {
+    struct digest digest;
+    struct bytes content; /* Must have that digest, and at most CHUNK_SIZE bytes. */
+    bool is_saved;        /* The result: this node holds the blob. */
+};
+
+/* From this many blobs on, two syncs of the whole file system cost less than two for each. */
+#define BLOBS_SYNCED_AT_ONCE 16u
+
+/* blob_save() for each. After an error, some may be saved. */
+enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
+                          struct reason *why) MUST_USE;
 
 /* Move a synced staging file with verified content to the blob's name, and sync the directory. An
  * existing blob is verified: a good one stays, a damaged one is moved to quarantine/ and replaced.

@@ -127,7 +127,8 @@ struct unpacker;
     X(TABLE_SCANS, "scans")                                                                        \
     X(TABLE_STATISTICS, "statistics")                                                              \
     X(TABLE_BUCKET, "bucket")                                                                      \
-    X(TABLE_OBJECTS, "objects")
+    X(TABLE_OBJECTS, "objects")                                                                    \
+    X(TABLE_UNFILED, "unfiled")
 
 enum table {
 #define X(id, name) id,

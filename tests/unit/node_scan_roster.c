@@ -83,7 +83,7 @@ static const char *reason_of(const struct digest *digest)
 static void finish(struct digest digest)
 {
     static const uint64_t holders[] = {1, 2};
-    const struct claim claim = {holders, 2, fixture->time_ms};
+    const struct claim claim = {holders, 2, fixture->time_ms, BYTES_NONE};
     struct kept_result result = {.tool_version = text_of(version),
                                  .database_ms = database_ms,
                                  .details = text_of("{}"),

@@ -51,7 +51,7 @@ static enum error offer(const struct scanner_record *scanner, const struct diges
                         const char *list)
 {
     static const uint64_t holders[] = {1, 2};
-    const struct claim claim = {holders, 2, fixture.time_ms};
+    const struct claim claim = {holders, 2, fixture.time_ms, BYTES_NONE};
     struct digest digest = digest_of_text(list);
 
     return APPLY(command_scan_list, scanner, image, &digest, strlen(list), 0, &claim);

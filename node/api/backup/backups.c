@@ -229,7 +229,7 @@ static bool serve(struct exchange *exchange, const struct digest *digest)
     if (error != OK) {
         return false;
     }
-    if (record.n_holders == 0 && !record.has_object) {
+    if (record.n_holders == 0 && !blob_needs_no_holder(&record)) {
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
                       &(struct reason){"no node has a good copy of this content any more"});
     } else {

@@ -208,10 +208,10 @@ static void add_members(struct catalog_txn *txn, const struct blob_record *recor
 /* The blob's state of replication. */
 static const char *blob_state(const struct blob_record *record, const struct placement_state *state)
 {
-    return state->live == 0 && !record->has_object ? "lost"
-           : state->live < state->wanted           ? "under-replicated"
-           : state->right < state->wanted          ? "moving"
-                                                   : "replicated";
+    return state->live == 0 && !blob_needs_no_holder(record) ? "lost"
+           : state->live < state->wanted                     ? "under-replicated"
+           : state->right < state->wanted                    ? "moving"
+                                                             : "replicated";
 }
 
 /* Its object in the bucket; NULL: it has none, and wants none. */

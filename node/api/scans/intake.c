@@ -108,7 +108,7 @@ static enum error list_offer(struct api_call *call)
     const struct list_state *list = call->state;
     const struct scanner_record scanner = scanner_of(call);
     const struct claim claim = {list->replicate.holders, list->replicate.n_holders,
-                                list->replicate.as_of_ms};
+                                list->replicate.as_of_ms, BYTES_NONE};
 
     command_scan_list(call->command, call->id, call->actor, &scanner, &list->sender.image,
                       &list->digest, list->size, placement_slot_of_digest(&list->digest), &claim);

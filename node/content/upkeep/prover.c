@@ -41,6 +41,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -98,6 +99,25 @@ static bool is_waiting(const struct prover *prover, struct catalog_txn *txn,
            catalog_holder_is_live(txn, self) && !proof_is_answered(txn, proof->id, self);
 }
 
+/* Only files are proved, and those of an image that was just pushed may still be on their way. */
+static bool awaits_files(struct catalog_txn *txn, const struct proof *proof, uint64_t now_ms)
+{
+    struct digest *digests;
+    struct blob_record blob;
+    bool awaits = false;
+
+    if (!catalog_has_unfiled(txn) || proof->time_ms + 2 * (uint64_t)UNFILED_WAIT_MS < now_ms) {
+        return false;
+    }
+    digests = memory_zero(proof->n * sizeof *digests);
+    proof_digests(proof, digests);
+    for (size_t i = 0; i < proof->n && !awaits; i++) {
+        awaits = catalog_blob(txn, &digests[i], &blob) == OK && blob.is_unfiled;
+    }
+    free(digests);
+    return awaits;
+}
+
 static void take_proof(struct prover *prover, const struct proof *proof)
 {
     snprintf(prover->id, sizeof prover->id, BYTES_FMT, BYTES_ARG(proof->id));
@@ -129,7 +149,7 @@ static void prover_poll(struct prover *prover)
 
     catalog_read(prover->worker->catalog, &txn);
     PROOF_FOR_EACH (proof, &txn) {
-        if (is_waiting(prover, &txn, &proof, now_ms)) {
+        if (is_waiting(prover, &txn, &proof, now_ms) && !awaits_files(&txn, &proof, now_ms)) {
             take_proof(prover, &proof);
             break;
         }

@@ -254,7 +254,7 @@ static void manifest_take_in(const struct acting *acting, struct unpacker *in,
     made.n_holders = holders_unpack(in, made.holders);
     made.as_of_ms = unpack_uint(in);
     made.facts.pusher = context->actor;
-    claim = (struct claim){made.holders, made.n_holders, made.as_of_ms};
+    claim = (struct claim){made.holders, made.n_holders, made.as_of_ms, BYTES_NONE};
     if (unpack_status(in) == OK && is_allowed(acting, &made.digest, outcome) &&
         write_quorum_check(context->txn, acting->repository, &made.digest, &claim, outcome) &&
         catalog_force_put(context, acting->repository, &made, outcome)) {

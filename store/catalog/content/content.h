@@ -48,11 +48,15 @@ void reference_count_add(struct catalog_txn *txn, struct bytes repository,
 
 /* --- claims and names ------------------------------------------------------------------------- */
 
+/* The time of a claim that names no holder: bytes in a command are there whatever was dropped. */
+#define CLAIM_OF_CONTENT UINT64_MAX
+
 /* A command's claim that nodes hold certain content, and the time of the claim. */
 struct claim {
     const uint64_t *holders;
     size_t n_holders;
     uint64_t as_of_ms;
+    struct bytes content; /* Or the command has the bytes: store/catalog/content/unfiled.h. */
 };
 
 /* Pack [[repository, digest], ...]; unpack one of them. False: it is malformed. */

@@ -19,12 +19,13 @@
 #define TRAIT_STORE_SHIFT 4
 #define TRAIT_HAS_OBJECT  0x40u
 #define TRAIT_REPLACEABLE 0x80u
+#define TRAIT_UNFILED     0x100u
 
 unsigned blob_traits(const struct blob_record *blob)
 {
     return blob->copies | (unsigned)blob->store << TRAIT_STORE_SHIFT |
            (blob->has_object ? TRAIT_HAS_OBJECT : 0) |
-           (blob->is_replaceable ? TRAIT_REPLACEABLE : 0);
+           (blob->is_replaceable ? TRAIT_REPLACEABLE : 0) | (blob->is_unfiled ? TRAIT_UNFILED : 0);
 }
 
 void blob_traits_read(unsigned traits, struct blob_record *out)
@@ -33,6 +34,12 @@ void blob_traits_read(unsigned traits, struct blob_record *out)
     out->store = (enum content_store)((traits & TRAIT_STORE) >> TRAIT_STORE_SHIFT);
     out->has_object = (traits & TRAIT_HAS_OBJECT) != 0;
     out->is_replaceable = (traits & TRAIT_REPLACEABLE) != 0;
+    out->is_unfiled = (traits & TRAIT_UNFILED) != 0;
+}
+
+bool blob_needs_no_holder(const struct blob_record *blob)
+{
+    return blob->has_object || blob->is_unfiled;
 }
 
 bool blob_is_cold(const struct blob_record *blob)
@@ -47,7 +54,8 @@ bool holder_group_is_cold(const struct holder_group *group)
 
 /* A group's key: slot in two bytes, traits and number of holders in one each, each holder in eight,
  * big-endian. */
-#define OBJECT_IS_LOST 0x80u /* A flag in the number of holders. */
+#define OBJECT_IS_LOST 0x80u /* Two flags in the number of holders. */
+#define IS_UNFILED     0x40u
 #define GROUP_HEAD     4u
 #define GROUP_KEY_MAX  (GROUP_HEAD + HOLDERS_MAX * 8)
 
@@ -64,7 +72,8 @@ static void group_key_of(const struct blob_record *blob, struct group_key *out)
     out->data[0] = (uint8_t)(slot >> 8);
     out->data[1] = (uint8_t)slot;
     out->data[2] = (uint8_t)blob_traits(blob);
-    out->data[3] = (uint8_t)(blob->n_holders | (is_object_lost ? OBJECT_IS_LOST : 0));
+    out->data[3] = (uint8_t)(blob->n_holders | (is_object_lost ? OBJECT_IS_LOST : 0) |
+                             (blob->is_unfiled ? IS_UNFILED : 0));
     out->size = GROUP_HEAD;
     for (size_t i = 0; i < blob->n_holders; i++) {
         for (size_t k = 0; k < 8; k++) {
@@ -75,7 +84,7 @@ static void group_key_of(const struct blob_record *blob, struct group_key *out)
 
 static void group_unpack(struct bytes key, struct bytes value, struct holder_group *out)
 {
-    size_t n_holders = key.size < GROUP_HEAD ? 0 : key.data[3] & ~OBJECT_IS_LOST;
+    size_t n_holders = key.size < GROUP_HEAD ? 0 : key.data[3] & ~(OBJECT_IS_LOST | IS_UNFILED);
     struct blob_record traits;
     struct unpacker in;
 
@@ -90,6 +99,7 @@ static void group_unpack(struct bytes key, struct bytes value, struct holder_gro
     out->store = traits.store;
     out->has_object = traits.has_object;
     out->is_object_lost = (key.data[3] & OBJECT_IS_LOST) != 0;
+    out->is_unfiled = (key.data[3] & IS_UNFILED) != 0;
     out->n_holders = n_holders;
     for (size_t i = 0; i < out->n_holders; i++) {
         out->holders[i] = key_number(key, GROUP_HEAD + 8 * i);

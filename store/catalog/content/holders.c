@@ -18,6 +18,7 @@
 #include "store/catalog/content/object_names.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
@@ -214,8 +215,12 @@ static bool is_unchanged(const struct blob_record *a, const struct blob_record *
 }
 
 static void blob_replace(struct catalog_txn *txn, const struct digest *digest,
-                         const struct blob_record *old, const struct blob_record *new)
+                         const struct blob_record *old, struct blob_record *new)
 {
+    if (new->is_unfiled && catalog_blob_is_filed(txn, new, command_time(txn))) {
+        new->is_unfiled = false;
+        unfiled_delete(txn, digest, new->size);
+    }
     if (is_unchanged(old, new)) {
         return;
     }
@@ -246,7 +251,6 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
 {
     struct replication_setting setting;
     struct blob_record blob;
-    uint64_t live[HOLDERS_MAX];
     size_t n;
 
     if (catalog_blob(txn, digest, &blob) != OK) {
@@ -256,7 +260,8 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
         return true;
     }
     claim_add(txn, &blob, claim);
-    n = catalog_live_holders(txn, &blob, live);
+    blob.is_unfiled |= claim->content.size > 0;
+    n = catalog_durable_copies(txn, &blob);
     catalog_setting(txn, repository, &setting);
     setting = setting_for_members(setting, table_count(txn, TABLE_MEMBERS));
     if (n >= setting.write_quorum) {
@@ -277,6 +282,10 @@ void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_
 
     new = old;
     claim_add(txn, &new, claim);
+    if (claim->content.size > 0 && !new.is_unfiled) {
+        new.is_unfiled = true;
+        unfiled_put(txn, digest, claim->content);
+    }
     if (is_new) {
         new.size = size;
         new.slot = slot;
@@ -391,6 +400,9 @@ void blob_drop(struct catalog_txn *txn, const struct digest *digest, uint64_t ti
     holder_group_change(txn, digest, &blob, -1);
     error = table_delete(txn, TABLE_BLOBS, table_key_view(&key));
     CHECK(error == OK);
+    if (blob.is_unfiled) {
+        unfiled_delete(txn, digest, blob.size);
+    }
     object_retire(txn, digest, &blob, time_ms);
     facts_forget(txn, digest);
     commit_forget(txn, digest);
@@ -424,11 +436,20 @@ size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *b
     return n;
 }
 
-bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob)
+size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record *blob)
 {
     uint64_t live[HOLDERS_MAX];
+    size_t n = catalog_live_holders(txn, blob, live);
 
-    return !is_in_bucket(txn, blob) && catalog_live_holders(txn, blob, live) == 0;
+    if (blob->is_unfiled && n < UNFILED_COPIES) {
+        return table_count(txn, TABLE_MEMBERS) > 1 ? UNFILED_COPIES : 1;
+    }
+    return n;
+}
+
+bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob)
+{
+    return !is_in_bucket(txn, blob) && catalog_durable_copies(txn, blob) == 0;
 }
 
 size_t catalog_proven_copies(struct catalog_txn *txn, const struct digest *digest,

@@ -30,6 +30,7 @@ struct blob_record {
     enum content_store store;
     uint64_t object; /* The number of its object (store/catalog/bucket/objects.h); 0: none. */
     bool has_object; /* False with a number: that object is lost. */
+    bool is_unfiled; /* The catalog has its bytes: store/catalog/content/unfiled.h. */
     uint64_t holders[HOLDERS_MAX]; /* Ids of the nodes with a durable copy. */
     /* When each holder last proved its copy (promotion/record/proof.h), in the log's time; 0:
      * never. */
@@ -51,7 +52,7 @@ struct holder_group {
     unsigned slot, copies;    /* copies: as in struct blob_record. */
     bool is_replaceable;      /* The same. */
     enum content_store store; /* The same. */
-    bool has_object, is_object_lost;
+    bool has_object, is_object_lost, is_unfiled;
     uint64_t holders[HOLDERS_MAX]; /* Ascending, including members that left the cluster. */
     size_t n_holders;
     uint64_t blobs, bytes;
@@ -92,6 +93,10 @@ bool catalog_holder_is_live(struct catalog_txn *txn, uint64_t node);
 size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *blob,
                             uint64_t out[HOLDERS_MAX]);
 
+/* The number of members that have the content durably, as a file or in their log. */
+size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record *blob);
+/* Can it be read without a holder: from the catalog, or from its object? */
+bool blob_needs_no_holder(const struct blob_record *blob);
 /* Is the content on no member's disk, and not in the bucket either? */
 bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob);
 
@@ -109,7 +114,8 @@ void catalog_note_proof(struct catalog_txn *txn, const struct digest *digest, ui
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome);
-/* Make the record, or add the claim's holders to it; slot and size are for a new record. */
+/* Make the record, or add the claim's holders or bytes to it; slot and size are for a new record.
+ */
 void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_t size,
                    unsigned slot, const struct claim *claim, uint64_t time_ms);
 void blob_set_holder(struct catalog_txn *txn, const struct digest *digest, uint64_t node,
@@ -132,7 +138,7 @@ void holders_pack(struct buffer *out, const uint64_t *holders, size_t n);
 
 /* --- between holders.c and holder_groups.c ---------------------------------------------------- */
 
-/* The byte that records and keys have for copies, is_replaceable, store and has_object. */
+/* The number that records have for copies, is_replaceable, store, has_object and is_unfiled. */
 unsigned blob_traits(const struct blob_record *blob);
 void blob_traits_read(unsigned traits, struct blob_record *out);
 /* Add the blob to its group (change 1), or remove it (-1). */

@@ -429,9 +429,10 @@ bool catalog_force_put(const struct command_context *context, struct bytes repos
     if (!claim_check(context->txn, &made->digest, made->as_of_ms, outcome)) {
         return false;
     }
-    blob_register(
-        context->txn, &made->digest, made->facts.size, placement_slot_of_digest(&made->digest),
-        &(struct claim){made->holders, made->n_holders, made->as_of_ms}, context->time_ms);
+    blob_register(context->txn, &made->digest, made->facts.size,
+                  placement_slot_of_digest(&made->digest),
+                  &(struct claim){made->holders, made->n_holders, made->as_of_ms, BYTES_NONE},
+                  context->time_ms);
     manifest_make(context->txn, repository, &made->digest, &made->facts, context->time_ms);
     return true;
 }

@@ -4,6 +4,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/settings.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
@@ -44,6 +46,9 @@ static enum placement_duty duty_of(const struct placement *placement, unsigned s
 enum placement_duty blob_duty(const struct placement *placement, const struct blob_record *blob,
                               unsigned copies, uint64_t member)
 {
+    if (blob->is_unfiled) {
+        return DUTY_NONE;
+    }
     return duty_of(placement, blob->slot, blob_copies(blob, copies), blob->holders, blob->n_holders,
                    blob->has_object, member);
 }
@@ -52,8 +57,73 @@ static enum placement_duty group_duty(const struct placement *placement,
                                       const struct holder_group *group, unsigned copies,
                                       uint64_t member)
 {
+    if (group->is_unfiled) {
+        return DUTY_NONE;
+    }
     return duty_of(placement, group->slot, group_copies(group, copies), group->holders,
                    group->n_holders, group->has_object, member);
+}
+
+static bool needs_holders(const struct holder_group *group)
+{
+    return !group->is_replaceable && !group->has_object && !group->is_unfiled;
+}
+
+/* --- unfiled content -------------------------------------------------------------------------- */
+
+/* How often UNFILED_WAIT_MS has passed since the push. */
+static uint64_t waits_over(const struct blob_record *blob, uint64_t now_ms)
+{
+    return now_ms > blob->created_ms ? (now_ms - blob->created_ms) / UNFILED_WAIT_MS : 0;
+}
+
+/* Do files keep the promise that the log has kept so far? */
+static bool has_safe_files(const struct placement *placement, const struct placement_state *state)
+{
+    return state->live >= UNFILED_COPIES || (state->live == 1 && placement->n == 1);
+}
+
+static bool is_filed(const struct placement *placement, const struct placement_state *state,
+                     uint64_t n_waits)
+{
+    return has_safe_files(placement, state) && (state->live >= state->wanted || n_waits > 0);
+}
+
+/* While too few members have filed it, one more in the order of the slot steps in after each wait.
+ */
+bool blob_is_due_for_filing(const struct placement *placement, const struct blob_record *blob,
+                            unsigned copies, uint64_t member, uint64_t now_ms)
+{
+    uint64_t rank[MEMBERS_MAX], n_waits = waits_over(blob, now_ms), n_asked;
+    size_t n = placement_rank(placement, blob->slot, rank);
+    struct placement_state state;
+
+    placement_evaluate(placement, blob->slot, blob_copies(blob, copies), blob->holders,
+                       blob->n_holders, &state);
+    if (members_contain(blob->holders, blob->n_holders, member)) {
+        return is_filed(placement, &state, n_waits);
+    }
+    n_asked = state.wanted;
+    if (!has_safe_files(placement, &state)) {
+        n_asked = (n_asked > UNFILED_COPIES ? n_asked : UNFILED_COPIES) + n_waits;
+    }
+    return members_contain(rank, n_asked < n ? (size_t)n_asked : n, member);
+}
+
+bool catalog_blob_is_filed(struct catalog_txn *txn, const struct blob_record *blob, uint64_t now_ms)
+{
+    struct replication_setting setting;
+    struct placement_state state;
+    struct placement placement;
+
+    if (blob->n_holders < UNFILED_COPIES && table_count(txn, TABLE_MEMBERS) > 1) {
+        return false; /* Most calls end here, before the dearer part. */
+    }
+    catalog_placement(txn, &placement);
+    catalog_setting(txn, BYTES_NONE, &setting);
+    placement_evaluate(&placement, blob->slot, blob_copies(blob, setting.copies), blob->holders,
+                       blob->n_holders, &state);
+    return is_filed(&placement, &state, waits_over(blob, now_ms));
 }
 
 /* --- counting -------------------------------------------------------------------------------- */
@@ -82,8 +152,10 @@ void catalog_count_replication(struct catalog_txn *txn, unsigned copies,
         } else if (state.right < state.wanted || state.live > state.wanted) {
             out->misplaced += group.blobs;
         }
-        out->lost += state.live == 0 && !group.has_object ? at_stake : 0;
-        out->single += state.live == 1 && !group.has_object && placement.n > 1 ? at_stake : 0;
+        if (needs_holders(&group)) {
+            out->lost += state.live == 0 ? group.blobs : 0;
+            out->single += state.live == 1 && placement.n > 1 ? group.blobs : 0;
+        }
     }
 }
 
@@ -149,8 +221,7 @@ uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsig
         struct placement_state state;
 
         placement_evaluate(&others, group.slot, 1, group.holders, group.n_holders, &state);
-        if (!group.is_replaceable && !group.has_object &&
-            members_contain(group.holders, group.n_holders, member) &&
+        if (needs_holders(&group) && members_contain(group.holders, group.n_holders, member) &&
             state.live < others_wanted(&group, others_min)) {
             count += group.blobs;
         }
@@ -166,8 +237,8 @@ static bool is_lacking(const struct group_walk *walk, const struct holder_group 
 
     placement_evaluate(&walk->placement, group->slot, group_copies(group, walk->copies),
                        group->holders, group->n_holders, &state);
-    return !group->is_replaceable &&
-           (walk->copies > 0 ? state.live < state.wanted : state.live == 0 && !group->has_object);
+    return walk->copies > 0 ? !group->is_replaceable && state.live < state.wanted
+                            : needs_holders(group) && state.live == 0;
 }
 
 static bool is_due(const struct group_walk *walk, const struct holder_group *group)
@@ -183,7 +254,7 @@ static bool is_owed(const struct group_walk *walk, const struct holder_group *gr
         has_source |= members_contain(walk->placement.ids, walk->placement.n, group->holders[i]) &&
                       !members_contain(walk->away, walk->n_away, group->holders[i]);
     }
-    return has_source && !group->is_replaceable && !group->has_object && is_due(walk, group);
+    return has_source && needs_holders(group) && is_due(walk, group);
 }
 
 static bool is_unwritten(const struct group_walk *walk, const struct holder_group *group)

@@ -20,6 +20,15 @@ unsigned blob_copies(const struct blob_record *blob, unsigned copies);
 enum placement_duty blob_duty(const struct placement *placement, const struct blob_record *blob,
                               unsigned copies, uint64_t member);
 
+/* For unfiled content (store/catalog/content/unfiled.h), which the repair leaves alone; now_ms is
+ * the log's time. Should the member write its file, or, as a holder, report it again, so that the
+ * catalog stops waiting for the others? */
+bool blob_is_due_for_filing(const struct placement *placement, const struct blob_record *blob,
+                            unsigned copies, uint64_t member, uint64_t now_ms);
+/* Has it enough holders for its bytes to leave the catalog? */
+bool catalog_blob_is_filed(struct catalog_txn *txn, const struct blob_record *blob,
+                           uint64_t now_ms);
+
 /* The most blobs for one blob.copies: store/catalog/content/wanted_copies.h. */
 #define COPIES_RECOUNT_MAX 500u
 
@@ -63,8 +72,8 @@ bool group_walk_next(struct group_walk *walk, struct digest *out);
 void group_walk_close(struct group_walk *walk);
 
 /* Content that only remotes use counts in blobs and bytes, but never as missing copies, because it
- * can be fetched again. Content with an object is never lost or single, and cold content wants no
- * copy. */
+ * can be fetched again. Content that is unfiled or has an object is never lost or single, and cold
+ * content wants no copy. */
 struct replication_count {
     uint64_t blobs;            /* Content of all kinds. */
     uint64_t bytes;            /* Of one copy of each. */

@@ -15,6 +15,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/object_names.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
@@ -23,7 +24,7 @@
 
 #define DIGESTS_MAX 10000
 
-/* --- blob.commit: [repository, digest, size, slot, [holder, ...], as of] --------------------- */
+/* --- blob.commit: [repository, digest, size, slot, [holder, ...], as of(, content)] ---------- */
 
 void command_blob_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
                          struct bytes repository, const struct digest *digest, uint64_t size,
@@ -38,6 +39,21 @@ void command_blob_commit(struct buffer *out, const struct command_id *id, struct
     pack_uint(out, slot);
     holders_pack(out, holders, n_holders);
     pack_uint(out, as_of_ms);
+}
+
+void command_blob_commit_content(struct buffer *out, const struct command_id *id,
+                                 struct bytes actor, struct bytes repository,
+                                 const struct digest *digest, unsigned slot, struct bytes content)
+{
+    command_begin(out, COMMAND_BLOB_COMMIT, id, actor);
+    pack_array(out, 7);
+    pack_string(out, repository);
+    pack_digest(out, digest);
+    pack_uint(out, content.size);
+    pack_uint(out, slot);
+    holders_pack(out, NULL, 0);
+    pack_uint(out, CLAIM_OF_CONTENT);
+    pack_bin(out, content);
 }
 
 static bool digest_check(const struct digest *digest, struct outcome *outcome)
@@ -84,14 +100,20 @@ void apply_blob_commit(const struct command_context *context, struct unpacker *b
     struct bytes repository;
     struct digest digest;
     struct claim claim = {.holders = holders};
+    size_t n_fields = unpack_array(body);
 
-    unpack_array_of(body, 6);
+    if (n_fields != 6 && n_fields != 7 && unpack_status(body) == OK) {
+        body->error = ERROR_INVALID;
+    }
     repository = unpack_string(body, NAME_MAX_SIZE);
     unpack_digest(body, &digest);
     size = unpack_uint(body);
     slot = unpack_uint(body);
     claim.n_holders = holders_unpack(body, holders);
     claim.as_of_ms = unpack_uint(body);
+    if (n_fields == 7) {
+        claim.content = unfiled_unpack(context->txn, body, &digest, size);
+    }
     if (!body_check(body, outcome) || !digest_check(&digest, outcome) ||
         !repository_check_push(context->txn, repository, outcome) ||
         !size_check(context->txn, &digest, size, outcome) ||

@@ -17,6 +17,10 @@ void command_blob_commit(struct buffer *out, const struct command_id *id, struct
                          struct bytes repository, const struct digest *digest, uint64_t size,
                          unsigned slot, const uint64_t *holders, size_t n_holders,
                          uint64_t as_of_ms);
+/* The same with the bytes instead of holders: store/catalog/content/unfiled.h. */
+void command_blob_commit_content(struct buffer *out, const struct command_id *id,
+                                 struct bytes actor, struct bytes repository,
+                                 const struct digest *digest, unsigned slot, struct bytes content);
 /* The member releases its surplus copies. Apply checks each again, and releases it only if all
  * members that should hold the content do, so that the wanted copies remain. The files may be
  * removed once this is applied (blob_record.releases has the time). */

@@ -19,6 +19,7 @@
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -35,7 +36,7 @@
 
 /* --- manifest.put: [repository, digest, size, media type, artifact type, subject, annotations,
  *     references, [tag, ...], [holder, ...], as of, allow missing, condition, expected
- *     (, date, is loose)] -------------------------------------------------------------------------
+ *     (, date, is loose)(, content)] --------------------------------------------------------------
  * references is a bin that holds [[kind, digest, size, flags(, platform(, note))], ...].
  * ERROR_MANIFEST_BLOB_UNKNOWN has a body: an array of the digests that are missing (packed form),
  * at most 256. */
@@ -43,6 +44,7 @@
 void command_manifest_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct manifest_put *put)
 {
+    bool has_content = put->content.size > 0;
     struct buffer references;
     size_t i;
 
@@ -50,7 +52,7 @@ void command_manifest_put(struct buffer *out, const struct command_id *id, struc
     references_pack(&references, put->references, put->n_references);
     CHECK(buffer_status(&references) == OK);
     command_begin(out, COMMAND_MANIFEST_PUT, id, actor);
-    pack_array(out, put->date.ms > 0 ? 16 : 14);
+    pack_array(out, (put->date.ms > 0 ? 16u : 14u) + has_content);
     pack_string(out, put->repository);
     pack_digest(out, &put->digest);
     pack_uint(out, put->size);
@@ -63,12 +65,15 @@ void command_manifest_put(struct buffer *out, const struct command_id *id, struc
     for (i = 0; i < put->n_tags; i++) {
         pack_string(out, put->tags[i]);
     }
-    holders_pack(out, put->holders, put->n_holders);
-    pack_uint(out, put->as_of_ms);
+    holders_pack(out, put->holders, has_content ? 0 : put->n_holders);
+    pack_uint(out, has_content ? CLAIM_OF_CONTENT : put->as_of_ms);
     pack_bool(out, put->allow_missing);
     pack_uint(out, (uint64_t)put->condition);
     pack_digest(out, &put->expected);
     tag_date_pack(out, put->date);
+    if (has_content) {
+        pack_bin(out, put->content);
+    }
     buffer_release(&references);
 }
 
@@ -78,8 +83,8 @@ struct put_body {
     struct manifest_record facts;
     struct bytes tags[TAGS_MAX];
     uint64_t holders[HOLDERS_MAX];
-    size_t n_tags, n_holders;
-    uint64_t as_of_ms;
+    size_t n_tags;
+    struct claim claim;
     bool allow_missing;
     uint64_t condition;
     struct tag_date date;
@@ -88,9 +93,10 @@ struct put_body {
 static void put_body_unpack(struct catalog_txn *txn, struct unpacker *in, struct put_body *put)
 {
     size_t n = unpack_array(in), i;
-    bool has_date = n == 16 && catalog_level(txn) >= LEVEL_GUARANTEES;
+    bool has_date = (n == 16 || n == 17) && catalog_level(txn) >= LEVEL_GUARANTEES;
+    bool has_content = n == 15 || n == 17;
 
-    if (n != 14 && !has_date && unpack_status(in) == OK) {
+    if (n != 14 && n != 15 && !has_date && unpack_status(in) == OK) {
         in->error = ERROR_INVALID;
     }
     put->repository = unpack_string(in, NAME_MAX_SIZE);
@@ -109,12 +115,16 @@ static void put_body_unpack(struct catalog_txn *txn, struct unpacker *in, struct
     for (i = 0; i < put->n_tags; i++) {
         put->tags[i] = unpack_string(in, TAG_MAX_SIZE);
     }
-    put->n_holders = holders_unpack(in, put->holders);
-    put->as_of_ms = unpack_uint(in);
+    put->claim = (struct claim){.holders = put->holders};
+    put->claim.n_holders = holders_unpack(in, put->holders);
+    put->claim.as_of_ms = unpack_uint(in);
     put->allow_missing = unpack_bool(in);
     put->condition = unpack_uint(in);
     unpack_digest(in, &put->expected);
     put->date = has_date ? tag_date_unpack(in) : TAG_DATE_NONE;
+    if (has_content) {
+        put->claim.content = unfiled_unpack(txn, in, &put->digest, put->facts.size);
+    }
 }
 
 /* Reject malformed commands, independent of the catalog's state. */
@@ -265,16 +275,14 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct put_body put;
-    struct claim claim;
     size_t i;
 
     put_body_unpack(context->txn, body, &put);
-    claim = (struct claim){put.holders, put.n_holders, put.as_of_ms};
     if (!body_check(body, outcome) || !put_is_valid(&put, outcome) ||
         !repository_check_push(context->txn, put.repository, outcome) ||
         !put_size_check(context->txn, &put, outcome) ||
-        !claim_check(context->txn, &put.digest, put.as_of_ms, outcome) ||
-        !write_quorum_check(context->txn, put.repository, &put.digest, &claim, outcome) ||
+        !claim_check(context->txn, &put.digest, put.claim.as_of_ms, outcome) ||
+        !write_quorum_check(context->txn, put.repository, &put.digest, &put.claim, outcome) ||
         !condition_holds(context->txn, &put, outcome) ||
         !references_are_present(context->txn, &put, outcome)) {
         return;
@@ -282,7 +290,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     put.facts.pusher = context->actor;
     put.facts.origin = context->origin;
     blob_register(context->txn, &put.digest, put.facts.size, placement_slot_of_digest(&put.digest),
-                  &claim, context->time_ms);
+                  &put.claim, context->time_ms);
     manifest_make(context->txn, put.repository, &put.digest, &put.facts, context->time_ms);
     for (i = 0; i < put.n_tags; i++) {
         tag_set_dated(context, put.repository, put.tags[i], &put.digest, put.date);

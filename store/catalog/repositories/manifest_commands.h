@@ -37,6 +37,8 @@ struct manifest_put {
     enum tag_condition condition; /* On the one tag. */
     struct digest expected;
     struct tag_date date; /* Of the tags of a copy. Needs LEVEL_GUARANTEES. */
+    /* Instead of holders and as_of_ms: store/catalog/content/unfiled.h. */
+    struct bytes content;
 };
 /* manifest.delete removes a manifest with its tags, but at most this many, so that one command does
  * not hold up all others. If there are more (manifest_delete_has_more()), the manifest stays with

@@ -1,0 +1,286 @@
+/* A round:
+ *
+ *   in the pool: choose content -> write and sync its files
+ *   on the loop: report them, some at a time -> wait until this member has applied that
+ *
+ * Nothing here has to survive a crash: until the log knows enough holders, the catalog keeps the
+ * bytes, and the next round finds them again. */
+
+#include "node/content/filer.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/pool.h"
+#include "node/content/content.h"
+#include "node/content/copy_time.h"
+#include "node/content/uploads.h"
+#include "node/core/control/control.h"
+#include "node/core/log_time.h"
+#include "node/core/periodic.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/blobs/place.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/content/replication.h"
+#include "store/catalog/content/settings.h"
+#include "store/catalog/content/unfiled.h"
+#include "store/catalog/members.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/repositories/blob_commands.h"
+#include "store/catalog/table.h"
+
+#include <stdlib.h>
+
+#define TICK_MS 100u
+/* After a round that synced the whole file system: the more files share that, the less each costs.
+ */
+#define BUSY_MS     500u
+#define RETRY_MS    1000u
+#define ROUND_FILES 4096u
+#define ROUND_BYTES (8u * 1024 * 1024)
+#define REPORT_MAX                                                                                 \
+    256u /* Digests in one command, which holds up all others while it is applied.                 \
+          */
+
+/* The pool has it until written_cb(). */
+struct round {
+    uint64_t now_ms, as_of_ms;
+    struct buffer contents;
+    struct small_blob files[ROUND_FILES];
+    size_t n_files;
+    struct digest held[ROUND_FILES]; /* To report. */
+    size_t n_held, n_reported;
+    bool is_full; /* There is more to do. */
+    enum error error;
+    struct reason why;
+};
+
+struct filer {
+    struct periodic job;
+    struct worker *worker;
+    struct round *round; /* NULL: none is in progress. */
+    struct pool_work work;
+    struct control_propose propose;
+    size_t n_proposed;
+    uint64_t reported_index;
+    bool is_failing; /* That was logged. */
+};
+
+/* --- choosing and writing, in the pool -------------------------------------------------------- */
+
+static bool round_has_room(struct round *round, uint64_t size)
+{
+    round->is_full = round->n_files + round->n_held == ROUND_FILES ||
+                     round->contents.size + size > ROUND_BYTES;
+    return !round->is_full;
+}
+
+static void round_choose(struct round *round, struct catalog_txn *txn, uint64_t self)
+{
+    struct replication_setting setting;
+    struct placement placement;
+    struct blob_record blob;
+    struct digest digest;
+
+    catalog_setting(txn, BYTES_NONE, &setting);
+    catalog_placement(txn, &placement);
+    UNFILED_FOR_EACH(digest, txn)
+    {
+        enum error error = catalog_blob(txn, &digest, &blob);
+
+        CHECK(error == OK);
+        if (!round_has_room(round, blob.size)) {
+            break;
+        }
+        if (!blob_is_due_for_filing(&placement, &blob, setting.copies, self, round->now_ms)) {
+            continue;
+        }
+        if (members_contain(blob.holders, blob.n_holders, self)) {
+            round->held[round->n_held++] = digest;
+        } else if (catalog_unfiled_read(txn, &digest, &round->contents)) {
+            round->files[round->n_files++] =
+                (struct small_blob){.digest = digest, .content.size = (size_t)blob.size};
+        }
+    }
+}
+
+static void round_write(struct round *round, struct content *content)
+{
+    struct bytes rest = buffer_view(&round->contents);
+
+    CHECK(buffer_status(&round->contents) == OK);
+    for (size_t i = 0; i < round->n_files; i++) {
+        size_t size = round->files[i].content.size;
+
+        round->files[i].content = bytes_slice(rest, 0, size);
+        rest = bytes_slice(rest, size, rest.size);
+    }
+    round->error = uploads_check_last_space(content->uploads, &round->why);
+    if (round->error == OK) {
+        FAILPOINT("filer.before_write");
+        round->error = blob_save_many(content->blobs, round->files, round->n_files, &round->why);
+        FAILPOINT("filer.after_write");
+    }
+    for (size_t i = 0; i < round->n_files; i++) {
+        if (round->files[i].is_saved) {
+            round->held[round->n_held++] = round->files[i].digest;
+        }
+    }
+}
+
+static void round_work(struct pool_work *work)
+{
+    struct filer *filer = container_of(work, struct filer, work);
+    struct round *round = filer->round;
+    struct catalog_txn txn;
+
+    round->as_of_ms = copy_time_begin(filer->worker);
+    catalog_read(filer->worker->catalog, &txn);
+    round_choose(round, &txn, filer->worker->self->id);
+    catalog_read_end(&txn);
+    if (round->n_files > 0) {
+        round_write(round, filer->worker->content);
+    }
+    buffer_release(&round->contents);
+}
+
+/* --- reporting, on the loop ------------------------------------------------------------------- */
+
+static uint64_t pause_after(const struct round *round)
+{
+    if (round->error != OK) {
+        return RETRY_MS;
+    }
+    if (round->is_full) {
+        return 0;
+    }
+    /* Also after mere reminders, which change nothing while the log's time is behind. */
+    return round->n_files >= BLOBS_SYNCED_AT_ONCE || round->n_held > round->n_files ? BUSY_MS
+                                                                                    : TICK_MS;
+}
+
+static void round_end(struct filer *filer)
+{
+    periodic_after(&filer->job, pause_after(filer->round));
+    free(filer->round);
+    filer->round = NULL;
+}
+
+static void report(struct filer *filer);
+
+static void reported_cb(struct control_propose *propose, enum error error,
+                        const struct command_result *result)
+{
+    struct filer *filer = container_of(propose, struct filer, propose);
+
+    if (!periodic_end(&filer->job)) {
+        return;
+    }
+    if (error != OK) {
+        periodic_after(&filer->job, TICK_MS); /* The files stay; only the report is repeated. */
+    } else if (result->error != OK) {
+        filer->round->error = result->error; /* This member has left the cluster. */
+        round_end(filer);
+    } else {
+        filer->reported_index = result->index;
+        filer->round->n_reported += filer->n_proposed;
+        report(filer);
+    }
+}
+
+static void report(struct filer *filer)
+{
+    struct round *round = filer->round;
+    size_t left = round->n_held - round->n_reported;
+    struct command_id id;
+
+    /* While leadership moves, a proposal would delay the stop. */
+    if (left == 0 || self_is_draining(filer->worker->self)) {
+        round_end(filer);
+        return;
+    }
+    filer->n_proposed = left < REPORT_MAX ? left : REPORT_MAX;
+    command_id_make(&id);
+    buffer_init(&filer->propose.bytes, COMMAND_SIZE_MAX);
+    command_blob_holders(&filer->propose.bytes, &id, filer->worker->self->id,
+                         round->held + round->n_reported, filer->n_proposed, true, round->as_of_ms);
+    periodic_begin(&filer->job);
+    control_propose(filer->worker, &filer->propose, reported_cb);
+}
+
+static void written_cb(struct pool_work *work)
+{
+    struct filer *filer = container_of(work, struct filer, work);
+    const struct round *round = filer->round;
+
+    if (round->error != OK && !filer->is_failing) {
+        LOG_WARN("small content stays in the log, or goes to other nodes: %s", round->why.text);
+    }
+    filer->is_failing = round->error != OK;
+    if (periodic_end(&filer->job)) {
+        report(filer);
+    }
+}
+
+/* Until its own reports are applied here, a round would write the same files again. */
+static bool is_round_due(const struct filer *filer)
+{
+    struct catalog_txn txn;
+    bool is_due;
+
+    catalog_read(filer->worker->catalog, &txn);
+    is_due = catalog_has_unfiled(&txn) && catalog_txn_index(&txn) >= filer->reported_index;
+    catalog_read_end(&txn);
+    return is_due && !self_is_draining(filer->worker->self) && !FAILPOINT_FAILS("filer.round");
+}
+
+static void tick(struct periodic *job)
+{
+    struct filer *filer = container_of(job, struct filer, job);
+
+    if (filer->round != NULL) {
+        report(filer);
+    } else if (is_round_due(filer)) {
+        filer->round = memory_zero(sizeof *filer->round);
+        filer->round->now_ms = agreed_time_ms(filer->worker);
+        buffer_init(&filer->round->contents, ROUND_BYTES);
+        periodic_begin(job);
+        pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);
+    } else {
+        periodic_after(job, TICK_MS);
+    }
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+static void release(struct periodic *job)
+{
+    struct filer *filer = container_of(job, struct filer, job);
+
+    free(filer->round);
+    free(filer);
+}
+
+struct filer *filer_open(struct worker *worker)
+{
+    struct filer *filer = memory_zero(sizeof *filer);
+
+    PRE(worker->number == 0);
+    filer->worker = worker;
+    periodic_init(&filer->job, &worker->loop, tick, release);
+    periodic_after(&filer->job, TICK_MS);
+    return filer;
+}
+
+void filer_close(struct filer *filer, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&filer->job, closed_cb, data);
+}
