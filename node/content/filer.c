@@ -1,7 +1,6 @@
 /* A round:
  *
- *   in the pool: choose content -> write and sync its files
- *   on the loop: report them, some at a time -> wait until this member has applied that
+ *   catch up -> choose content, write and sync its files (in the pool) -> report, some at a time
  *
  * Nothing here has to survive a crash: until the log knows enough holders, the catalog keeps the
  * bytes, and the next round finds them again. */
@@ -67,10 +66,10 @@ struct filer {
     struct periodic job;
     struct worker *worker;
     struct round *round; /* NULL: none is in progress. */
+    struct control_read read;
     struct pool_work work;
     struct control_propose propose;
     size_t n_proposed;
-    uint64_t reported_index;
     bool is_failing; /* That was logged. */
 };
 
@@ -190,7 +189,6 @@ static void reported_cb(struct control_propose *propose, enum error error,
         filer->round->error = result->error; /* This member has left the cluster. */
         round_end(filer);
     } else {
-        filer->reported_index = result->index;
         filer->round->n_reported += filer->n_proposed;
         report(filer);
     }
@@ -230,14 +228,33 @@ static void written_cb(struct pool_work *work)
     }
 }
 
-/* Until its own reports are applied here, a round would write the same files again. */
+/* In an older state, such as one during the replay of the log or before its own last report, a
+ * round would write files again that are long there, or collected. */
+static void caught_up_cb(struct control_read *read, enum error error)
+{
+    struct filer *filer = container_of(read, struct filer, read);
+
+    if (!periodic_end(&filer->job)) {
+        return;
+    }
+    if (error != OK) {
+        periodic_after(&filer->job, TICK_MS);
+        return;
+    }
+    filer->round = memory_zero(sizeof *filer->round);
+    filer->round->now_ms = agreed_time_ms(filer->worker);
+    buffer_init(&filer->round->contents, ROUND_BYTES);
+    periodic_begin(&filer->job);
+    pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);
+}
+
 static bool is_round_due(const struct filer *filer)
 {
     struct catalog_txn txn;
     bool is_due;
 
     catalog_read(filer->worker->catalog, &txn);
-    is_due = catalog_has_unfiled(&txn) && catalog_txn_index(&txn) >= filer->reported_index;
+    is_due = catalog_has_unfiled(&txn);
     catalog_read_end(&txn);
     return is_due && !self_is_draining(filer->worker->self) && !FAILPOINT_FAILS("filer.round");
 }
@@ -249,11 +266,8 @@ static void tick(struct periodic *job)
     if (filer->round != NULL) {
         report(filer);
     } else if (is_round_due(filer)) {
-        filer->round = memory_zero(sizeof *filer->round);
-        filer->round->now_ms = agreed_time_ms(filer->worker);
-        buffer_init(&filer->round->contents, ROUND_BYTES);
         periodic_begin(job);
-        pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);
+        control_read(filer->worker, &filer->read, caught_up_cb);
     } else {
         periodic_after(job, TICK_MS);
     }

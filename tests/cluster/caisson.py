@@ -26,6 +26,7 @@ MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"
 CONFIG = "application/vnd.oci.image.config.v1+json"
 LAYER = "application/vnd.oci.image.layer.v1.tar"
+COPIED = 64 * 1024 + 1  # Content of this size is copied before its entry; smaller content travels in the log.
 BUSY = 3  # A busy machine may take this many times as long.
 
 

@@ -233,7 +233,7 @@ def test_files_that_nobody_knows_go(collecting):
     before = files_of(cluster, 1)
     manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "layers": [],
                            "config": {"mediaType": caisson.CONFIG, "size": 2,
-                                      "digest": "sha256:" + "0" * 64}}).encode()
+                                      "digest": "sha256:" + "0" * 64}}).encode().ljust(caisson.COPIED)
 
     def leaves_a_file():
         refused = cluster.put_manifest(1, "gc-unknown/a", "v1", manifest)

@@ -193,7 +193,7 @@ def lines_of(cluster, node, request):
 
 def test_a_request_id_goes_along_from_node_to_node(fresh_cluster):
     cluster = fresh_cluster(extra="log_level: debug\n")
-    blob = b"traced"
+    blob = b"traced".ljust(caisson.COPIED)
     start = cluster.call(1, "/v2/trace/app/blobs/uploads/", "POST", b"",
                          {"X-Request-Id": "my.trace_1-a"})
     assert start.headers["X-Request-Id"] == "my.trace_1-a"
@@ -201,12 +201,12 @@ def test_a_request_id_goes_along_from_node_to_node(fresh_cluster):
     end = cluster.call(2, start.headers["Location"] + f"?digest={caisson.digest_of(blob)}", "PUT",
                        blob, {"X-Request-Id": "my.trace_2"})
     assert end.status == 201 and end.headers["X-Request-Id"] == "my.trace_2"
-    for node in (1, 2, 3):  # Node 3 got a copy. A node may write its log lines after the answer.
+    for node in (1, 2, 3):  # Node 3 applied the entry. A node may write its log lines after the answer.
         caisson.wait_until(lambda n=node: lines_of(cluster, n, "my.trace_2"), 10,
                            f"node {node} logs the request\n{cluster.logs()}")
     # Also from the thread that reads the disk: the request during which a bad copy was found.
     name = caisson.digest_of(blob).split(":")[1]
-    (cluster.data_dir(1) / "blobs" / "sha256" / name[:2] / name).write_bytes(b"TRACED")
+    (cluster.data_dir(1) / "blobs" / "sha256" / name[:2] / name).write_bytes(blob.upper())
     found = cluster.call(1, f"/v2/trace/app/blobs/{caisson.digest_of(blob)}",
                          headers={"X-Request-Id": "my.trace_3"})
     assert found.body == blob

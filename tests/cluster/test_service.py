@@ -57,7 +57,8 @@ def test_the_access_log_says_who_did_what(logged):
     assert line["ts"].endswith("Z") and line["ms"] >= 0 and "cut" not in line and "peer" not in line
     push = wait_for_line(path, kind="push_manifest", node="node-1")
     assert push["received"] == len(cluster.image("logged")[2]) and push["status"] == 201
-    blob = wait_for_line(path, kind="push_blob", method="PUT", node="node-1")
+    cluster.push_blob(3, "logged/app", bytes(caisson.COPIED))
+    blob = wait_for_line(path, kind="push_blob", method="PUT", node="node-3", user="admin")
     caisson.wait_until(lambda: any("peer" in part for part in lines_of(path, request=blob["request"])), 10,
                        "a node that got a copy has the id of the client's request")
 

@@ -35,7 +35,8 @@ def witness_at(cluster, node):
 
 def is_settled(cluster):
     status = cluster.status(1)
-    return status["can_lose_a_node"]["yes"] and status["misplaced"] == 0 and not files(cluster, WITNESS)
+    return status["can_lose_a_node"]["yes"] and status["misplaced"] == status["under_replicated"] == 0 and \
+        not files(cluster, WITNESS)
 
 
 def run(cluster, node, *words):
@@ -60,7 +61,6 @@ def test_content_goes_to_the_large_nodes_through_any_node(trio):
                 assert trio.call(WITNESS, f"/v2/any/app/blobs/{digest}").body == data
             caisson.wait_until(lambda: all(set(content) <= files(trio, i) for i in LARGE), 60, "both copies")
     caisson.wait_until(lambda: is_settled(trio), 60, "an empty witness")
-    assert trio.status(1)["under_replicated"] == 0
     shown = run(trio, 1, "status")
     assert shown.returncode == 0 and "witness: node-3 holds no content; it has room for" in shown.stdout, shown
     refused = trio.call(1, "/api/v1/cluster/leader", "POST", {"member": "node-3"})
@@ -94,8 +94,8 @@ def test_either_large_node_dies_under_pushes(trio, victim, fault):
         thread.join()
     try:
         assert not failures
-        assert set(pushed[-1]) <= files(trio, other) & files(trio, WITNESS)
-        assert witness_at(trio, other)["held_blobs"] >= 2
+        caisson.wait_until(lambda: set(pushed[-1]) <= files(trio, other) & files(trio, WITNESS) and
+                           witness_at(trio, other)["held_blobs"] >= 2, 30, "the witness to step in")
         caisson.wait_until(lambda: not trio.status(other)["can_lose_a_node"]["yes"], 60, "the verdict")
         caisson.wait_until(lambda: witness_at(trio, other)["role"] == "follower", 120, "the witness not to lead")
     finally:

@@ -81,6 +81,8 @@ def damage_blob(cluster, work, node):
     _, layer, _ = cluster.image(work.name)
     name = caisson.digest_of(layer).split(":")[1]
     path = cluster.data_dir(node) / "blobs" / "sha256" / name[:2] / name
+    with contextlib.suppress(AssertionError):  # A node that died at a failpoint files nothing.
+        caisson.wait_until(lambda: cluster.status(node)["under_replicated"] == 0, 5, "the files")
     if path.exists():
         spoil(path, 0)
     for suffix in ("", ".crc"):
@@ -157,7 +159,7 @@ def set_lease(cluster, node, lease):
 
 def collect_blob(cluster, work, node):
     """A blob that no manifest ever names is collected. What has a lease of an hour keeps that."""
-    data = os.urandom(1000)
+    data = os.urandom(caisson.COPIED)
     digest = caisson.digest_of(data)
     set_lease(cluster, node, "1s")
     try:
