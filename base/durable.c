@@ -16,6 +16,7 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -256,6 +257,37 @@ bool durable_overwrites(int descriptor)
     }
     return disk.f_type != BTRFS_SUPER_MAGIC ||
            (ioctl(descriptor, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOCOW_FL) != 0);
+}
+
+static bool is_linux_from(unsigned long major, unsigned long minor)
+{
+    struct utsname system;
+    unsigned long found;
+    char *rest;
+
+    if (uname(&system) != 0) {
+        return false;
+    }
+    found = strtoul(system.release, &rest, 10);
+    return found > major ||
+           (found == major && *rest == '.' && strtoul(rest + 1, NULL, 10) >= minor);
+}
+
+bool durable_can_sync_all(int descriptor)
+{
+    struct statfs disk;
+
+    return is_linux_from(5, 17) && fstatfs(descriptor, &disk) == 0 &&
+           (disk.f_type == EXT4_SUPER_MAGIC || disk.f_type == XFS_SUPER_MAGIC ||
+            disk.f_type == BTRFS_SUPER_MAGIC || disk.f_type == TMPFS_MAGIC);
+}
+
+/* syncfs() may succeed on a file system that has shut down; fsync() does not. */
+enum error durable_sync_all(int directory, struct reason *why)
+{
+    return syncfs(directory) == 0 && fsync(directory) == 0
+               ? OK
+               : fail_errno(why, errno, "sync the file system");
 }
 
 #define COPY_PIECE ((size_t)1 << 20)

@@ -38,6 +38,12 @@ void durable_overwrite_in_place(const char *path);
 /* Can allocated space in this file be overwritten on a full disk? Not if the file system writes
  * each change to new blocks (ZFS, bcachefs, other files on btrfs). */
 bool durable_overwrites(int descriptor);
+/* Is durable_sync_all() as good as a sync of each file here? Not on FUSE, which it does not reach,
+ * and not before Linux 5.17, which hides some of its failures. */
+bool durable_can_sync_all(int descriptor);
+/* Sync the whole file system of this open directory. Fails if any write there has failed since the
+ * directory was opened or last passed here. */
+enum error durable_sync_all(int directory, struct reason *why) MUST_USE;
 /* Take an exclusive lock on directory/lock for the life of the returned descriptor; ERROR_BUSY when
  * another process holds it. */
 enum error durable_lock(const char *directory, int *descriptor, struct reason *why) MUST_USE;

@@ -223,12 +223,6 @@ static enum error place_staged(struct blob_store *store, struct small_blob *blob
     return error;
 }
 
-/* Linux reports each write that failed on this file system since fd was opened or last synced. */
-static enum error sync_all(int fd, struct reason *why)
-{
-    return syncfs(fd) == 0 ? OK : fail_errno(why, errno, "sync the blobs' file system");
-}
-
 static void staged_end(struct blob_store *store, struct small_blob *blob,
                        const struct staged *staged, bool is_synced)
 {
@@ -258,11 +252,11 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
     for (size_t i = 0; i < n && error == OK; i++) {
         error = stage(store, blobs[i].content, &staged[i], why);
     }
-    error = error != OK ? error : sync_all(fd, why);
+    error = error != OK ? error : durable_sync_all(fd, why);
     for (size_t i = 0; i < n && error == OK; i++) {
         error = place_staged(store, &blobs[i], &staged[i], why);
     }
-    error = error != OK ? error : sync_all(fd, why);
+    error = error != OK ? error : durable_sync_all(fd, why);
     for (size_t i = 0; i < n; i++) {
         staged_end(store, &blobs[i], &staged[i], error == OK);
     }
@@ -276,7 +270,7 @@ enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, si
 {
     enum error error = OK;
 
-    if (n >= BLOBS_SYNCED_AT_ONCE) {
+    if (n >= BLOBS_SYNCED_AT_ONCE && durable_can_sync_all(store->uploads)) {
         return save_at_once(store, blobs, n, why);
     }
     for (size_t i = 0; i < n && error == OK; i++) {
