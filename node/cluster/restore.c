@@ -206,7 +206,7 @@ static enum error adopt(struct cluster_restore *restore, struct reason *why)
 
 struct batch {
     struct digest digests[BATCH];
-    bool is_replaceable[BATCH], has_object[BATCH];
+    bool needs_no_file[BATCH], has_object[BATCH];
     uint64_t sizes[BATCH];
     size_t n;
 };
@@ -218,7 +218,7 @@ static void batch_fill(struct batch *batch, struct catalog_txn *txn, const struc
 
     batch->n = 0;
     BLOB_FOR_EACH (digest, blob, txn, after) {
-        batch->is_replaceable[batch->n] = blob.is_replaceable;
+        batch->needs_no_file[batch->n] = blob.is_replaceable || blob.is_unfiled;
         batch->has_object[batch->n] = blob.has_object;
         batch->sizes[batch->n] = blob.size;
         batch->digests[batch->n++] = digest;
@@ -228,8 +228,8 @@ static void batch_fill(struct batch *batch, struct catalog_txn *txn, const struc
     }
 }
 
-/* Keep blobs that are here; returns the number of missing ones, except those that another registry
- * or the bucket has. */
+/* Keep blobs that are here; returns the number of missing ones, except those that another registry,
+ * the catalog or the bucket has. */
 static size_t keep_present(struct cluster_restore *restore, struct batch *batch)
 {
     size_t kept = 0, missing = 0, n = batch->n;
@@ -240,7 +240,7 @@ static size_t keep_present(struct cluster_restore *restore, struct batch *batch)
         } else if (batch->has_object[i]) {
             restore->bytes_in_bucket += batch->sizes[i];
         } else {
-            missing += !batch->is_replaceable[i];
+            missing += !batch->needs_no_file[i];
         }
     }
     batch->n = kept;
