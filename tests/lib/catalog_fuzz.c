@@ -9,12 +9,23 @@ uint64_t fuzz_number(struct fuzz *fuzz, uint64_t below)
     return (fuzz->seed >> 33) % below;
 }
 
+/* One of a few contents of five bytes. Returns its digest. */
+static struct digest fuzz_content(struct fuzz *fuzz, char text[16])
+{
+    snprintf(text, 16, "%05u", (unsigned)fuzz_number(fuzz, 24));
+    return digest_of_text(text);
+}
+
 struct digest fuzz_digest(struct fuzz *fuzz)
 {
     char text[16];
 
-    snprintf(text, sizeof text, "%u", (unsigned)fuzz_number(fuzz, 24));
-    return digest_of_text(text);
+    return fuzz_content(fuzz, text);
+}
+
+static bool carries_content(struct fuzz *fuzz)
+{
+    return fuzz->carries_content && fuzz_number(fuzz, 4) > 0;
 }
 
 struct bytes fuzz_repository(struct fuzz *fuzz)
@@ -69,8 +80,13 @@ static void fuzz_manifest(struct fuzz *fuzz, struct buffer *out, const struct co
                                .as_of_ms = fuzz_as_of(fuzz),
                                .allow_missing = fuzz_number(fuzz, 2) == 0,
                                .condition = fuzz_number(fuzz, 5) == 0 ? 1 : 0};
+    char text[16];
     size_t i;
 
+    if (carries_content(fuzz)) {
+        put.digest = fuzz_content(fuzz, text);
+        put.content = text_of(text);
+    }
     fuzz_holders(fuzz, holders);
     for (i = 0; i < 4; i++) {
         references[i] = (struct reference){is_index ? REFERENCE_MANIFEST : REFERENCE_LAYER,
@@ -95,6 +111,7 @@ static void fuzz_blob(struct fuzz *fuzz, struct buffer *out, const struct comman
     struct digest digests[] = {fuzz_digest(fuzz), fuzz_digest(fuzz)};
     uint64_t holders[FUZZ_HOLDERS];
     struct bytes repository = fuzz_repository(fuzz);
+    char text[16];
 
     fuzz_holders(fuzz, holders);
     switch (fuzz_number(fuzz, 7)) {
@@ -115,6 +132,12 @@ static void fuzz_blob(struct fuzz *fuzz, struct buffer *out, const struct comman
         command_blob_copies(out, id, text_of("node/1"));
         return;
     default:
+        if (carries_content(fuzz)) {
+            digests[0] = fuzz_content(fuzz, text);
+            command_blob_commit_content(out, id, text_of("ci"), repository, digests,
+                                        (unsigned)fuzz_number(fuzz, 3), text_of(text));
+            return;
+        }
         command_blob_commit(out, id, text_of("ci"), repository, digests, 5,
                             (unsigned)fuzz_number(fuzz, 3), holders, FUZZ_HOLDERS,
                             fuzz_as_of(fuzz));

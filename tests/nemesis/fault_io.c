@@ -120,6 +120,11 @@ int fdatasync(int fd)
     return sync_fails(fd) ? -1 : NEXT(fdatasync)(fd);
 }
 
+int syncfs(int fd)
+{
+    return sync_fails(fd) ? -1 : NEXT(syncfs)(fd);
+}
+
 int ftruncate(int fd, off_t size)
 {
     return counts(fd) && fails() ? -1 : NEXT(ftruncate)(fd, size);

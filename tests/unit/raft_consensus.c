@@ -393,6 +393,66 @@ static void test_consensus__commands_count_for_a_snapshot(void **state)
     cluster_close(&cluster);
 }
 
+#define LARGE ((size_t)500 * 1024)
+
+static bool has_no_view(void *data)
+{
+    return ((struct node *)data)->consensus->view == NULL;
+}
+
+static void propose_large(struct node *node, uint64_t first, uint64_t last)
+{
+    uint8_t *command = memory_zero(LARGE);
+
+    for (uint64_t number = first; number <= last; number++) {
+        struct ask ask = {.is_done = false};
+
+        memcpy(command, &number, sizeof number);
+        consensus_propose(node->consensus, &ask.proposal, bytes_of(command, LARGE), WAIT_MS,
+                          proposed);
+        assert_true(cluster_wait(node->cluster, ask_is_done, &ask, WAIT_MS));
+        assert_int_equal(ask.status, OK);
+    }
+    free(command);
+}
+
+static bool has_dropped_entries(void *data)
+{
+    return ((struct node *)data)->consensus->raft.log.offset > 0;
+}
+
+/* The log is in memory: 16 MiB of it cause a snapshot, and 32 MiB stay behind one. */
+static void test_consensus__bytes_bound_the_log(void **state)
+{
+    struct cluster cluster;
+    struct node *leader;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.snapshot_threshold = cluster.snapshot_trailing = 10000;
+    cluster_form(&cluster, 1);
+    leader = leader_of(&cluster);
+    propose_large(leader, 1, 32);
+    assert_int_equal(leader->counter->n_snapshots, 0);
+    assert_true(leader->consensus->unsaved_bytes >= 32 * LARGE);
+    propose_large(leader, 33, 35);
+    assert_true(cluster_wait(&cluster, has_snapshot, leader, WAIT_MS));
+    assert_true(leader->consensus->unsaved_bytes < 3 * LARGE);
+    assert_false(has_dropped_entries(leader));
+
+    propose_large(leader, 36, 72);
+    assert_true(cluster_wait(&cluster, has_no_view, leader, WAIT_MS));
+    assert_int_equal(consensus_snapshot(leader->consensus), OK);
+    assert_true(cluster_wait(&cluster, has_dropped_entries, leader, WAIT_MS));
+    assert_in_range(leader->consensus->raft.log.snapshot.last_index -
+                        leader->consensus->raft.log.offset,
+                    66, 70);
+    member_stop(leader);
+    member_start(leader, false, false);
+    assert_agreement(&cluster, 72);
+    cluster_close(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +468,7 @@ int main(void)
         cmocka_unit_test(test_consensus__a_minority_gives_no_answer),
         cmocka_unit_test(test_consensus__a_member_far_behind_gets_a_snapshot),
         cmocka_unit_test(test_consensus__commands_count_for_a_snapshot),
+        cmocka_unit_test(test_consensus__bytes_bound_the_log),
     };
 
     signal(SIGPIPE, SIG_IGN);

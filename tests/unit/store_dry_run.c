@@ -100,6 +100,7 @@ static void test_try__foretells_the_result_and_changes_no_later_state(void **sta
     fixture_set_level(&tried, LEVEL_GUARANTEES);
     fixture_set_level(&plain, LEVEL_GUARANTEES);
     fuzz_init(&fuzz, 63);
+    fuzz.carries_content = true;
     for (unsigned i = 0; i < 3000; i++) {
         struct buffer command = fixture_command(), copy = fixture_command();
         enum error foretold, error;

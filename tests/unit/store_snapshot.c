@@ -8,6 +8,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
@@ -189,6 +190,72 @@ static void test_fuzz__all_ways_lead_to_one_state(void **state)
     fixture_release(&all);
     fixture_release(&stopped);
     fixture_release(&restored);
+}
+
+/* Returns the number of unfiled blobs, on which records, groups and bytes must agree. */
+static uint64_t count_unfiled(struct catalog *catalog)
+{
+    uint64_t n = 0, grouped = 0;
+    struct holder_group group;
+    struct blob_record blob;
+    struct catalog_txn txn;
+    struct buffer content;
+    struct digest digest;
+
+    buffer_init(&content, UNFILED_SIZE_MAX);
+    catalog_read(catalog, &txn);
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+        assert_int_equal(catalog_unfiled_read(&txn, &digest, &content), blob.is_unfiled);
+        n += blob.is_unfiled;
+    }
+    HOLDER_GROUP_FOR_EACH (group, &txn) {
+        grouped += group.is_unfiled ? group.blobs : 0;
+    }
+    assert_int_equal(grouped, n);
+    assert_int_equal(table_count(&txn, TABLE_UNFILED), n);
+    catalog_read_end(&txn);
+    buffer_release(&content);
+    return n;
+}
+
+/* A catalog that gets unfiled content by a snapshot goes on as one that saw its commands. */
+static void test_fuzz__unfiled_content_is_in_snapshots(void **state)
+{
+    uint64_t n_sent = 0, n_ended = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct catalog_fixture all, restored;
+        struct stream stream;
+        struct run run;
+
+        fixture_init(&all);
+        fixture_init(&restored);
+        fixture_set_level(&all, LEVEL_GUARANTEES);
+        run_init(&run, seed);
+        run.fuzz.carries_content = true;
+        run.index = all.index;
+        for (unsigned i = 0; i < 200; i++) {
+            uint64_t before = count_unfiled(all.catalog);
+
+            if (i == 0 || i == 20) {
+                uint64_t index = take_snapshot(all.catalog, &stream);
+
+                assert_int_equal(restore(restored.catalog, index, &stream), OK);
+                buffer_release(&stream.bytes);
+                n_sent += count_unfiled(restored.catalog);
+            }
+            run_next(&run);
+            run_apply(&run, all.catalog, NULL);
+            run_apply(&run, restored.catalog, NULL);
+            n_ended += count_unfiled(restored.catalog) < before;
+        }
+        assert_same(&all, &restored);
+        run_release(&run);
+        fixture_release(&all);
+        fixture_release(&restored);
+    }
+    assert_true(n_sent > 0 && n_ended > 0);
 }
 
 /* --- the catalog's own laws, checked on a random state --------------------------------------- */
@@ -486,6 +553,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_fuzz__all_ways_lead_to_one_state),
+        cmocka_unit_test(test_fuzz__unfiled_content_is_in_snapshots),
         cmocka_unit_test(test_fuzz__derived_tables_agree),
         cmocka_unit_test(test_fuzz__batching_changes_only_indexes),
         cmocka_unit_test(test_snapshot__is_of_its_moment_and_restores_twice),
