@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "raft/consensus.h"
+#include "raft/log_clock.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/settings.h"
@@ -20,12 +21,22 @@
 
 #define PROPOSE_MS 3000u
 
+struct bytes content_bytes(unsigned content, char text[CONTENT_TEXT_MAX])
+{
+    snprintf(text, CONTENT_TEXT_MAX, "content %u", content);
+    return bytes_of_string(text);
+}
+
 void content_digest(unsigned content, struct digest *out)
 {
-    char text[32];
+    char text[CONTENT_TEXT_MAX];
 
-    snprintf(text, sizeof text, "content %u", content);
-    digest_of(DIGEST_SHA256, bytes_of_string(text), out);
+    digest_of(DIGEST_SHA256, content_bytes(content, text), out);
+}
+
+bool files_go_in_log(void)
+{
+    return world_current()->seed % 5 == 3;
 }
 
 void files_hear(struct host *host, uint64_t log_time_ms)
@@ -38,6 +49,15 @@ void files_hear(struct host *host, uint64_t log_time_ms)
 uint64_t files_log_time(struct host *host)
 {
     return host->files.log_ms + (engine_now() - host->files.steady_us) / 1000;
+}
+
+uint64_t files_agreed_time(struct host *host, struct catalog_txn *txn)
+{
+    uint64_t newest_ms = catalog_log_time(txn), now_ms = files_log_time(host);
+    uint64_t clocks_ms = log_clock_ms(host->consensus);
+
+    now_ms = now_ms > clocks_ms ? now_ms : clocks_ms;
+    return now_ms > newest_ms ? now_ms : newest_ms;
 }
 
 struct writing {

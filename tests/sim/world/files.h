@@ -1,6 +1,7 @@
 #ifndef TESTS_SIM_WORLD_FILES_H
 #define TESTS_SIM_WORLD_FILES_H
 
+#include "base/bytes.h"
 #include "store/catalog/content/collection.h"
 #include "tests/sim/world/network.h"
 
@@ -8,9 +9,9 @@
 #include <stdint.h>
 
 /* Files of content on the disks of the hosts, and what each host does about them: the part of
- * node/content/copies.c, repair.c, sweep.c and collector.c, over the simulated network, with the
- * product's own rules about holders, leases and drops. A file is there, whole and durable, or it is
- * not: how a commit makes it so is for the tests of store/ and tests/nemesis.
+ * node/content/copies.c, filer.c, repair.c, sweep.c and collector.c, over the simulated network,
+ * with the product's own rules about holders, leases and drops. A file is there, whole and durable,
+ * or it is not: how a commit makes it so is for the tests of store/ and tests/nemesis.
  *
  * Content has a number: first the layers, then the manifests, each of which names one layer. */
 
@@ -26,6 +27,7 @@ struct file {
     uint64_t mark_ms;    /* The log's time when it was written or claimed. */
     uint64_t removed_at; /* The log's index that the host had applied then. */
     uint64_t fetched_us; /* When it was last asked for. */
+    uint64_t filed_us;   /* When it was last written from the catalog, or reported again. */
 };
 
 /* A disk's, and what its process knows. */
@@ -39,9 +41,17 @@ struct files {
     bool is_proposing;
 };
 
+#define CONTENT_TEXT_MAX 32
+/* The bytes, which are in text. */
+struct bytes content_bytes(unsigned content, char text[CONTENT_TEXT_MAX]);
 void content_digest(unsigned content, struct digest *out);
+/* In this seed, commands may carry content (store/catalog/content/unfiled.h). */
+bool files_go_in_log(void);
 /* The log's time at the host, that goes on when nothing is written. In its loop. */
 uint64_t files_log_time(struct host *host);
+/* As node/core/log_time.h: not earlier than it is. The newest entry may be old on a host that stood
+ * still; the members' clocks are not. */
+uint64_t files_agreed_time(struct host *host, struct catalog_txn *txn);
 
 /* Every host looks after its files from now on. */
 void files_start(void);

@@ -1,10 +1,12 @@
 /* Do the disks hold what the log says? */
 
+#include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/content/unfiled.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 #include "tests/sim/world/bucket.h"
@@ -38,6 +40,31 @@ bool files_may_lose(const struct host *host)
         }
     }
     return true;
+}
+
+void files_check_kept(struct catalog_txn *txn, unsigned content)
+{
+    uint64_t holders[HOLDERS_MAX];
+    struct blob_record blob;
+    struct digest digest;
+    struct buffer bytes;
+    bool is_known, has_bytes;
+
+    content_digest(content, &digest);
+    is_known = catalog_blob(txn, &digest, &blob) == OK;
+    buffer_init(&bytes, UNFILED_SIZE_MAX);
+    has_bytes = catalog_unfiled_read(txn, &digest, &bytes);
+    buffer_release(&bytes);
+    if (has_bytes != (is_known && blob.is_unfiled)) {
+        violation("the catalog has %s of content %u, but its record says otherwise",
+                  has_bytes ? "the bytes" : "no bytes", content);
+    }
+    /* Each member that left may have taken a copy with it. */
+    if (is_known && !has_bytes && blob.object == 0 &&
+        catalog_live_holders(txn, &blob, holders) + table_count(txn, TABLE_RETIRED_MEMBERS) <
+            WRITE_QUORUM_DEFAULT) {
+        violation("lost: content %u is neither in the catalog nor on two disks", content);
+    }
 }
 
 static char difference[160]; /* The last one that was seen. */
@@ -96,6 +123,10 @@ bool files_are_settled(void)
     catalog_placement(&txn, &placement);
     for (unsigned i = 0; i < CONTENTS; i++) {
         is_settled &= is_placed(&txn, &placement, i);
+    }
+    if (catalog_has_unfiled(&txn)) {
+        is_settled = false;
+        snprintf(difference, sizeof difference, "content stays in the catalog");
     }
     if (!bucket_is_settled(&txn)) {
         is_settled = false;

@@ -15,5 +15,7 @@ void file_write(struct host *host, unsigned content, void (*cb)(void *data), voi
 void files_propose(struct host *host, struct buffer *command, bool is_turn);
 void files_note_holder(struct host *host, uint64_t holder, unsigned content, uint64_t as_of_ms);
 bool is_holder(const uint64_t *holders, size_t n, uint64_t node_id);
+/* Known content is in this catalog or at enough holders. */
+void files_check_kept(struct catalog_txn *txn, unsigned content);
 
 #endif

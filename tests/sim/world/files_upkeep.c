@@ -1,4 +1,4 @@
-/* What each host does about its files, a few times a second: repair, collection. */
+/* What each host does about its files, a few times a second: filing, repair, collection. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -27,6 +27,7 @@
 
 #define TICK_US   200000u
 #define FETCH_US  3000000u /* Then it is asked for again. */
+#define FILE_US   500000u  /* Then it is filed again. */
 #define COLLECT_N 16u
 #define ACTOR     bytes_of_string("node")
 
@@ -107,6 +108,30 @@ static void fetch_from_bucket(struct host *host, struct catalog_txn *txn, unsign
     }
 }
 
+/* As node/content/filer.c, but often late, so that faults and drops come in between. */
+static void file_unfiled(struct host *host, struct catalog_txn *txn,
+                         const struct placement *placement, unsigned content,
+                         const struct blob_record *blob)
+{
+    struct file *file = &host->files.items[content];
+    struct fetch *fetch;
+
+    if (engine_now() < file->filed_us + FILE_US || !one_in(3) ||
+        !blob_is_due_for_filing(placement, blob, COPIES_DEFAULT, host->node_id,
+                                files_agreed_time(host, txn))) {
+        return;
+    }
+    file->filed_us = engine_now();
+    fetch = seed_alloc(sizeof *fetch);
+    *fetch = (struct fetch){host, NULL, host->life, catalog_log_time(txn), content};
+    files_hear(host, fetch->as_of_ms);
+    if (is_holder(blob->holders, blob->n_holders, host->node_id)) {
+        fetch_written(fetch);
+    } else {
+        file_write(host, content, fetch_written, fetch);
+    }
+}
+
 static void file_remove(struct host *host, unsigned content)
 {
     struct file *file = &host->files.items[content];
@@ -171,6 +196,9 @@ static void look_at_content(struct host *host, struct catalog_txn *txn,
                   host->number, content);
     }
     look_at_release(host, content, &blob, catalog_log_time(txn));
+    if (blob.is_unfiled) {
+        file_unfiled(host, txn, placement, content, &blob);
+    }
     switch (blob_duty(placement, &blob, COPIES_DEFAULT, host->node_id)) {
     case DUTY_NONE:
         if (blob_is_cold(&blob) && !world_current()->is_calm && one_in(10)) { /* A pull. */
@@ -295,6 +323,9 @@ static void turn(void *data, uint64_t life)
     remove_dropped(host, &txn);
     catalog_placement(&txn, &placement);
     for (unsigned i = 0; i < CONTENTS; i++) {
+        if (files_go_in_log()) {
+            files_check_kept(&txn, i);
+        }
         look_at_content(host, &txn, &placement, i);
     }
     if (!files->is_proposing) {

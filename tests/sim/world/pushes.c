@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "raft/consensus.h"
-#include "raft/log_clock.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
@@ -23,8 +22,6 @@
 #define ANSWER_US     3500000u
 #define PROPOSE_MS    3000u
 #define COMMAND_MAX   (16u * 1024)
-#define LAYER_SIZE    (bucket_is_there() ? 100000u : 1000u)
-#define MANIFEST_SIZE 1000u
 #define ACTOR         bytes_of_string("ci")
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 
@@ -50,6 +47,28 @@ static struct pushes *pushes_of(void)
 static unsigned layer_of(unsigned manifest)
 {
     return manifest % LAYERS;
+}
+
+static bool is_small(unsigned content)
+{
+    return files_go_in_log() && (content >= LAYERS || !bucket_is_there());
+}
+
+/* Only a command that carries the bytes needs their true size. */
+static uint64_t size_of(unsigned content)
+{
+    char text[CONTENT_TEXT_MAX];
+
+    if (is_small(content)) {
+        return content_bytes(content, text).size;
+    }
+    return content < LAYERS && bucket_is_there() ? 100000u : 1000u;
+}
+
+/* Whatever the catalog has of it, as at a host that lags. So both ways meet in the same content. */
+static bool goes_in_log(unsigned content)
+{
+    return is_small(content) && !one_in(4);
 }
 
 static void begin(struct pusher *pusher, enum push_step step);
@@ -201,17 +220,37 @@ static void layer_copied(struct copying *copying)
     buffer_init(&command, COMMAND_MAX);
     command_id_make(&id);
     content_digest(copying->content, &digest);
-    command_blob_commit(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest, LAYER_SIZE,
-                        request->slot, copying->holders, copying->n_holders, copying->as_of_ms);
+    command_blob_commit(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest,
+                        size_of(copying->content), request->slot, copying->holders,
+                        copying->n_holders, copying->as_of_ms);
     propose(request, &command);
 }
 
-static void manifest_copied(struct copying *copying)
+static void propose_layer_with_bytes(struct request *request)
 {
-    struct request *request = copying->data;
-    struct reference layer = {.kind = REFERENCE_LAYER, .size = LAYER_SIZE};
+    unsigned content = layer_of(request->manifest);
+    char text[CONTENT_TEXT_MAX];
+    struct buffer command;
+    struct command_id id;
+    struct digest digest;
+
+    buffer_init(&command, COMMAND_MAX);
+    command_id_make(&id);
+    content_digest(content, &digest);
+    command_blob_commit_content(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest,
+                                request->slot, content_bytes(content, text));
+    propose(request, &command);
+}
+
+/* With its bytes, or without them after its copies. */
+static void propose_manifest(struct request *request, struct bytes bytes)
+{
+    const struct copying *copying = &request->copying;
+    unsigned content = LAYERS + request->manifest;
+    struct reference layer = {.kind = REFERENCE_LAYER,
+                              .size = size_of(layer_of(request->manifest))};
     struct manifest_put put = {.repository = bytes_of_string(REPOSITORY),
-                               .size = MANIFEST_SIZE,
+                               .size = size_of(content),
                                .media_type = bytes_of_string(MANIFEST_TYPE),
                                .artifact_type = bytes_of_string(""),
                                .annotations = bytes_of_string(""),
@@ -219,16 +258,22 @@ static void manifest_copied(struct copying *copying)
                                .n_references = 1,
                                .holders = copying->holders,
                                .n_holders = copying->n_holders,
-                               .as_of_ms = copying->as_of_ms};
+                               .as_of_ms = copying->as_of_ms,
+                               .content = bytes};
     struct buffer command;
     struct command_id id;
 
     buffer_init(&command, COMMAND_MAX);
     command_id_make(&id);
-    content_digest(copying->content, &put.digest);
+    content_digest(content, &put.digest);
     content_digest(layer_of(request->manifest), &layer.digest);
     command_manifest_put(&command, &id, ACTOR, &put);
     propose(request, &command);
+}
+
+static void manifest_copied(struct copying *copying)
+{
+    propose_manifest(copying->data, BYTES_NONE);
 }
 
 static void delete_manifest(struct request *request)
@@ -242,17 +287,6 @@ static void delete_manifest(struct request *request)
     content_digest(LAYERS + request->manifest, &digest);
     command_manifest_delete(&command, &id, ACTOR, bytes_of_string(REPOSITORY), &digest);
     propose(request, &command);
-}
-
-/* As node/content/lease_keep.c: not earlier than it is. The newest entry may be old on a host that
- * stood still; the members' clocks are not. */
-static uint64_t log_now(struct host *host, struct catalog_txn *txn)
-{
-    uint64_t newest_ms = catalog_log_time(txn), now_ms = files_log_time(host);
-    uint64_t clocks_ms = log_clock_ms(host->consensus);
-
-    now_ms = now_ms > clocks_ms ? now_ms : clocks_ms;
-    return now_ms > newest_ms ? now_ms : newest_ms;
 }
 
 /* The answer to HEAD: yes counts as a promise, so the lease is renewed before it. */
@@ -283,7 +317,7 @@ static void ask_layer(struct request *request, bool is_fresh)
 
     content_digest(layer_of(request->manifest), &layer.digest);
     catalog_read(host->catalog, &txn);
-    now_ms = log_now(host, &txn);
+    now_ms = files_agreed_time(host, &txn);
     is_there = catalog_link(&txn, repository, &layer.digest) == OK;
     is_short = catalog_lease_is_short(&txn, repository, &layer.digest, now_ms);
     catalog_read_end(&txn);
@@ -305,6 +339,7 @@ static void ask_layer(struct request *request, bool is_fresh)
 static void serve(void *data, uint64_t life)
 {
     struct request *request = data;
+    char text[CONTENT_TEXT_MAX];
     struct digest digest;
 
     (void)life;
@@ -317,10 +352,18 @@ static void serve(void *data, uint64_t life)
         break;
     case PUSH_LAYER:
         request->slot = (unsigned)draw(0, PLACEMENT_SLOTS - 1);
+        if (goes_in_log(layer_of(request->manifest))) {
+            propose_layer_with_bytes(request);
+            break;
+        }
         files_copy(&request->copying, request->host, layer_of(request->manifest), request->slot,
                    layer_copied, request);
         break;
     case PUSH_MANIFEST:
+        if (goes_in_log(LAYERS + request->manifest)) {
+            propose_manifest(request, content_bytes(LAYERS + request->manifest, text));
+            break;
+        }
         content_digest(LAYERS + request->manifest, &digest);
         files_copy(&request->copying, request->host, LAYERS + request->manifest,
                    placement_slot_of_digest(&digest), manifest_copied, request);
