@@ -25,6 +25,13 @@ OF_THE_MOMENT = {
         r"/api/v1/directories", r"/(state|silent_since)$"),
     "how many records the audit trail has: nodes add what they collect": (
         r"/api/v1/audit/entries", r"^/json/entries$"),
+    "how many events there are, and which node tells them": (
+        r"/api/v1/event-log", r"^/json/(events|last)$|/data/(link|registry)$"),
+    "the newest event": (
+        r"/api/v1/webhooks", r"/state/newest$"),
+    "whether the bucket answers": (
+        r"/api/v1/bucket", r"^/json/state/(owned|why_\w+|\w+_failure)$"),
+    "how a mirror gets on": (r"/api/v1/mirrors", r"/state/"),
     "which request was refused": (r"", r"/detail/request$"),
     "what was found about signatures, kept for 30 days": (
         r"/api/v1/digests/", r"^/json/evidence/"),
