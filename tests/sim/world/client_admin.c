@@ -148,7 +148,7 @@ void clients_set_up_next(void)
     } else if (step - n_steps + 1 < world_current()->n_hosts) {
         admin_begin(build_member, step - n_steps + 1);
     } else if ((retention_is_there() || tls_identity_are_there() || stages_are_contested() ||
-                bucket_is_there()) &&
+                bucket_is_there() || files_go_in_log()) &&
                step - n_steps + 1 < 2 * world_current()->n_hosts) {
         admin_begin(build_level, step - n_steps + 1 - world_current()->n_hosts);
     } else if (retention_is_there() && step - n_steps + 1 == 2 * world_current()->n_hosts) {
