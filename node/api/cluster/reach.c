@@ -118,7 +118,7 @@ enum error reach_judge(const struct roll_call *call, const struct consensus_stat
     for (size_t i = 0; error == OK && i < call->n; i++) {
         const struct roll_reply *reply = &call->replies[i];
 
-        if (reply->status == 0 ? is_running(log, reply->member)
+        if (reply->status == 0 ? log == NULL || is_running(log, reply->member)
                                : reply->status != 204 && reply->status != 404) {
             error = explain(call->worker, reply, why);
         }

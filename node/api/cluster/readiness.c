@@ -27,6 +27,8 @@
 #define LOOK_LOG_MS     20
 #define LOOK_REACH_MS   250
 #define LOOK_CONTENT_MS 1000
+/* Members call again at least once a second. Until then, a silent one may well be running. */
+#define HEAR_MS 1250u
 /* Longer than a cache of names keeps an old address: 30 seconds in Kubernetes. */
 #define REACH_PATIENCE_MS 45000u
 #define STAND_IN_MS       10000u
@@ -81,19 +83,20 @@ static void publish(struct readiness *readiness, enum stage stage, const char *m
 static uint64_t look_at_reach(struct readiness *readiness, const struct consensus_status *log)
 {
     uint64_t now = clock_monotonic_ms();
+    bool has_heard_all;
     struct reason why;
 
+    readiness->reach_since_ms = readiness->reach_since_ms > 0 ? readiness->reach_since_ms : now;
+    has_heard_all = now - readiness->reach_since_ms >= HEAR_MS;
     if (!roll_call_take(&readiness->call)) {
-        readiness->reach_since_ms = readiness->reach_since_ms > 0 ? readiness->reach_since_ms : now;
-        /* A machine that is off refuses no connection, and must not delay each start. */
-        if (now - readiness->reach_since_ms >= LOOK_REACH_MS &&
-            !reach_awaits_running(&readiness->call, log)) {
+        /* A machine that is off refuses no connection, and a start must not wait for a timeout. */
+        if (has_heard_all && !reach_awaits_running(&readiness->call, log)) {
             roll_call_cancel(&readiness->call);
         }
         reach_ask(&readiness->call);
         return LOOK_LOG_MS;
     }
-    if (reach_judge(&readiness->call, log, &why) != OK) {
+    if (reach_judge(&readiness->call, has_heard_all ? log : NULL, &why) != OK) {
         if (now - readiness->reach_since_ms < patience(REACH_PATIENCE_MS)) {
             publish(readiness, STAGE_STARTED, why.text);
             return LOOK_REACH_MS;
