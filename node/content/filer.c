@@ -39,15 +39,13 @@
 #include <stdlib.h>
 
 #define TICK_MS 100u
-/* After a round that synced the whole file system: the more files share that, the less each costs.
- */
+/* After a sync of the whole file system: the more files share one, the less each costs. */
 #define BUSY_MS     500u
 #define RETRY_MS    1000u
 #define ROUND_FILES 4096u
 #define ROUND_BYTES (8u * 1024 * 1024)
-#define REPORT_MAX                                                                                 \
-    256u /* Digests in one command, which holds up all others while it is applied.                 \
-          */
+/* Digests in one command, which holds up all others while it is applied. */
+#define REPORT_MAX 256u
 
 /* The pool has it until written_cb(). */
 struct round {

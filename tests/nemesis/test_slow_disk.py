@@ -30,6 +30,8 @@ def test_slow_disk__one_read_delays_nobody_else(cluster):
     layer = random.Random("slow").randbytes(20_000)
     digest = cluster.push_blob(node, "dev/slow", layer)
     cluster.push_image(node, "dev/slow", "one", "slow")
+    caisson.wait_until(lambda: b"\ncaisson_underreplicated_blobs 0\n" in cluster.call(node, "/metrics").body, 30,
+                       "the blob to be a file")
     paths = ["/v2/", "/v2/dev/slow/tags/list", "/v2/dev/slow/manifests/one"]
     for path in paths:
         assert cluster.call(node, path).status == 200
