@@ -96,7 +96,10 @@ static int socket_cb(CURL *easy, curl_socket_t fd, int what, void *data, void *s
     if (what == CURL_POLL_REMOVE) {
         return 0;
     }
-    if (socket == NULL && (socket = watch(curl, fd, what == CURL_POLL_OUT)) == NULL) {
+    if (socket == NULL) {
+        socket = watch(curl, fd, what == CURL_POLL_OUT);
+    }
+    if (socket == NULL) {
         return -1;
     }
     events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);
