@@ -199,12 +199,14 @@ static bool is_under_way(const json_t *cluster)
            json_member_int(cluster, "under_replicated_seconds", 0) <= UNDER_WAY_SECONDS &&
            json_member_int(repair, "lost_blobs", 0) == 0 &&
            !json_is_true(json_object_get(repair, "is_full")) &&
+           json_member_string(repair, "write_failure") == NULL &&
            list_unreachable(json_object_get(cluster, "members"), names, sizeof names) == 0;
 }
 
 static void find_content(const json_t *cluster, struct findings *out)
 {
     const json_t *repair = json_object_get(cluster, "repair");
+    const char *failure = json_member_string(repair, "write_failure");
     int64_t lost = json_member_int(repair, "lost_blobs", 0);
     int64_t few = json_member_int(cluster, "under_replicated", 0);
 
@@ -217,6 +219,11 @@ static void find_content(const json_t *cluster, struct findings *out)
         findings_add(out, FINDING_BAD, "content", "%s has no space for its share of the copies",
                      name_of(json_object_get(cluster, "node")));
         findings_fix(out, "Free some space on its disk, or add a node.");
+    }
+    if (failure != NULL) {
+        findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",
+                     name_of(json_object_get(cluster, "node")), failure);
+        findings_fix(out, "Check its disk and its data directory. The node tries again by itself.");
     }
     if (few > 0) {
         findings_add(out, is_under_way(cluster) ? FINDING_GOOD : FINDING_SOON, "content",

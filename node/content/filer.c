@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/failpoint.h"
@@ -17,6 +18,8 @@
 #include "base/pool.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
+#include "node/content/failing_shards.h"
+#include "node/content/repair.h"
 #include "node/content/uploads.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
@@ -56,7 +59,8 @@ struct round {
     struct digest held[ROUND_FILES]; /* To report. */
     size_t n_held, n_reported;
     bool is_full; /* There is more to do. */
-    enum error error;
+    bool has_space, is_refused;
+    enum error error; /* The first, of a file that is not saved. */
     struct reason why;
 };
 
@@ -68,7 +72,8 @@ struct filer {
     struct pool_work work;
     struct control_propose propose;
     size_t n_proposed;
-    bool is_failing; /* That was logged. */
+    struct failing_shards failing; /* The pool has it with the round. */
+    bool is_failing;               /* That was logged. */
 };
 
 /* --- choosing and writing, in the pool -------------------------------------------------------- */
@@ -80,7 +85,8 @@ static bool round_has_room(struct round *round, uint64_t size)
     return !round->is_full;
 }
 
-static void round_choose(struct round *round, struct catalog_txn *txn, uint64_t self)
+static void round_choose(struct round *round, struct catalog_txn *txn, uint64_t self,
+                         struct failing_shards *failing)
 {
     struct replication_setting setting;
     struct placement placement;
@@ -102,7 +108,8 @@ static void round_choose(struct round *round, struct catalog_txn *txn, uint64_t 
         }
         if (members_contain(blob.holders, blob.n_holders, self)) {
             round->held[round->n_held++] = digest;
-        } else if (catalog_unfiled_read(txn, &digest, &round->contents)) {
+        } else if (failing_shards_admit(failing, &digest) &&
+                   catalog_unfiled_read(txn, &digest, &round->contents)) {
             round->files[round->n_files++] =
                 (struct small_blob){.digest = digest, .content.size = (size_t)blob.size};
         }
@@ -121,7 +128,8 @@ static void round_write(struct round *round, struct content *content)
         rest = bytes_slice(rest, size, rest.size);
     }
     round->error = uploads_check_last_space(content->uploads, &round->why);
-    if (round->error == OK) {
+    round->has_space = round->error == OK;
+    if (round->has_space) {
         FAILPOINT("filer.before_write");
         round->error = blob_save_many(content->blobs, round->files, round->n_files, &round->why);
         FAILPOINT("filer.after_write");
@@ -141,7 +149,7 @@ static void round_work(struct pool_work *work)
 
     round->as_of_ms = copy_time_begin(filer->worker);
     catalog_read(filer->worker->catalog, &txn);
-    round_choose(round, &txn, filer->worker->self->id);
+    round_choose(round, &txn, filer->worker->self->id, &filer->failing);
     catalog_read_end(&txn);
     if (round->n_files > 0) {
         round_write(round, filer->worker->content);
@@ -153,7 +161,7 @@ static void round_work(struct pool_work *work)
 
 static uint64_t pause_after(const struct round *round)
 {
-    if (round->error != OK) {
+    if (round->is_refused) {
         return RETRY_MS;
     }
     if (round->is_full) {
@@ -184,7 +192,7 @@ static void reported_cb(struct control_propose *propose, enum error error,
     if (error != OK) {
         periodic_after(&filer->job, TICK_MS); /* The files stay; only the report is repeated. */
     } else if (result->error != OK) {
-        filer->round->error = result->error; /* This member has left the cluster. */
+        filer->round->is_refused = true; /* This member has left the cluster. */
         round_end(filer);
     } else {
         filer->round->n_reported += filer->n_proposed;
@@ -212,6 +220,17 @@ static void report(struct filer *filer)
     control_propose(filer->worker, &filer->propose, reported_cb);
 }
 
+/* A lack of space has its own reports. */
+static void note_failure(const struct round *round, struct repair *repair)
+{
+    for (size_t i = 0; i < round->n_files && round->has_space; i++) {
+        if (!round->files[i].is_saved) {
+            repair_note_write_failure(repair, &round->files[i].digest, &round->why);
+            return;
+        }
+    }
+}
+
 static void written_cb(struct pool_work *work)
 {
     struct filer *filer = container_of(work, struct filer, work);
@@ -220,7 +239,9 @@ static void written_cb(struct pool_work *work)
     if (round->error != OK && !filer->is_failing) {
         LOG_WARN("small content stays in the log, or goes to other nodes: %s", round->why.text);
     }
-    filer->is_failing = round->error != OK;
+    filer->is_failing =
+        failing_shards_end(&filer->failing, round->files, round->n_files, clock_monotonic_ms());
+    note_failure(round, filer->worker->content->repair);
     if (periodic_end(&filer->job)) {
         report(filer);
     }
@@ -242,6 +263,7 @@ static void caught_up_cb(struct control_read *read, enum error error)
     filer->round = memory_zero(sizeof *filer->round);
     filer->round->now_ms = agreed_time_ms(filer->worker);
     buffer_init(&filer->round->contents, ROUND_BYTES);
+    failing_shards_begin(&filer->failing, clock_monotonic_ms());
     periodic_begin(&filer->job);
     pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);
 }

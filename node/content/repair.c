@@ -57,6 +57,15 @@ void repair_note_holder(struct repair *repair, uint64_t node, const struct diges
     holder_updates_add(&repair->notes, node, digest, true, as_of_ms);
 }
 
+void repair_note_write_failure(struct repair *repair, const struct digest *digest,
+                               const struct reason *why)
+{
+    repair->unwritten = *digest;
+    uv_mutex_lock(&repair->lock);
+    repair->status.write_failure = *why;
+    uv_mutex_unlock(&repair->lock);
+}
+
 /* Most places are reserved for readers, since the walk also finds pushed content. */
 static void request_at(struct repair *repair, const struct digest *digest, uint64_t due_ms)
 {
@@ -274,7 +283,6 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
 {
     struct fetch_slot *slot = container_of(fetch, struct fetch_slot, fetch);
     struct repair *repair = slot->repair;
-    char text[DIGEST_TEXT_MAX];
 
     slot->is_busy = false;
     repair->n_busy--;
@@ -289,8 +297,7 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
     } else if (fetch->is_put_off) {
         repair_request_pushed(repair, &fetch->digest);
     } else {
-        digest_format(&fetch->digest, text);
-        LOG_WARN("%s could not be fetched from its holders: %s", text, error_text(error));
+        repair_say_failure(repair, fetch, error);
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
     }
     if (!periodic_end(&repair->job)) {

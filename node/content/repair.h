@@ -1,6 +1,8 @@
 #ifndef NODE_CONTENT_REPAIR_H
 #define NODE_CONTENT_REPAIR_H
 
+#include "base/error.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -38,6 +40,11 @@ void repair_close(struct repair *repair, void (*closed_cb)(void *data), void *da
 void repair_note_holder(struct repair *repair, uint64_t node, const struct digest *digest,
                         uint64_t as_of_ms);
 
+/* On worker 0: this node could not write the file of that content. The status says why, until the
+ * node holds the content or no longer should. */
+void repair_note_write_failure(struct repair *repair, const struct digest *digest,
+                               const struct reason *why);
+
 /* From any thread: a local copy is missing or bad (and now in quarantine/). If the log lists this
  * node as a holder, this is corrected first; then the content is fetched, if it belongs here. */
 void repair_request(struct repair *repair, const struct digest *digest);
@@ -56,7 +63,8 @@ struct repair_status {
     uint64_t lost;                 /* Blobs without any copy. */
     uint64_t bytes_per_second;     /* Over the last seconds. */
     uint64_t fetched, failed, fetched_bytes;
-    bool is_full; /* Fetches wait for disk space. */
+    bool is_full;                /* Fetches wait for disk space. */
+    struct reason write_failure; /* Why a copy cannot be stored here; empty: none is known. */
 };
 
 /* From any thread. */

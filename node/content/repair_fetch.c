@@ -76,8 +76,10 @@ static void fetch_commit_cb(struct upload *upload, void *data, enum error error,
     struct repair_fetch *fetch = data;
     uint64_t bytes = upload_size(upload);
 
-    (void)why;
-    if (error == OK || error == ERROR_FULL || error == ERROR_IO) {
+    if (error != ERROR_DIGEST) {
+        if (error != OK) {
+            fetch->write_failure = *why;
+        }
         fetch_over(fetch, error, bytes);
         return;
     }
@@ -95,12 +97,12 @@ static void fetch_append_cb(struct upload *upload, void *data, enum error error,
     struct repair_fetch *fetch = data;
 
     (void)upload;
-    (void)why;
     PRE(fetch->is_appending);
     fetch->is_appending = false;
     piece_queue_skip(&fetch->pending, piece_queue_first(&fetch->pending).size);
     if (error != OK) {
         fetch->status = error;
+        fetch->write_failure = *why;
         if (fetch->is_asking) {
             peer_cancel(&fetch->request);
         }

@@ -23,6 +23,7 @@ struct repair_fetch {
     bool has_object;              /* The same: if no holder gives it, the bucket may. */
     bool can_wait;                /* The same: fetch_can_wait(). */
     bool is_put_off;              /* It ended because the holder asks to come again. */
+    struct reason write_failure;  /* Why it ended, if this node's disk is to blame; else empty. */
     struct digest digest;
     uint64_t received; /* Bytes received so far. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */

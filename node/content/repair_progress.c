@@ -1,9 +1,11 @@
 #include "node/content/repair_progress.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "node/content/repair.h"
 #include "node/content/repair_fetch.h"
 #include "node/content/repair_state.h"
 #include "node/content/transfer_rate.h"
@@ -18,6 +20,8 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/machine/catalog.h"
+#include "store/catalog/members.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -58,12 +62,49 @@ static void count_catalog(struct repair *repair)
     catalog_read_end(&txn);
 }
 
+void repair_say_failure(struct repair *repair, const struct repair_fetch *fetch, enum error error)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    digest_format(&fetch->digest, text);
+    if (fetch->write_failure.text[0] != '\0') {
+        LOG_WARN("%s could not be stored on this node: %s", text, fetch->write_failure.text);
+        repair_note_write_failure(repair, &fetch->digest, &fetch->write_failure);
+    } else {
+        LOG_WARN("%s could not be fetched from its holders: %s", text, error_text(error));
+    }
+}
+
+/* Will the filer or the repair try to write the content again? */
+static bool is_still_due(struct worker *worker, const struct digest *digest)
+{
+    unsigned copies = replication_setting_of(worker, BYTES_NONE).copies;
+    uint64_t self = peers_self(worker->peers);
+    struct placement placement;
+    struct blob_record blob;
+    struct catalog_txn txn;
+    bool is_due = false;
+
+    catalog_read(worker->catalog, &txn);
+    if (catalog_blob(&txn, digest, &blob) == OK &&
+        !members_contain(blob.holders, blob.n_holders, self)) {
+        catalog_placement(&txn, &placement);
+        is_due = blob.is_unfiled || blob_duty(&placement, &blob, copies, self) != DUTY_NONE;
+    }
+    catalog_read_end(&txn);
+    return is_due;
+}
+
 void repair_count(struct repair *repair, uint64_t now)
 {
     uint64_t coming, in_flight = repair_bytes_in_flight(repair, &coming), lost_before;
     const struct member_share *share = &repair->share;
 
     count_catalog(repair);
+    /* Other content that still fails says so at its next attempt. */
+    if (repair->unwritten.algorithm != 0 && !is_still_due(repair->worker, &repair->unwritten)) {
+        repair_note_write_failure(repair, &(struct digest){0}, &(struct reason){""});
+    }
     repair->moving.bytes_per_second = repair_move_rate(repair, share->missing.blobs > 0);
     uv_mutex_lock(&repair->lock);
     transfer_rate_add(&repair->rate, now, repair->status.fetched_bytes + in_flight);

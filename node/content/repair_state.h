@@ -69,7 +69,8 @@ struct repair {
     struct holder_updates notes;
     struct damage_report damage;
     struct transfer_rate rate;
-    uv_mutex_t lock; /* Guards the fields below. */
+    struct digest unwritten; /* The content of status.write_failure; algorithm 0: none. */
+    uv_mutex_t lock;         /* Guards the fields below. */
     struct list urgent;
     size_t n_urgent;
     struct repair_status status;

@@ -64,10 +64,11 @@ static void place_undo(struct blob_store *store, int directory, const char *path
 }
 
 /* Only the rename: OK, ERROR_EXISTS if the name is taken, or another error. */
-static enum error place_name(struct blob_store *store, const char *staging, int directory,
-                             const char *path, struct stat *placed, struct reason *why)
+static enum error place_name(struct blob_store *store, const char *staging,
+                             const struct digest *digest, const char *path, struct stat *placed,
+                             struct reason *why)
 {
-    int rv, code;
+    int directory = blob_directory(store, digest), rv, code;
 
     FAILPOINT("blob.before_rename");
     uv_mutex_lock(&store->lock);
@@ -78,11 +79,11 @@ static enum error place_name(struct blob_store *store, const char *staging, int 
     }
     uv_mutex_unlock(&store->lock);
     FAILPOINT("blob.after_rename");
-    if (rv != 0) {
-        return code == EEXIST ? ERROR_EXISTS
-                              : fail_errno(why, code, "move the upload to blob %s", path + 3);
+    if (rv != 0 && code != EEXIST) {
+        return staging_fault(fail_errno(why, code, "move a file into blobs/%s/%.2s",
+                                        digest_algorithm_name(digest->algorithm), path));
     }
-    return OK;
+    return rv == 0 ? OK : ERROR_EXISTS;
 }
 
 /* One attempt, with the same results. */
@@ -91,7 +92,7 @@ static enum error place_once(struct blob_store *store, const char *staging,
 {
     int directory = blob_directory(store, digest);
     struct stat placed = {.st_ino = 0};
-    enum error error = place_name(store, staging, directory, path, &placed, why);
+    enum error error = place_name(store, staging, digest, path, &placed, why);
 
     if (error == OK && blob_shard_sync(directory, path, why) != OK) {
         place_undo(store, directory, path, &placed);
@@ -120,7 +121,7 @@ enum error blob_place(struct blob_store *store, const char *staging, const struc
     staging_remove(store, staging);
     return error == ERROR_EXISTS
                ? fail(why, ERROR_IO, "blob %s keeps changing under its commit", path + 3)
-               : error;
+               : staging_fault(error);
 }
 
 enum error blob_is_other(uint64_t size, const struct digest *actual, const struct digest *expected,
@@ -212,8 +213,7 @@ static enum error place_staged(struct blob_store *store, struct small_blob *blob
     enum error error;
 
     blob_path(&blob->digest, path);
-    error = place_name(store, staged->name, blob_directory(store, &blob->digest), path,
-                       &staged->placed, why);
+    error = place_name(store, staged->name, &blob->digest, path, &staged->placed, why);
     staged->is_named = error == OK;
     staged->is_staged = error != OK && error != ERROR_EXISTS;
     if (error == ERROR_EXISTS) {
@@ -242,8 +242,8 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
                                struct reason *why)
 {
     int fd = openat(store->uploads, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum error error = OK, refused = OK; /* Of all blobs; of the first that got no name. */
     struct staged *staged;
-    enum error error = OK;
 
     if (fd < 0) {
         return fail_errno(why, errno, "open uploads/");
@@ -254,15 +254,17 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
     }
     error = error != OK ? error : durable_sync_all(fd, why);
     for (size_t i = 0; i < n && error == OK; i++) {
-        error = place_staged(store, &blobs[i], &staged[i], why);
+        enum error placed = place_staged(store, &blobs[i], &staged[i], refused == OK ? why : NULL);
+
+        refused = refused != OK ? refused : placed;
     }
-    error = error != OK ? error : durable_sync_all(fd, why);
+    error = error != OK ? error : durable_sync_all(fd, refused == OK ? why : NULL);
     for (size_t i = 0; i < n; i++) {
         staged_end(store, &blobs[i], &staged[i], error == OK);
     }
     free(staged);
     close(fd);
-    return error;
+    return refused != OK ? refused : error;
 }
 
 enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
@@ -273,9 +275,12 @@ enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, si
     if (n >= BLOBS_SYNCED_AT_ONCE && durable_can_sync_all(store->uploads)) {
         return save_at_once(store, blobs, n, why);
     }
-    for (size_t i = 0; i < n && error == OK; i++) {
-        error = blob_save(store, &blobs[i].digest, blobs[i].content, why);
-        blobs[i].is_saved = error == OK;
+    for (size_t i = 0; i < n; i++) {
+        enum error saved =
+            blob_save(store, &blobs[i].digest, blobs[i].content, error == OK ? why : NULL);
+
+        blobs[i].is_saved = saved == OK;
+        error = error != OK ? error : saved;
     }
     return error;
 }

@@ -21,7 +21,8 @@ struct small_blob {
 /* From this many blobs on, two syncs of the whole file system cost less than two for each. */
 #define BLOBS_SYNCED_AT_ONCE 16u
 
-/* blob_save() for each. After an error, some may be saved. */
+/* blob_save() for each. A blob that cannot get its name does not stop the others. Returns the first
+ * error. */
 enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
                           struct reason *why) MUST_USE;
 

@@ -10,13 +10,18 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+enum error staging_fault(enum error error)
+{
+    return error == OK || error == ERROR_FULL ? error : ERROR_IO;
+}
+
 enum error staging_create(struct blob_store *store, char name[STAGING_NAME_MAX], int *fd,
                           struct reason *why)
 {
     random_hex(name, (STAGING_NAME_MAX - 1) / 2);
     *fd =
         openat(store->uploads, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, BLOB_MODE);
-    return *fd < 0 ? fail_errno(why, errno, "create uploads/%s", name) : OK;
+    return *fd < 0 ? staging_fault(fail_errno(why, errno, "create uploads/%s", name)) : OK;
 }
 
 void staging_remove(struct blob_store *store, const char *name)

@@ -7,6 +7,10 @@
 /* Staging files: bytes are written under a random name in uploads/ before they get the name of a
  * blob (store/blobs/place.h). */
 
+/* The error for a failed step of writing a blob: ERROR_FULL or ERROR_IO; OK stays. "Not found" or
+ * "denied", as from a broken directory, would read as if they were about the blob or the client. */
+enum error staging_fault(enum error error) MUST_USE;
+
 /* A new staging file in uploads/ for writing. */
 enum error staging_create(struct blob_store *store, char name[STAGING_NAME_MAX], int *fd,
                           struct reason *why) MUST_USE;

@@ -125,3 +125,39 @@ def test_small_content__is_served_and_kept_before_it_has_files(cluster, disks, t
     check_served(cluster, work, blobs)
     assert len(cluster.state_hashes()) == 1
     cluster.check_clean_logs()
+
+
+def test_small_content__a_broken_directory_stops_no_other_and_is_reported():
+    """Nodes 1 and 2 cannot file the blob. When node 1 can again, it is left to the repair of node 2."""
+    def has(node, digests):
+        return files(cluster.data_dir(node)).keys() >= set(digests)
+
+    def failure(node):
+        return cluster.status(node)["repair"]["write_failure"]
+
+    def mend(node):
+        (cluster.data_dir(node) / shard).unlink()
+        (cluster.data_dir(node) / shard).mkdir()
+        caisson.wait_until(lambda: has(node, [bad]) and not failure(node), 30, f"node {node} is well again")
+
+    with contextlib.closing(harness.Nodes(binary=harness.DEBUG, extra=SMALL)) as cluster:
+        caisson.wait_until(lambda: cluster.status()["level"] >= LEVEL, 30, "the level of small content")
+        blobs = sorted((b"blob %d" % number for number in range(20)), key=caisson.digest_of)
+        shard = f"blobs/sha256/{caisson.digest_of(blobs[0])[7:9]}"  # The first of each round.
+        for node in (1, 2):
+            (cluster.data_dir(node) / shard).rmdir()
+            (cluster.data_dir(node) / shard).touch()
+        bad, *good = (cluster.push_blob(3, "small", data) for data in blobs)
+        caisson.wait_until(lambda: all(has(node, good) for node in cluster.all()), 30, "the others have files")
+        caisson.wait_until(lambda: failure(2), 30, "node 2 tells")
+        cause = f"move a file into {shard}: Not a directory"
+        assert f"node-2 cannot store copies: {cause}" in command.run(cluster, "doctor", code=1)
+        assert command.run(cluster, "status", code=1).startswith("NOT WELL: node-2 cannot store copies")
+        assert b"\ncaisson_repair_cannot_write 1\n" in cluster.call(2, "/metrics").body
+
+        mend(1)
+        caisson.wait_until(lambda: f"{bad} could not be stored on this node: {cause}" in cluster.log(2), 30,
+                           "the repair names the cause")
+        assert failure(2) == cause
+        mend(2)
+        cluster.check_clean_logs()

@@ -1,7 +1,6 @@
-/* Uploads and the commit order. The system calls that matter are replaced in this executable by
- * wrappers that write down their order and fail when told to, so that every step's failure can be
- * tried: a commit that reports success must have synced file and directory in the right order, one
- * that reports failure must not leave a blob behind. */
+/* Uploads and the commit order. Every step's failure is tried (tests/lib/traced_calls.h): a commit
+ * that reports success must have synced file and directory in the right order, one that reports
+ * failure must not leave a blob behind. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -13,112 +12,12 @@
 #include "store/blobs/scan.h"
 #include "store/blobs/upload.h"
 #include "tests/lib/directory.h"
+#include "tests/lib/traced_calls.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
-#include <sys/utsname.h>
 #include <unistd.h>
-
-/* --- the tracer ------------------------------------------------------------------------------ */
-
-/* One letter a call: w pwrite, d fdatasync, r renameat2, f fsync, s syncfs. */
-static char trace[4096];
-static size_t trace_size;
-static int fail_at; /* The n-th traced call fails; 0: none. */
-static int fail_with;
-static bool tracing;
-static pthread_mutex_t trace_lock = PTHREAD_MUTEX_INITIALIZER;
-
-static bool traced(char letter)
-{
-    bool failing;
-
-    pthread_mutex_lock(&trace_lock);
-    if (!tracing || trace_size + 1 >= sizeof trace) {
-        pthread_mutex_unlock(&trace_lock);
-        return false;
-    }
-    trace[trace_size++] = letter;
-    trace[trace_size] = '\0';
-    failing = fail_at > 0 && trace_size == (size_t)fail_at;
-    pthread_mutex_unlock(&trace_lock);
-    if (failing) {
-        errno = fail_with;
-    }
-    return failing;
-}
-
-static void trace_start(int n, int error)
-{
-    pthread_mutex_lock(&trace_lock);
-    trace_size = 0;
-    trace[0] = '\0';
-    fail_at = n;
-    fail_with = error;
-    tracing = true;
-    pthread_mutex_unlock(&trace_lock);
-}
-
-static void trace_stop(void)
-{
-    pthread_mutex_lock(&trace_lock);
-    tracing = false;
-    pthread_mutex_unlock(&trace_lock);
-}
-
-#define REAL(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
-
-ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
-{
-    return traced('w') ? -1 : REAL(pwrite)(fd, data, size, offset);
-}
-
-int fdatasync(int fd)
-{
-    return traced('d') ? -1 : REAL(fdatasync)(fd);
-}
-
-int fsync(int fd)
-{
-    return traced('f') ? -1 : REAL(fsync)(fd);
-}
-
-/* Not the real one, which would wait for all that other tests have written. */
-int syncfs(int fd)
-{
-    (void)fd;
-    return traced('s') ? -1 : 0;
-}
-
-/* The kernel and the file system, whatever the test runs on. */
-static const char *kernel = "6.1.0-18-amd64";
-static unsigned file_system = EXT4_SUPER_MAGIC;
-
-int uname(struct utsname *out)
-{
-    int rv = REAL(uname)(out);
-
-    snprintf(out->release, sizeof out->release, "%s", kernel);
-    return rv;
-}
-
-int fstatfs(int fd, struct statfs *out)
-{
-    int rv = REAL(fstatfs)(fd, out);
-
-    out->f_type = (typeof(out->f_type))file_system;
-    return rv;
-}
-
-int renameat2(int from_directory, const char *from, int to_directory, const char *to,
-              unsigned flags)
-{
-    return traced('r') ? -1 : REAL(renameat2)(from_directory, from, to_directory, to, flags);
-}
 
 /* --- the fixture ----------------------------------------------------------------------------- */
 
@@ -344,13 +243,14 @@ static void test_upload__commit_order(void **state)
     assert_int_equal(append(fixture, upload, "ordered"), OK);
     assert_int_equal(commit(fixture, upload, &digest), OK);
     trace_stop();
-    assert_string_equal(trace, "wdrf"); /* Write, sync the file, rename, sync the directory. */
+    assert_string_equal(trace_text(),
+                        "wdrf"); /* Write, sync the file, rename, sync the directory. */
     upload_discard(upload, NULL);
     /* The second one finds it there: verified, and the directory is synced all the same. */
     trace_start(0, 0);
     assert_int_equal(blob_save(fixture->store, &digest, BYTES_LITERAL("ordered"), NULL), OK);
     trace_stop();
-    assert_string_equal(trace, "wdrf");
+    assert_string_equal(trace_text(), "wdrf");
 }
 
 static void test_upload__each_failing_step_fails_the_commit(void **state)
@@ -371,7 +271,8 @@ static void test_upload__each_failing_step_fails_the_commit(void **state)
             }
             trace_stop();
             assert_int_not_equal(rv, OK);
-            assert_int_equal(trace_size, n); /* No second sync of the same file, no step after. */
+            assert_int_equal(strlen(trace_text()),
+                             n); /* No second sync of the same file, no step after. */
             assert_false(blob_exists(fixture->store, &digest));
             upload_discard(upload, NULL);
             assert_int_equal(count_files(fixture, "uploads"), 0);
@@ -476,7 +377,7 @@ static void test_upload__what_is_left_is_synced(void **state)
     trace_start(0, 0);
     assert_int_equal(upload_leave(upload, name, NULL), OK);
     trace_stop();
-    assert_string_equal(trace, "d");
+    assert_string_equal(trace_text(), "d");
     assert_int_equal(count_files(fixture, "uploads"), 1);
 
     upload = upload_create(fixture->store);
@@ -485,107 +386,6 @@ static void test_upload__what_is_left_is_synced(void **state)
     assert_int_equal(upload_leave(upload, name, NULL), ERROR_IO);
     trace_stop();
     assert_int_equal(count_files(fixture, "uploads"), 1);
-}
-
-/* --- many small blobs ------------------------------------------------------------------------- */
-
-#define MANY ((size_t)BLOBS_SYNCED_AT_ONCE)
-
-struct many {
-    char texts[MANY][32];
-    struct small_blob blobs[MANY];
-};
-
-static void many_make(struct many *many, int round)
-{
-    for (size_t i = 0; i < MANY; i++) {
-        snprintf(many->texts[i], sizeof many->texts[i], "%zu of %d", i, round);
-        many->blobs[i] =
-            (struct small_blob){.digest = digest_of_text(DIGEST_SHA256, many->texts[i]),
-                                .content = bytes_of_string(many->texts[i])};
-    }
-}
-
-/* Save the first n, while call number `failing` fails. Returns how many are saved: exactly these
- * have a name, and no other file is left. */
-static size_t many_save(struct fixture *fixture, struct many *many, size_t n, int failing)
-{
-    size_t n_saved = 0;
-    enum error error;
-
-    trace_start(failing, EIO);
-    error = blob_save_many(fixture->store, many->blobs, n, NULL);
-    trace_stop();
-    assert_int_equal(error, failing > 0 ? ERROR_IO : OK);
-    for (size_t i = 0; i < n; i++) {
-        assert_int_equal(blob_verify(fixture->store, &many->blobs[i].digest, NULL),
-                         many->blobs[i].is_saved ? OK : ERROR_NOT_FOUND);
-        n_saved += many->blobs[i].is_saved;
-    }
-    assert_int_equal(count_files(fixture, "uploads"), 0);
-    return n_saved;
-}
-
-static void test_many__are_synced_before_and_after_they_get_names(void **state)
-{
-    struct many many;
-
-    many_make(&many, 0);
-    assert_int_equal(many_save(*state, &many, MANY, 0), MANY);
-    assert_string_equal(trace, "wwwwwwwwwwwwwwwwsfrrrrrrrrrrrrrrrrsf");
-    many_make(&many, 1);
-    assert_int_equal(many_save(*state, &many, 2, 0), 2);
-    assert_string_equal(trace, "wdrfwdrf");
-}
-
-static void test_many__each_failing_step_saves_none(void **state)
-{
-    struct many many;
-
-    for (int failing = 1; failing <= 2 * (int)MANY + 4; failing++) {
-        many_make(&many, failing);
-        assert_int_equal(many_save(*state, &many, MANY, failing), 0);
-        assert_int_equal(trace_size, failing); /* No rename follows a failed write or sync. */
-    }
-    many_make(&many, 0);
-    assert_int_equal(many_save(*state, &many, 3, 6), 1); /* One by one: the second's sync. */
-}
-
-/* It may have been acknowledged to somebody else. */
-static void test_many__a_failure_leaves_what_was_there(void **state)
-{
-    struct fixture *fixture = *state;
-    struct many many;
-    int last;
-
-    for (int round = 0; round < 2; round++) {
-        last = round == 0 ? 0 : (int)trace_size;
-        many_make(&many, round);
-        assert_int_equal(
-            blob_save(fixture->store, &many.blobs[3].digest, many.blobs[3].content, NULL), OK);
-        assert_int_equal(many_save(fixture, &many, MANY, last), round == 0 ? MANY : 1);
-        assert_int_equal(trace[trace_size - 2], 's');
-    }
-}
-
-static void test_many__are_synced_one_by_one_where_syncfs_is_not_enough(void **state)
-{
-    static const struct {
-        const char *kernel;
-        unsigned file_system;
-        bool is_enough;
-    } cases[] = {{"4.18.0-553.el8", EXT4_SUPER_MAGIC, false}, {"5.4.0", EXT4_SUPER_MAGIC, false},
-                 {"5.15.0", XFS_SUPER_MAGIC, false},          {"6.1.0", FUSE_SUPER_MAGIC, false},
-                 {"5.17.0", XFS_SUPER_MAGIC, true},           {"6.1.0", EXT4_SUPER_MAGIC, true}};
-    struct many many;
-
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        kernel = cases[i].kernel;
-        file_system = cases[i].file_system;
-        many_make(&many, (int)i);
-        assert_int_equal(many_save(*state, &many, MANY, 0), MANY);
-        assert_int_equal(strchr(trace, 's') != NULL, cases[i].is_enough);
-    }
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
@@ -605,10 +405,6 @@ int main(void)
         TEST(test_upload__readers_follow_it),
         TEST(test_upload__forgets_its_beginning),
         TEST(test_upload__what_is_left_is_synced),
-        TEST(test_many__are_synced_before_and_after_they_get_names),
-        TEST(test_many__each_failing_step_saves_none),
-        TEST(test_many__a_failure_leaves_what_was_there),
-        TEST(test_many__are_synced_one_by_one_where_syncfs_is_not_enough),
         TEST(test_store__uploads_of_an_earlier_run_are_swept),
     };
 

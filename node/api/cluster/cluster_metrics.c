@@ -213,9 +213,13 @@ static void repair_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_repair_fetched_bytes_total", "counter", "Their bytes.",
            repair->fetched_bytes);
     metric(out, "caisson_repair_failed_fetches_total", "counter",
-           "Fetches that no holder could serve; they are tried again.", repair->failed);
+           "Fetches that no holder could serve, or that could not be stored; they are tried again.",
+           repair->failed);
     metric(out, "caisson_repair_is_full", "gauge",
            "1 while nothing is fetched because the disk has too little room.", repair->is_full);
+    metric(out, "caisson_repair_cannot_write", "gauge",
+           "1 while this node fails to write the file of a copy.",
+           repair->write_failure.text[0] != '\0');
     metric(out, "caisson_lost_blobs", "gauge", "Blobs that no node has a good copy of.",
            repair->lost);
     metric(out, "caisson_quarantined_blobs_total", "counter",

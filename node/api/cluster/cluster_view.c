@@ -481,6 +481,7 @@ static json_t *node_json(const struct cluster_view *view)
 static json_t *repair_json(const struct cluster_view *view)
 {
     const struct repair_status *repair = &view->repair;
+    const char *failure = repair->write_failure.text;
     json_t *left = json_null();
 
     if (repair->missing == 0) {
@@ -490,14 +491,14 @@ static json_t *repair_json(const struct cluster_view *view)
 
         left = json_integer((json_int_t)seconds);
     }
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "missing_blobs",
-                     (json_int_t)repair->missing, "missing_bytes",
-                     (json_int_t)repair->missing_bytes, "moving_blobs", (json_int_t)repair->moving,
-                     "moving_bytes", (json_int_t)repair->moving_bytes, "bytes_per_second",
-                     (json_int_t)repair->bytes_per_second, "fetched_blobs",
-                     (json_int_t)repair->fetched, "lost_blobs", (json_int_t)repair->lost,
-                     "quarantined_blobs", (json_int_t)view->quarantined, "is_full",
-                     (int)repair->is_full, "seconds_left", left);
+    return json_pack(
+        "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:s?, s:o}", "missing_blobs",
+        (json_int_t)repair->missing, "missing_bytes", (json_int_t)repair->missing_bytes,
+        "moving_blobs", (json_int_t)repair->moving, "moving_bytes",
+        (json_int_t)repair->moving_bytes, "bytes_per_second", (json_int_t)repair->bytes_per_second,
+        "fetched_blobs", (json_int_t)repair->fetched, "lost_blobs", (json_int_t)repair->lost,
+        "quarantined_blobs", (json_int_t)view->quarantined, "is_full", (int)repair->is_full,
+        "write_failure", failure[0] != '\0' ? failure : NULL, "seconds_left", left);
 }
 
 static json_t *collection_json(const struct cluster_view *view)
