@@ -292,6 +292,13 @@ class Cluster:
                     return answer.json()
         raise OSError("no node answers")
 
+    def wait_copies(self, node=None, seconds=30):
+        """Waits until all content has the copies it should have, in the view of status(node)."""
+        try:
+            wait_until(lambda: self.status(node)["under_replicated"] == 0, seconds, "all copies are made")
+        except AssertionError as late:
+            raise AssertionError(f"{late}\n{self.logs()}") from None
+
     def leader(self, seconds=30):
         """Returns the leader's number."""
         def find():

@@ -106,7 +106,7 @@ class Image:
         assert answer.status in (200, 201) and answer.json()["state"] == "committed", answer
 
     def scrub(self):
-        caisson.wait_until(lambda: self.cluster.status()["under_replicated"] == 0, 300, "three copies")
+        self.cluster.wait_copies(seconds=300)
         for node in (1, 2, 3):
             done, _ = scrub_pass(self.cluster, node, 0)
             assert done >= self.mib * MIB, f"node {node} read {done} bytes"

@@ -203,7 +203,7 @@ def test_what_breaks_causes_its_alert(watched):
 
     blob = b"damaged " * 1000
     digest = cluster.push_blob(1, "watched/app", blob)
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "all copies are made")
+    cluster.wait_copies()
     damage(cluster, 1, digest)
     assert cluster.call(1, f"/v2/watched/app/blobs/{digest}").body == blob
     expect_alert(prometheus, "CaissonDamagedCopies")

@@ -362,7 +362,8 @@ def test_a_dead_node_costs_its_time_once(fresh, at, tmp_path):
     cluster, place = fresh(), tmp_path / "place"
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda i: cluster.push_image(1, f"dev/a{i}", "1.0", i), range(40)))
-    caisson.wait_until(lambda: all(cluster.status(i)["under_replicated"] == 0 for i in (1, 2, 3)), 60, "three copies")
+    for node in (1, 2, 3):
+        cluster.wait_copies(node, seconds=60)
     dead = cluster.leader() % 3 + 1
     living = [node for node in (1, 2, 3) if node != dead]
     cluster.pause(dead)

@@ -152,7 +152,7 @@ def test_damage_of_every_kind_and_size_heals_under_load(damaged_cluster):
     cluster.push_image(1, "damage/all", "image", "image")
     manifest = cluster.image("image")[2]
     blobs["manifest"] = caisson.digest_of(manifest), manifest
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "three copies")
+    cluster.wait_copies()
     others = {name: content("other", len(data)) for name, (_, data) in blobs.items()}
     load = [one for name, one in blobs.items() if name != "large"]
     with Readers(cluster, load) as readers:
@@ -180,7 +180,7 @@ def test_damage_of_every_kind_and_size_heals_under_load(damaged_cluster):
     assert not readers.wrong, readers.wrong
     assert readers.complete > 20
     assert list((cluster.data_dir(1) / "quarantine").iterdir()), "kept for a look at it"
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "whole again")
+    cluster.wait_copies()
     metrics = cluster.call(1, "/metrics").body.decode()
     assert "\ncaisson_quarantined_blobs_total 0\n" not in metrics
 
@@ -214,7 +214,7 @@ def test_damage_everywhere_is_loud_and_a_push_repairs_it(damaged_cluster):
     manifest = cluster.image("lost")[2]
     cluster.push_image(1, "damage/all", "lost", "lost")
     image = caisson.digest_of(manifest), manifest
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "three copies")
+    cluster.wait_copies()
     for node in (1, 2, 3):
         cluster.kill(node)   # This also clears its caches.
     for node in (1, 2, 3):
@@ -250,7 +250,7 @@ def test_a_pushed_manifest_repairs_the_copy_here(damaged_cluster):
     cluster.push_image(1, "damage/all", "one", "again")
     manifest = cluster.image("again")[2]
     digest = caisson.digest_of(manifest)
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "three copies")
+    cluster.wait_copies()
     for node in (1, 2, 3):
         flip_a_bit(file_of(cluster, node, digest), len(manifest), None)
         assert cluster.put_manifest(node, "damage/all", "one", manifest).status == 201
@@ -375,7 +375,7 @@ def test_a_scrub_finds_what_nobody_reads(damaged_cluster, run, tmp_path):
                    file_of(cluster, 2, digest).read_bytes() == data
                    for digest, data in blobs + [lost])
     caisson.wait_until(whole, 60, f"node 2 is whole again\n{cluster.logs()}")
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "three copies")
+    cluster.wait_copies()
     caisson.wait_until(lambda: scrub_of(cluster, 2)["pass"]["healed"] == 4, 10, "and said so")
     assert "4 of them healed" in run("scrub", "status", *login).stdout
     # Every node's audit trail names the node that found it.

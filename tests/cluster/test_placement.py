@@ -151,7 +151,7 @@ def test_known_content_goes_over_no_link(cluster):
     first = [bytes_read(cluster, i) - old for i, old in zip((1, 2, 3), before)]
     # This counter notices a push. (A node that fetches its copy afterwards uses recv(2).)
     assert sum(read >= size for read in first) >= 2, first
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "known to the log")
+    cluster.wait_copies()
     before = bytes_read_once_quiet(cluster)
     mounted = cluster.call(2, f"/v2/links/two/blobs/uploads/?mount={digest}&from=links/one", "POST",
                            b"")
@@ -180,7 +180,7 @@ def test_a_damaged_copy_does_not_pass_for_proven(cluster, run):
     config, layer, manifest = cluster.image("proven")
     layer = caisson.digest_of(layer)
     assert cluster.call(1, "/api/v1/pipelines/proven", "PUT", pipeline(3)).status in (200, 201)
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "three copies")
+    cluster.wait_copies()
     path = blob_file(cluster, 2, layer)
     content = bytearray(path.read_bytes())
     content[100] ^= 1
@@ -206,7 +206,7 @@ def test_a_damaged_copy_does_not_pass_for_proven(cluster, run):
     assert "REPLICAS_UNPROVEN" in shown.body.decode() or "REPLICAS_MISSING" in shown.body.decode(), shown
     caisson.wait_until(lambda: path.exists() and caisson.digest_of(path.read_bytes()) == layer, 30,
                        "the copy is replaced")
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 30, "and counts")
+    cluster.wait_copies()
     proven = verify("-o", "json")
     assert proven.returncode == 0, proven
     proof = json.loads(proven.stdout)

@@ -123,7 +123,7 @@ def refusing_upstream(cluster):
 def lost_copies(cluster):
     blob = b"lost " * 1000
     digest = cluster.push_blob(1, "lost/app", blob)
-    caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 60, "all copies are made")
+    cluster.wait_copies(seconds=60)
     for node in cluster.all():
         damage(cluster, node, digest)
     for node in cluster.all():

@@ -82,7 +82,7 @@ def damage_blob(cluster, work, node):
     name = caisson.digest_of(layer).split(":")[1]
     path = cluster.data_dir(node) / "blobs" / "sha256" / name[:2] / name
     with contextlib.suppress(AssertionError):  # A node that died at a failpoint files nothing.
-        caisson.wait_until(lambda: cluster.status(node)["under_replicated"] == 0, 5, "the files")
+        cluster.wait_copies(node, seconds=5)
     if path.exists():
         spoil(path, 0)
     for suffix in ("", ".crc"):

@@ -142,6 +142,5 @@ def test_killed_and_wiped_right_after_the_201(nodes):
         cluster.launch(node)
         cluster.wait_answering(node)
         cluster.wait_voters()
-        caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 60,
-                           f"every copy is back\n{cluster.logs()}")
+        cluster.wait_copies(seconds=60)
         push.check([node])

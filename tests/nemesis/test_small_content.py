@@ -80,10 +80,6 @@ def check_backup(cluster, blobs, directory):
     assert blobs.items() - files(directory / "restored").items() == {(spare, blobs[spare])}
 
 
-def is_filed(cluster, node):
-    return cluster.status(node)["under_replicated"] == 0
-
-
 def test_small_content__is_served_and_kept_before_it_has_files(cluster, disks, tmp_path):
     work = workload.Workload(cluster)
     assert cluster.stop(3) == 0
@@ -117,7 +113,7 @@ def test_small_content__is_served_and_kept_before_it_has_files(cluster, disks, t
     cluster.start()
 
     # Whoever is a holder has synced its files.
-    caisson.wait_until(lambda: is_filed(cluster, 1), 60, "all content has three holders")
+    cluster.wait_copies(1, seconds=60)
     cut_power(cluster, disks, cluster.all())
     for node in cluster.all():
         assert blobs.items() <= files(cluster.data_dir(node)).items()
