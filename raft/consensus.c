@@ -33,6 +33,7 @@
 #include "raft/peer_message.h"
 #include "raft/propose.h"
 #include "raft/read_index.h"
+#include "raft/shrink.h"
 #include "raft/slow_disk.h"
 #include "raft/snapshot_retry.h"
 #include "raft/status.h"
@@ -281,6 +282,7 @@ static void timer_cb(uv_timer_t *timer)
     election_check_pre_vote(consensus);
     slow_disk_tick(consensus);
     snapshot_retry(consensus);
+    shrink_tick(consensus);
     status_publish(consensus);
 }
 
@@ -495,27 +497,17 @@ enum error consensus_start(struct consensus *consensus, struct reason *why)
     return OK;
 }
 
-static void snapshot_barrier_cb(struct raft_barrier *request, int status)
-{
-    (void)status;
-    free(request);
-}
-
 enum error consensus_snapshot(struct consensus *consensus)
 {
-    struct raft *raft = &consensus->raft;
-    struct raft_barrier *barrier;
-
     if (consensus->life != LIFE_RUNNING || consensus->view != NULL || consensus->wants_snapshot) {
         return ERROR_BUSY;
     }
     /* libraft checks the threshold after each entry that it applies: a leader proposes one now,
-     * another member waits for the next. */
+     * another member asks for one (raft/gossip.h). */
     consensus->wants_snapshot = true;
-    raft_set_snapshot_threshold(raft, 1);
-    barrier = memory_zero(sizeof *barrier);
-    if (!core_leads(consensus) || raft_barrier(raft, barrier, snapshot_barrier_cb) != 0) {
-        free(barrier);
+    raft_set_snapshot_threshold(&consensus->raft, 1);
+    if (core_leads(consensus)) {
+        (void)core_barrier(consensus);
     }
     return OK;
 }

@@ -2,12 +2,15 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "raft/consensus.h"
 #include "raft/guard.h"
 #include "raft/links/frame.h"
 #include "raft/links/transport.h"
 #include "raft/pace.h"
 #include "raft/peer_message.h"
+
+#include <stdlib.h>
 
 static void idle_cb(uv_idle_t *idle)
 {
@@ -85,4 +88,21 @@ size_t core_voters(const struct consensus *consensus)
         n += configuration->servers[i].role == RAFT_VOTER;
     }
     return n;
+}
+
+static void barrier_cb(struct raft_barrier *request, int status)
+{
+    (void)status;
+    free(request);
+}
+
+bool core_barrier(struct consensus *consensus)
+{
+    struct raft_barrier *barrier = memory_zero(sizeof *barrier);
+
+    if (raft_barrier(&consensus->raft, barrier, barrier_cb) != 0) {
+        free(barrier);
+        return false;
+    }
+    return true;
 }

@@ -14,6 +14,7 @@
 #include "raft/propose.h"
 #include "raft/read_index.h"
 #include "raft/replay.h"
+#include "raft/shrink.h"
 #include "raft/slow_disk.h"
 
 #include <raft.h>
@@ -80,6 +81,7 @@ struct consensus {
     struct slow_disk slow_disk;
     struct replay replay;
     struct pace pace;
+    struct shrink shrink;
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */
     uint64_t cut_off_ms;   /* When the majority became unreachable; 0: it is reachable. */
@@ -107,6 +109,8 @@ struct consensus {
 
 /* Schedule a run of the core. */
 void core_schedule(struct consensus *consensus);
+/* Append an entry without commands. False: libraft does not take it now. */
+bool core_barrier(struct consensus *consensus);
 /* This member leads, its term has a committed entry, and no hand-over is under way. */
 bool core_leads(const struct consensus *consensus);
 /* The known leader, which may be this member; 0: none. */

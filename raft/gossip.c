@@ -19,15 +19,17 @@
 
 /* The body of a FRAME_STATE: peer_message with number: wall clock, term, index: last index, and
  * bytes: [commit, applied, snapshot, log bytes, snapshot bytes, free, total, [id, mark, ...],
- * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs]. Later
- * versions append to the outer array; early ones end before the hashes, or any later field. */
-#define STATE_FIELDS         14u
+ * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs, wants a
+ * snapshot]. Later versions append to the outer array; early ones end before the hashes, or any
+ * later field. */
+#define STATE_FIELDS         15u
 #define STATE_FIELDS_MIN     8u
 #define STATE_FIELDS_HASH    9u
 #define STATE_FIELDS_NOTE    10u
 #define STATE_FIELDS_LEAVING 11u
 #define STATE_FIELDS_SYNC    12u
 #define STATE_FIELDS_KEPT    13u
+#define STATE_FIELDS_SIGNS   14u
 #define STATE_SIZE           2048u
 
 static struct gossip_state *find(struct gossip *gossip, uint64_t id)
@@ -151,6 +153,7 @@ static void send_state(struct consensus *consensus, uint64_t to)
     pack_uint(&bytes, disk.sync_p99_us);
     pack_uint(&bytes, gossip->kept_free);
     pack_uint(&bytes, __atomic_load_n(&gossip->signs, __ATOMIC_RELAXED));
+    pack_bool(&bytes, consensus->wants_snapshot);
     CHECK(buffer_status(&bytes) == OK);
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
@@ -185,6 +188,20 @@ void gossip_look_at_clock(struct consensus *consensus)
     consensus->gossip.clock_offset_ms = (int64_t)clock_wall_ms() - (int64_t)core_now(consensus);
 }
 
+/* An entry for members that wait for one to take their snapshots. */
+static void serve_snapshot_wishes(struct consensus *consensus)
+{
+    bool is_wanted = consensus->wants_snapshot;
+
+    for (size_t i = 0; i < GOSSIP_STATES_MAX; i++) {
+        is_wanted |= consensus->gossip.members[i].wants_snapshot;
+        consensus->gossip.members[i].wants_snapshot = false;
+    }
+    if (is_wanted && core_leads(consensus)) {
+        (void)core_barrier(consensus);
+    }
+}
+
 void gossip_tick(struct consensus *consensus)
 {
     const struct raft_configuration *configuration = &consensus->raft.configuration;
@@ -204,6 +221,7 @@ void gossip_tick(struct consensus *consensus)
         }
     }
     divergence_check(consensus);
+    serve_snapshot_wishes(consensus);
 }
 
 /* --- receiving -------------------------------------------------------------------------------- */
@@ -289,6 +307,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     }
     heard.kept_free = n_fields > STATE_FIELDS_SYNC ? unpack_uint(&in) : consensus->gossip.kept_free;
     heard.signs = n_fields > STATE_FIELDS_KEPT ? unpack_uint(&in) : 0;
+    heard.wants_snapshot = n_fields > STATE_FIELDS_SIGNS && unpack_bool(&in);
     if (unpack_status(&in) != OK) {
         return;
     }

@@ -31,6 +31,7 @@ struct gossip_state {
     uint64_t free_bytes, total_bytes, kept_free;
     uint64_t fsync_p99_us;
     uint64_t note, signs;
+    bool wants_snapshot; /* It can only begin one when an entry comes. */
     bool is_leaving;
     uint64_t left_ms; /* heard_ms when is_leaving was last true. */
     int64_t clock_skew_ms;

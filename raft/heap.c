@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 
+#include <malloc.h>
 #include <raft.h>
 #include <stdlib.h>
 
@@ -63,4 +64,9 @@ void heap_install(void)
     };
 
     raft_heap_set(&heap);
+}
+
+void heap_trim(void)
+{
+    (void)malloc_trim(0);
 }

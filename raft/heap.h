@@ -5,5 +5,7 @@
  * while the cluster is built to survive a process that stops. Call it once, before any other
  * function of libraft. */
 void heap_install(void);
+/* Return the free memory of all threads to the system. It may take milliseconds. */
+void heap_trim(void);
 
 #endif

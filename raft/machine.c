@@ -114,21 +114,17 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
     return 0;
 }
 
-/* The number of applied entries that stay behind a snapshot, for members that lag. Never 0, which
- * marks the leader's snapshot. */
-static unsigned count_trailing(struct consensus *consensus)
+unsigned machine_trailing(const struct consensus *consensus, uint64_t index, uint64_t bytes_max)
 {
     const struct raft_log *log = &consensus->raft.log;
-    raft_index index = raft_last_applied(&consensus->raft);
     uint64_t bytes = 0;
+    unsigned n = 0;
 
-    for (unsigned n = 1; n < consensus->snapshot_trailing && index > log->offset; n++) {
+    while (n < consensus->snapshot_trailing && index > log->offset && bytes < bytes_max) {
         bytes += entry_at(log, index--)->buf.len;
-        if (bytes >= TRAILING_BYTES) {
-            return n;
-        }
+        n++;
     }
-    return consensus->snapshot_trailing;
+    return n > 0 ? n : 1;
 }
 
 static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n_bufs)
@@ -157,7 +153,9 @@ static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n
     consensus->view = view;
     consensus->wants_snapshot = false;
     consensus->n_unsaved = consensus->unsaved_bytes = 0;
-    raft_set_snapshot_trailing(&consensus->raft, count_trailing(consensus));
+    raft_set_snapshot_trailing(
+        &consensus->raft,
+        machine_trailing(consensus, raft_last_applied(&consensus->raft), TRAILING_BYTES));
     consensus->snapshot_began_ms = core_now(consensus);
     raft_set_snapshot_threshold(&consensus->raft, consensus->snapshot_threshold);
     *bufs = raft_malloc(sizeof **bufs);

@@ -15,5 +15,8 @@ struct raft_fsm machine_fsm(struct consensus *consensus);
 uint64_t machine_term_of(const struct consensus *consensus, uint64_t index);
 /* Drop the results of the last applied entry. */
 void machine_forget_results(struct consensus *consensus);
+/* How many entries stay behind a snapshot at index, for members that lag: of those in memory, as
+ * many as configured, or as reach bytes_max. Never 0, which marks the leader's snapshot. */
+unsigned machine_trailing(const struct consensus *consensus, uint64_t index, uint64_t bytes_max);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/memory.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
@@ -12,7 +11,6 @@
 
 #include <raft.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* Shorter than a heartbeat interval, and much shorter than an election time-out. */
 #define TURN_MS 40u
@@ -53,29 +51,19 @@ void replay_limit(struct consensus *consensus, uint64_t index)
     core_schedule(consensus);
 }
 
-static void barrier_cb(struct raft_barrier *request, int status)
-{
-    (void)status;
-    free(request);
-}
-
 /* A leader only applies when something is committed, so it proposes one entry of its own after
  * another; their callbacks come only at the end. */
 static void commit_own_entry(struct consensus *consensus)
 {
     struct replay *replay = &consensus->replay;
     struct raft *raft = &consensus->raft;
-    struct raft_barrier *barrier;
 
     if (replay->barrier_term == raft->current_term && replay->barrier > replay->committed) {
         return; /* On its way. */
     }
-    barrier = memory_zero(sizeof *barrier);
-    if (raft_barrier(raft, barrier, barrier_cb) == 0) {
+    if (core_barrier(consensus)) {
         replay->barrier_term = raft->current_term;
         replay->barrier = raft_last_index(raft);
-    } else {
-        free(barrier);
     }
 }
 

@@ -263,6 +263,8 @@ static void caught_up_cb(struct control_read *read, enum error error)
     filer->round = memory_zero(sizeof *filer->round);
     filer->round->now_ms = agreed_time_ms(filer->worker);
     buffer_init(&filer->round->contents, ROUND_BYTES);
+    /* So large a block goes back to the system. A smaller one would stay with each pool thread. */
+    buffer_reserve(&filer->round->contents, ROUND_BYTES);
     failing_shards_begin(&filer->failing, clock_monotonic_ms());
     periodic_begin(&filer->job);
     pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);

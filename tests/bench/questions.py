@@ -220,13 +220,21 @@ def ask_etcd(options, answer, enter):
 # --- memory and failover --------------------------------------------------------------------------
 
 def ask_memory(options, answer, _enter):
-    ours, theirs = [], []
+    def resident_after(seconds, *servers):
+        time.sleep(seconds)
+        return [max(map(peers.resident_mib, server.pids)) for server in servers]
+
+    new, used = [], []
+    blobs = [docker_push.fresh(60_000) for _ in range(900)]
     for _ in range(min(options.turns, 5)):
         with peers.registry("zot") as peer, peers.nodes() as nodes:
-            time.sleep(2)
-            ours.append(max(map(peers.resident_mib, nodes.pids)))
-            theirs.append(peers.resident_mib(peer.pids[0]))
-    answer.memory("memory of an idle node", ours, peer.name, theirs, against.IDLE_MIB)
+            new.append(resident_after(2, nodes, peer))
+            for server in (peer, nodes):
+                beside.push_all(server, blobs)
+            used.append(resident_after(8, nodes, peer))
+    for work, rounds in (("memory of an idle node", new), ("the same after 900 blobs of 60 kB", used)):
+        ours, theirs = zip(*rounds)
+        answer.memory(work, ours, peer.name, theirs, against.IDLE_MIB, rounds is new)
 
 
 def ask_failover(options, answer, _enter):

@@ -72,10 +72,10 @@ class Answer:
             ratio=against.spread(speeds), aim=aim, is_headline=is_headline,
             rounds={name: vars(found[name]) for name in (ours, theirs, *limits)})
 
-    def memory(self, work, ours, peer, theirs, most):
+    def memory(self, work, ours, peer, theirs, most, is_headline):
         self._add(COMPARED[:6], [work, figure(ours, "MiB"), peer, figure([statistics.median(theirs)], "MiB"),
                                  ratio_text(beside.ratios(ours, theirs)),
-                                 verdict(f"under {most} MiB", max(ours) < most)], is_headline=True)
+                                 verdict(f"under {most} MiB", max(ours) < most)], is_headline=is_headline)
 
     def alone(self, work, milliseconds, is_headline):
         self._add(COMPARED[:2], [work, figure(milliseconds, "ms")], is_headline=is_headline)

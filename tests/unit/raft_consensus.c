@@ -453,9 +453,48 @@ static void test_consensus__bytes_bound_the_log(void **state)
     cluster_close(&cluster);
 }
 
+static size_t entries_in_memory(const struct node *node)
+{
+    struct raft *raft = &node->consensus->raft;
+
+    return (size_t)(raft_last_index(raft) - raft->log.offset);
+}
+
+static bool has_shrunk(void *data)
+{
+    return entries_in_memory(data) <= 6; /* Three large entries, and some without commands. */
+}
+
+/* A follower too, after a restart, when the leader needs no snapshot of its own. */
+static void test_consensus__an_idle_member_gives_its_log_back(void **state)
+{
+    struct cluster cluster;
+    struct node *leader, *late;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.snapshot_threshold = cluster.snapshot_trailing = 10000;
+    cluster_form(&cluster, 3);
+    leader = leader_of(&cluster);
+    late = &cluster.nodes[leader == &cluster.nodes[0] ? 1 : 0];
+    member_stop(late);
+    propose_large(leader, 1, 12);
+    assert_int_equal(consensus_snapshot(leader->consensus), OK);
+    assert_false(cluster_wait(&cluster, has_shrunk, leader, SHRINK_AFTER_MS + 500));
+
+    member_start(late, false, false);
+    assert_true(cluster_wait(&cluster, has_shrunk, leader, WAIT_MS));
+    assert_true(cluster_wait(&cluster, has_shrunk, late, WAIT_MS));
+    assert_int_equal(leader->counter->n_snapshots, 1);
+    propose_large(leader, 13, 13);
+    assert_agreement(&cluster, 13);
+    cluster_close(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_consensus__an_idle_member_gives_its_log_back),
         cmocka_unit_test(test_consensus__one_member_keeps_its_log_over_restarts),
         cmocka_unit_test(test_consensus__refusals),
         cmocka_unit_test(test_consensus__a_full_queue_is_busy),

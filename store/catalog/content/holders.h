@@ -114,8 +114,7 @@ void catalog_note_proof(struct catalog_txn *txn, const struct digest *digest, ui
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome);
-/* Make the record, or add the claim's holders or bytes to it; slot and size are for a new record.
- */
+/* Make the record, or add the claim's holders or bytes to it; slot and size are for a new one. */
 void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_t size,
                    unsigned slot, const struct claim *claim, uint64_t time_ms);
 void blob_set_holder(struct catalog_txn *txn, const struct digest *digest, uint64_t node,

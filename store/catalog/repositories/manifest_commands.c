@@ -81,7 +81,7 @@ struct put_body {
     struct bytes repository;
     struct digest digest, expected;
     struct manifest_record facts;
-    struct bytes tags[TAGS_MAX];
+    struct unpacker tags; /* At the first one. An array of all would be cleared for each command. */
     uint64_t holders[HOLDERS_MAX];
     size_t n_tags;
     struct claim claim;
@@ -112,8 +112,9 @@ static void put_body_unpack(struct catalog_txn *txn, struct unpacker *in, struct
         in->error = ERROR_INVALID;
         put->n_tags = 0;
     }
+    put->tags = *in;
     for (i = 0; i < put->n_tags; i++) {
-        put->tags[i] = unpack_string(in, TAG_MAX_SIZE);
+        (void)unpack_string(in, TAG_MAX_SIZE);
     }
     put->claim = (struct claim){.holders = put->holders};
     put->claim.n_holders = holders_unpack(in, put->holders);
@@ -130,6 +131,7 @@ static void put_body_unpack(struct catalog_txn *txn, struct unpacker *in, struct
 /* Reject malformed commands, independent of the catalog's state. */
 static bool put_is_valid(const struct put_body *put, struct outcome *outcome)
 {
+    struct unpacker tags = put->tags;
     size_t i;
 
     if (put->digest.algorithm == 0 || put->condition > CONDITION_MATCH ||
@@ -145,7 +147,7 @@ static bool put_is_valid(const struct put_body *put, struct outcome *outcome)
         return false;
     }
     for (i = 0; i < put->n_tags; i++) {
-        if (!tag_is_valid(put->tags[i])) {
+        if (!tag_is_valid(unpack_string(&tags, TAG_MAX_SIZE))) {
             (void)outcome_fail(outcome, ERROR_INVALID, "not a tag");
             return false;
         }
@@ -178,9 +180,10 @@ static bool condition_holds(struct catalog_txn *txn, const struct put_body *put,
                             struct outcome *outcome)
 {
     static const struct digest none = {.algorithm = 0};
+    struct unpacker tags = put->tags;
 
     return put->condition == CONDITION_NONE ||
-           tag_is_as_expected(txn, put->repository, put->tags[0],
+           tag_is_as_expected(txn, put->repository, unpack_string(&tags, TAG_MAX_SIZE),
                               put->condition == CONDITION_ABSENT ? &none : &put->expected, outcome);
 }
 
@@ -293,9 +296,11 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
                   &put.claim, context->time_ms);
     manifest_make(context->txn, put.repository, &put.digest, &put.facts, context->time_ms);
     for (i = 0; i < put.n_tags; i++) {
-        tag_set_dated(context, put.repository, put.tags[i], &put.digest, put.date);
+        struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);
+
+        tag_set_dated(context, put.repository, tag, &put.digest, put.date);
         if (put.date.ms == 0) { /* Copying an image again does not make it new. */
-            tag_push_note(context, put.repository, put.tags[i]);
+            tag_push_note(context, put.repository, tag);
         }
     }
     if (catalog_is_cache(context->txn, put.repository)) {

@@ -1,0 +1,27 @@
+#ifndef RAFT_SHRINK_H
+#define RAFT_SHRINK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* libraft keeps its log in memory: up to 48 MiB after a burst of large entries. Once no command has
+ * come for SHRINK_AFTER_MS, a member gives that back. It takes a snapshot if that frees enough, and
+ * drops from memory what the snapshot contains. The files of the log stay as they are. Nothing is
+ * dropped while another member still lacks entries. */
+
+struct consensus;
+
+#define SHRINK_AFTER_MS 3000u
+/* An idle member keeps less than this after its snapshot, and about as much before it. */
+#define SHRINK_BYTES (1024u * 1024)
+
+struct shrink {
+    /* Private. */
+    uint64_t n_commands, since_ms; /* The count of applied commands, and when it last changed. */
+    bool is_done;
+};
+
+/* Each heartbeat interval. */
+void shrink_tick(struct consensus *consensus);
+
+#endif
