@@ -453,19 +453,18 @@ static void test_consensus__bytes_bound_the_log(void **state)
     cluster_close(&cluster);
 }
 
-static size_t entries_in_memory(const struct node *node)
-{
-    struct raft *raft = &node->consensus->raft;
-
-    return (size_t)(raft_last_index(raft) - raft->log.offset);
-}
-
 static bool has_shrunk(void *data)
 {
-    return entries_in_memory(data) <= 6; /* Three large entries, and some without commands. */
+    const struct raft_log *log = &((struct node *)data)->consensus->raft.log;
+    size_t bytes = 0;
+
+    for (size_t i = log->front; i != log->back; i = (i + 1) % log->size) {
+        bytes += log->entries[i].buf.len;
+    }
+    return bytes < (size_t)2 * SHRINK_BYTES;
 }
 
-/* A follower too, after a restart, when the leader needs no snapshot of its own. */
+/* But not while a member lacks entries. A follower gets its snapshot without the leader's. */
 static void test_consensus__an_idle_member_gives_its_log_back(void **state)
 {
     struct cluster cluster;
@@ -485,6 +484,7 @@ static void test_consensus__an_idle_member_gives_its_log_back(void **state)
     member_start(late, false, false);
     assert_true(cluster_wait(&cluster, has_shrunk, leader, WAIT_MS));
     assert_true(cluster_wait(&cluster, has_shrunk, late, WAIT_MS));
+    assert_int_equal(late->counter->n_snapshots, 1);
     assert_int_equal(leader->counter->n_snapshots, 1);
     propose_large(leader, 13, 13);
     assert_agreement(&cluster, 13);
