@@ -211,11 +211,6 @@ void cli_cell_age(struct cli_table *table, const json_t *value)
     cli_table_cell(table, "%s", CLI_AGE(cli_time_of(value)));
 }
 
-void cli_cell_duration(struct cli_table *table, const json_t *value)
-{
-    cli_table_cell(table, "%s", CLI_DURATION((uint64_t)json_integer_value(value)));
-}
-
 void cli_cell_seconds(struct cli_table *table, const json_t *value)
 {
     cli_table_cell(table, "%s", CLI_DURATION((uint64_t)json_integer_value(value) * 1000));

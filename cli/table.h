@@ -49,16 +49,15 @@ void cli_fields_print(const struct cli_column *columns, const json_t *object);
 /* Cells for common values. Times are read by cli_time_of(); cli/quantity.h has the same forms for
  * sentences. */
 void cli_cell_number(struct cli_table *table, const json_t *value);
-void cli_cell_yes(struct cli_table *table, const json_t *value);      /* "yes" or "no". */
-void cli_cell_size(struct cli_table *table, const json_t *value);     /* "9.6 GiB". */
-void cli_cell_time(struct cli_table *table, const json_t *value);     /* "2026-11-23 18:00". */
-void cli_cell_age(struct cli_table *table, const json_t *value);      /* "3h ago", "in 2d". */
-void cli_cell_duration(struct cli_table *table, const json_t *value); /* "1h30m", from ms. */
-void cli_cell_seconds(struct cli_table *table, const json_t *value);  /* The same, from s. */
-void cli_cell_short(struct cli_table *table, const json_t *value);    /* A digest's start. */
-void cli_cell_count(struct cli_table *table, const json_t *value);    /* The length of a list. */
-void cli_cell_list(struct cli_table *table, const json_t *value);     /* "a, b". */
-void cli_cell_words(struct cli_table *table, const json_t *value);    /* "a,b". */
+void cli_cell_yes(struct cli_table *table, const json_t *value);     /* "yes" or "no". */
+void cli_cell_size(struct cli_table *table, const json_t *value);    /* "9.6 GiB". */
+void cli_cell_time(struct cli_table *table, const json_t *value);    /* "2026-11-23 18:00". */
+void cli_cell_age(struct cli_table *table, const json_t *value);     /* "3h ago", "in 2d". */
+void cli_cell_seconds(struct cli_table *table, const json_t *value); /* "1h30m", from seconds. */
+void cli_cell_short(struct cli_table *table, const json_t *value);   /* A digest's start. */
+void cli_cell_count(struct cli_table *table, const json_t *value);   /* The length of a list. */
+void cli_cell_list(struct cli_table *table, const json_t *value);    /* "a, b". */
+void cli_cell_words(struct cli_table *table, const json_t *value);   /* "a,b". */
 
 /* For old_cell: "2026-11-23 18:00", where cli_cell_time() would give the whole time. */
 void cli_cell_minute(struct cli_table *table, const json_t *value);

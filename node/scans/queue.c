@@ -330,21 +330,6 @@ struct scan_place scan_desk_place(const struct scan_desk *desk, const struct dig
     return place;
 }
 
-struct scan_place scan_queue_place(struct scan_queue *queue, struct bytes scanner,
-                                   const struct digest *digest)
-{
-    struct scan_place place = {0};
-    struct scan_visit visit;
-    struct scan_desk desk;
-
-    scan_queue_enter(queue, &visit);
-    if (scan_visit_desk(&visit, scanner, &desk)) {
-        place = scan_desk_place(&desk, digest);
-    }
-    scan_queue_leave(&visit);
-    return place;
-}
-
 /* --- the timer -------------------------------------------------------------------------------- */
 
 static void failure_recorded_cb(struct control_propose *request, enum error error,

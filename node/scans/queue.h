@@ -54,10 +54,6 @@ struct scan_place {
     uint64_t absent_since_ms;
 };
 
-/* digest: of a runnable image, not of an index; NULL: only the workers are of interest. */
-struct scan_place scan_queue_place(struct scan_queue *queue, struct bytes scanner,
-                                   const struct digest *digest);
-
 /* --- for the routes that hand out and show the work ------------------------------------------- */
 
 /* The queue, locked and brought up to date. Leave it before anything waits. */
@@ -74,7 +70,7 @@ void scan_queue_leave(struct scan_visit *visit);
 /* The scanner's roster (node/scans/roster.h) during the visit. False: this node does not lead, or
  * there is no such scanner with a tool. */
 bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out);
-/* scan_queue_place() during a visit. */
+/* digest: of a runnable image, not of an index; NULL: only the workers are of interest. */
 struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest);
 
 #endif
