@@ -2,7 +2,9 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/controls.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 
@@ -307,4 +309,38 @@ int64_t json_member_int(const json_t *object, const char *key, int64_t fallback)
     const json_t *value = json_object_get(object, key);
 
     return json_is_integer(value) ? json_integer_value(value) : fallback;
+}
+
+json_t *json_of_text(struct bytes text)
+{
+    json_t *value = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+    size_t cut;
+
+    /* Sentences are cut to fit, perhaps within a character of up to four bytes. */
+    for (cut = 1; value == NULL && cut < 4 && cut < text.size; cut++) {
+        value = json_stringn((const char *)text.data, text.size - cut);
+    }
+    return value != NULL ? value : json_null();
+}
+
+json_t *json_of_time(uint64_t ms)
+{
+    char text[CLOCK_TEXT_MAX];
+
+    if (ms == 0) {
+        return json_null();
+    }
+    clock_format(ms, text);
+    return json_string(text);
+}
+
+json_t *json_of_digest(const struct digest *digest)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    if (digest->algorithm == 0) {
+        return json_null();
+    }
+    digest_format(digest, text);
+    return json_string(text);
 }

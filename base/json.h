@@ -30,6 +30,17 @@ void json_escape(struct buffer *out, struct bytes text);
 /* Append the value, compact, keys sorted: the same value always gives the same bytes. */
 void json_write(struct buffer *out, const json_t *value);
 
+/* --- new values, which the caller owns --- */
+
+struct digest;
+
+/* A string, without a last character that was cut in half. JSON null if the text is not UTF-8. */
+json_t *json_of_text(struct bytes text);
+/* An RFC 3339 string for milliseconds since 1970. JSON null for 0. */
+json_t *json_of_time(uint64_t ms);
+/* A string such as "sha256:...". JSON null for a digest that is not set. */
+json_t *json_of_digest(const struct digest *digest);
+
 /* --- members of foreign and of stored documents --- */
 
 /* A missing member, or one of another type, gives NULL or the fallback. For bodies and files that

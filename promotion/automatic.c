@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
@@ -15,7 +16,6 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
@@ -129,7 +129,7 @@ static void audit_left_out(const struct taking *taking, struct bytes repository,
                  json_pack("{s:s%, s:s%, s:s%, s:s, s:o}", "stage", taking->stage_name.data,
                            taking->stage_name.size, "repository", repository.data, repository.size,
                            "tag", tag.data, tag.size, "code", code, "text",
-                           view_text(bytes_of_string(text))));
+                           json_of_text(bytes_of_string(text))));
 }
 
 static struct promotion_request_item *item_of(struct taking *taking, struct bytes repository,

@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/json.h"
 #include "base/pack.h"
 #include "promotion/create.h"
 #include "promotion/evaluate.h"
@@ -181,7 +182,7 @@ static void refuse(const struct command_context *context, struct promotion *prom
         promotion_save(context->txn, promotion);
         audit_append(context, kind, promotion->pipeline, promotion->id,
                      json_pack("{s:s, s:s, s:o, s:s}", "gate", id, "code", evaluation->code, "text",
-                               view_text(bytes_of_string(text)), "plan_hash", plan));
+                               json_of_text(bytes_of_string(text)), "plan_hash", plan));
     }
     /* The texts belong to the evaluation, which is released before the promotion. */
     promotion->code = promotion->text = BYTES_NONE;

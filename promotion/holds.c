@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
@@ -13,7 +14,6 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "promotion/stage_receipts.h"
-#include "promotion/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
@@ -276,11 +276,11 @@ static json_t *hold_details(const struct hold *hold)
     if (hold->digest.algorithm != 0) {
         digest_format(&hold->digest, digest);
     }
-    return json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:I}", "id", view_text(hold->id), "kind",
-                     kind_names[hold->kind], "stage", view_text(hold->stage), "repositories",
-                     view_text(hold->repositories), "digest", digest, "blocks_pull",
-                     hold->blocks_pull, "reason", view_text(hold->reason), "until_ms",
-                     (json_int_t)hold->until_ms);
+    return json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:I}", "id", json_of_text(hold->id),
+                     "kind", kind_names[hold->kind], "stage", json_of_text(hold->stage),
+                     "repositories", json_of_text(hold->repositories), "digest", digest,
+                     "blocks_pull", hold->blocks_pull, "reason", json_of_text(hold->reason),
+                     "until_ms", (json_int_t)hold->until_ms);
 }
 
 static void take_out_ended(const struct command_context *context)
@@ -425,7 +425,7 @@ void apply_hold_lift(const struct command_context *context, struct unpacker *bod
     }
     hold_read(id, value, &hold);
     details = hold_details(&hold);
-    json_object_set_new(details, "lifted_because", view_text(reason));
+    json_object_set_new(details, "lifted_because", json_of_text(reason));
     audit_append(context, closed_names[hold.kind], hold.pipeline, BYTES_NONE, details);
     error = table_delete(context->txn, TABLE_HOLDS, id);
     CHECK(error == OK);

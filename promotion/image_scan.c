@@ -15,7 +15,6 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/scan_search.h"
-#include "promotion/view.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -147,7 +146,7 @@ struct sum {
 
 static json_t *text_or_null(struct bytes text)
 {
-    return text.size > 0 ? view_text(text) : json_null();
+    return text.size > 0 ? json_of_text(text) : json_null();
 }
 
 /* The reports about one platform follow each other. */
@@ -188,14 +187,14 @@ static json_t *report_json(const struct report *report, json_t *counts)
     json_t *document = json_pack(
         "{s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:o, s:b, s:b}", "platform",
         text_or_null(bytes_of_string(report->manifest->platform)), "scanner",
-        json_member_string(details, "scanner"), "signer", view_text(report->signer), "time",
+        json_member_string(details, "scanner"), "signer", json_of_text(report->signer), "time",
         json_member_string(details, "time"), "database_time", json_member_string(details, "dbTime"),
         "nothing", json_member_string(details, "nothing"), "counts", counts, "is_deleted",
         (int)report->is_deleted, "is_attached", (int)(result == NULL));
 
     if (result != NULL) {
-        json_object_set_new(document, "time", view_time(result->time_ms));
-        json_object_set_new(document, "database_time", view_time(result->database_ms));
+        json_object_set_new(document, "time", json_of_time(result->time_ms));
+        json_object_set_new(document, "database_time", json_of_time(result->database_ms));
         json_object_set_new(document, "system", text_or_null(result->system));
         json_object_set_new(document, "packages", json_integer((json_int_t)result->n_packages));
     }
@@ -235,9 +234,9 @@ static void sum_missing(struct sum *sum, const struct image_manifest *manifest)
             json_array_append_new(sum->failures,
                                   json_pack("{s:o, s:o, s:o, s:o}", "platform",
                                             text_or_null(bytes_of_string(manifest->platform)),
-                                            "signer", view_text(row.scanner), "time",
-                                            view_time(row.failure.time_ms), "cause",
-                                            view_text(row.failure.cause)));
+                                            "signer", json_of_text(row.scanner), "time",
+                                            json_of_time(row.failure.time_ms), "cause",
+                                            json_of_text(row.failure.cause)));
         }
     }
 }
@@ -257,7 +256,7 @@ static void sum_manifest(void *data, const struct image_manifest *manifest)
     if (manifest->is_root) {
         sum->is_root_scanned = sum->is_scanned;
     } else if (!sum->is_root_scanned && !manifest->is_index && !sum->is_scanned) {
-        json_array_append_new(sum->unscanned, view_text(bytes_of_string(manifest->platform)));
+        json_array_append_new(sum->unscanned, json_of_text(bytes_of_string(manifest->platform)));
     }
 }
 

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/link.h"
@@ -15,7 +16,6 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "promotion/vote.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -375,9 +375,9 @@ json_t *import_view(struct catalog_txn *txn, struct bytes body, const struct dig
         digest_equal(&import.record.plan_hash, revision)) {
         tags = json_object();
         for (size_t i = 0; i < import.n_tags; i++) {
-            json_object_set_new(tags, import.tags[i].name, view_digest(&import.tags[i].digest));
+            json_object_set_new(tags, import.tags[i].name, json_of_digest(&import.tags[i].digest));
         }
     }
     import_release(&import);
-    return json_pack("{s:o, s:o}", "from", view_text(import.source), "tags", tags);
+    return json_pack("{s:o, s:o}", "from", json_of_text(import.source), "tags", tags);
 }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/holds.h"
@@ -14,7 +15,6 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
 #include "promotion/stage_receipts.h"
-#include "promotion/view.h"
 #include "promotion/vote.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -165,7 +165,7 @@ static void carry_out(const struct command_context *context, const struct policy
     policy_remove(context->txn, record->name);
     audit_append(context, "policy.deleted", record->name, BYTES_NONE,
                  json_pack("{s:I, s:o}", "number", (json_int_t)record->number, "revision",
-                           view_digest(&record->revision)));
+                           json_of_digest(&record->revision)));
 }
 
 void policy_delete_apply(const struct command_context *context, struct bytes body,

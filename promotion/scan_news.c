@@ -14,7 +14,6 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/scan_search.h"
-#include "promotion/view.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -212,10 +211,10 @@ static void add_place(struct news *news, struct bytes repository, json_t *places
     }
     tag = i < json_array_size(news->fresh) ? find_tag(news, repository) : BYTES_NONE;
     if (tag.size > 0) {
-        json_array_append_new(places, json_pack("{s:o, s:o, s:o, s:o}", "pipeline",
-                                                view_text(rule.pipeline), "stage",
-                                                view_text(rule.stage), "repository",
-                                                view_text(repository), "tag", view_text(tag)));
+        json_array_append_new(
+            places, json_pack("{s:o, s:o, s:o, s:o}", "pipeline", json_of_text(rule.pipeline),
+                              "stage", json_of_text(rule.stage), "repository",
+                              json_of_text(repository), "tag", json_of_text(tag)));
     }
 }
 
@@ -237,8 +236,8 @@ static void announce_in(const struct news *news, json_t *place)
         details = json_copy(json_object_get(news->known, json_string_value(name)));
         json_object_update(details, place);
         json_object_del(details, "pipeline");
-        json_object_set_new(details, "digest", view_digest(&news->digest));
-        json_object_set_new(details, "scanner", view_text(news->scanner));
+        json_object_set_new(details, "digest", json_of_digest(&news->digest));
+        json_object_set_new(details, "scanner", json_of_text(news->scanner));
         audit_append(news->context, "vulnerability.found", rule.pipeline, BYTES_NONE, details);
     }
 }

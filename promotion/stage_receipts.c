@@ -12,7 +12,6 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/receipted.h"
-#include "promotion/view.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -417,15 +416,15 @@ static json_t *statement_of(const struct receipted_image *image, const struct pr
     digest_format_hex(part, hex);
     return json_pack(
         "{s:s, s:[{s:o, s:{s:s}}], s:o, s:{s:o, s:o, s:o, s:o, s:o, s:o, s:o}}", "_type",
-        "https://in-toto.io/Statement/v1", "subject", "name", view_text(image->repository),
+        "https://in-toto.io/Statement/v1", "subject", "name", json_of_text(image->repository),
         "digest", digest_algorithm_name((enum digest_algorithm)part->algorithm), hex,
         "predicateType",
         json_sprintf("urn:caisson:stage:v1:" BYTES_FMT ":" BYTES_FMT, BYTES_ARG(image->pipeline),
                      BYTES_ARG(image->stage)),
-        "predicate", "pipeline", view_text(image->pipeline), "stage", view_text(image->stage),
-        "image", view_digest(&image->root), "promotion", view_text(promotion->id), "plan_hash",
-        view_digest(&promotion->plan_hash), "committed", view_time(promotion->committed_ms),
-        "overridden", overridden_gates(promotion));
+        "predicate", "pipeline", json_of_text(image->pipeline), "stage", json_of_text(image->stage),
+        "image", json_of_digest(&image->root), "promotion", json_of_text(promotion->id),
+        "plan_hash", json_of_digest(&promotion->plan_hash), "committed",
+        json_of_time(promotion->committed_ms), "overridden", overridden_gates(promotion));
 }
 
 static void want_receipts(struct catalog_txn *txn, const struct receipted_image *image,

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -20,49 +19,15 @@
 
 #include <stdio.h>
 
-json_t *view_text(struct bytes text)
-{
-    json_t *value = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
-    size_t cut;
-
-    /* Sentences are cut to fit, perhaps within a character of up to four bytes. */
-    for (cut = 1; value == NULL && cut < 4 && cut < text.size; cut++) {
-        value = json_stringn((const char *)text.data, text.size - cut);
-    }
-    return value != NULL ? value : json_null();
-}
-
-json_t *view_time(uint64_t ms)
-{
-    char text[CLOCK_TEXT_MAX];
-
-    if (ms == 0) {
-        return json_null();
-    }
-    clock_format(ms, text);
-    return json_string(text);
-}
-
-json_t *view_digest(const struct digest *digest)
-{
-    char text[DIGEST_TEXT_MAX];
-
-    if (digest->algorithm == 0) {
-        return json_null();
-    }
-    digest_format(digest, text);
-    return json_string(text);
-}
-
 json_t *view_hold(const struct hold *hold)
 {
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id",
-                     view_text(hold->id), "kind", hold_kind_name(hold->kind), "pipeline",
-                     view_text(hold->pipeline), "stage", view_text(hold->stage), "repositories",
-                     view_text(hold->repositories), "digest", view_digest(&hold->digest), "mode",
-                     hold->blocks_pull ? "block-pull" : "block-promotion", "reason",
-                     view_text(hold->reason), "by", view_text(hold->actor), "since",
-                     view_time(hold->time_ms), "until", view_time(hold->until_ms));
+    return json_pack(
+        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", json_of_text(hold->id),
+        "kind", hold_kind_name(hold->kind), "pipeline", json_of_text(hold->pipeline), "stage",
+        json_of_text(hold->stage), "repositories", json_of_text(hold->repositories), "digest",
+        json_of_digest(&hold->digest), "mode", hold->blocks_pull ? "block-pull" : "block-promotion",
+        "reason", json_of_text(hold->reason), "by", json_of_text(hold->actor), "since",
+        json_of_time(hold->time_ms), "until", json_of_time(hold->until_ms));
 }
 
 /* Webhooks are objects with this type at any depth: gates may hold gates. */
@@ -110,32 +75,34 @@ static json_t *view_item(const struct promotion_item *item)
     size_t i;
 
     for (i = 0; i < item->n_tags; i++) {
-        json_array_append_new(tags, json_pack("{s:o, s:o}", "name", view_text(item->tags[i].name),
-                                              "expect", view_digest(&item->tags[i].expect)));
+        json_array_append_new(tags,
+                              json_pack("{s:o, s:o}", "name", json_of_text(item->tags[i].name),
+                                        "expect", json_of_digest(&item->tags[i].expect)));
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:o}", "repo", view_text(item->source),
-                     "target", view_text(item->target), "digest", view_digest(&item->root),
-                     "closure_hash", view_digest(&item->closure_hash), "digests",
+    return json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:o}", "repo", json_of_text(item->source),
+                     "target", json_of_text(item->target), "digest", json_of_digest(&item->root),
+                     "closure_hash", json_of_digest(&item->closure_hash), "digests",
                      (json_int_t)item->closure_n, "bytes", (json_int_t)item->closure_bytes, "tags",
                      tags);
 }
 
 static json_t *view_approval(const struct promotion *promotion, const struct approval *approval)
 {
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "actor", view_text(approval->actor),
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "actor", json_of_text(approval->actor),
                      "decision", approval->is_approval ? "approve" : "reject", "comment",
-                     view_text(approval->comment), "plan_hash", view_digest(&approval->plan_hash),
-                     "time", view_time(approval->time_ms), "is_for_this_plan",
-                     digest_equal(&approval->plan_hash, &promotion->plan_hash));
+                     json_of_text(approval->comment), "plan_hash",
+                     json_of_digest(&approval->plan_hash), "time", json_of_time(approval->time_ms),
+                     "is_for_this_plan", digest_equal(&approval->plan_hash, &promotion->plan_hash));
 }
 
 static json_t *view_override(const struct promotion *promotion, const struct override *override)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "actor", view_text(override->actor),
-                     "gates", view_text(override->gates), "reason", view_text(override->reason),
-                     "plan_hash", view_digest(&override->plan_hash), "time",
-                     view_time(override->time_ms), "until", view_time(override->until_ms),
-                     "is_for_this_plan", digest_equal(&override->plan_hash, &promotion->plan_hash));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "actor", json_of_text(override->actor),
+                     "gates", json_of_text(override->gates), "reason",
+                     json_of_text(override->reason), "plan_hash",
+                     json_of_digest(&override->plan_hash), "time", json_of_time(override->time_ms),
+                     "until", json_of_time(override->until_ms), "is_for_this_plan",
+                     digest_equal(&override->plan_hash, &promotion->plan_hash));
 }
 
 /* The tags that a commit moved: {"prod/shop/web:stable": {"from", "to"}}. */
@@ -153,8 +120,9 @@ static json_t *view_moved(const struct promotion *promotion)
             snprintf(name, sizeof name, "%.*s:%.*s", BYTES_ARG(item->target),
                      BYTES_ARG(item->tags[k].name));
             json_object_set_new(moved, name,
-                                json_pack("{s:o, s:o}", "from", view_digest(&item->tags[k].expect),
-                                          "to", view_digest(&item->root)));
+                                json_pack("{s:o, s:o}", "from",
+                                          json_of_digest(&item->tags[k].expect), "to",
+                                          json_of_digest(&item->root)));
         }
     }
     return moved;
@@ -166,7 +134,7 @@ static json_t *view_evidence(const struct gate_outcome *gate)
     size_t i;
 
     for (i = 0; i < gate->n_evidence; i++) {
-        json_array_append_new(list, view_digest(&gate->evidence[i]));
+        json_array_append_new(list, json_of_digest(&gate->evidence[i]));
     }
     return list;
 }
@@ -180,19 +148,19 @@ json_t *view_gates(const struct evaluation *evaluation)
         const struct gate_outcome *gate = &evaluation->gates[i];
         json_t *value = json_pack("{s:s, s:s, s:s, s:o}", "id", gate->id, "type", gate->type,
                                   "result", gate_result_name(gate->result), "detail",
-                                  view_text(bytes_of_string(gate->text)));
+                                  json_of_text(bytes_of_string(gate->text)));
 
         if (gate->result != GATE_PASS) {
             json_object_set_new(value, "code", json_string(gate->code));
         }
         if (gate->result != GATE_PASS && gate->result != GATE_OVERRIDDEN) {
-            json_object_set_new(value, "fix", view_text(bytes_of_string(gate->next)));
+            json_object_set_new(value, "fix", json_of_text(bytes_of_string(gate->next)));
         }
         if (gate->result == GATE_FAIL && gate->is_by_scanner) {
             json_object_set_new(value, "by_scanner", json_true());
         }
         if (gate->ready_ms != 0) {
-            json_object_set_new(value, "ready_at", view_time(gate->ready_ms));
+            json_object_set_new(value, "ready_at", json_of_time(gate->ready_ms));
         }
         if (gate->n_evidence > 0) {
             json_object_set_new(value, "evidence", view_evidence(gate));
@@ -338,7 +306,7 @@ static void write_summary(const struct promotion *promotion, const struct evalua
 
         if (!gate_result_passes(gate->result) && strcmp(gate->code, evaluation->code) == 0) {
             json_t *text =
-                view_text(bytes_of_string(gate->text)); /* Ends with a whole character. */
+                json_of_text(bytes_of_string(gate->text)); /* Ends with a whole character. */
 
             buffer_print(out, "gate %s: %s; %s", gate->id,
                          json_is_string(text) ? json_string_value(text) : "", gate->next);
@@ -358,7 +326,7 @@ json_t *view_summary(const struct promotion *promotion, const struct evaluation 
 
     buffer_init(&text, 2 * GATE_TEXT_SIZE + GATE_NEXT_SIZE);
     write_summary(promotion, evaluation, &text);
-    summary = view_text(buffer_view(&text));
+    summary = json_of_text(buffer_view(&text));
     buffer_release(&text);
     return summary;
 }
@@ -379,16 +347,16 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
     }
     value = json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-        "id", view_text(promotion->id), "pipeline", view_text(promotion->pipeline), "from",
-        view_text(promotion->from), "to", view_text(promotion->to), "kind",
-        view_text(promotion->kind), "state", view_state(promotion, evaluation), "code",
-        view_text(promotion->code), "summary", view_summary(promotion, evaluation), "requester",
-        view_text(promotion->requester), "reason", view_text(promotion->reason), "created",
-        view_time(promotion->created_ms), "updated", view_time(promotion->updated_ms), "plan_hash",
-        view_digest(&promotion->plan_hash), "policy_revision",
-        view_digest(&promotion->policy_revision), "items", items, "approvals", approvals,
+        "id", json_of_text(promotion->id), "pipeline", json_of_text(promotion->pipeline), "from",
+        json_of_text(promotion->from), "to", json_of_text(promotion->to), "kind",
+        json_of_text(promotion->kind), "state", view_state(promotion, evaluation), "code",
+        json_of_text(promotion->code), "summary", view_summary(promotion, evaluation), "requester",
+        json_of_text(promotion->requester), "reason", json_of_text(promotion->reason), "created",
+        json_of_time(promotion->created_ms), "updated", json_of_time(promotion->updated_ms),
+        "plan_hash", json_of_digest(&promotion->plan_hash), "policy_revision",
+        json_of_digest(&promotion->policy_revision), "items", items, "approvals", approvals,
         "overrides", overrides);
-    json_object_set_new(value, "candidate", view_digest(&promotion->candidate));
+    json_object_set_new(value, "candidate", json_of_digest(&promotion->candidate));
     json_object_set_new(value, "answers", view_answers(promotion));
     if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
         json_object_set_new(value, "gates", view_gates(evaluation));
@@ -396,8 +364,8 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
     if (promotion->state == PROMOTION_COMMITTED) {
         json_object_set_new(value, "revision", json_integer((json_int_t)promotion->stage_revision));
         json_object_set_new(value, "raft_index", json_integer((json_int_t)promotion->commit_index));
-        json_object_set_new(value, "committed", view_time(promotion->committed_ms));
-        json_object_set_new(value, "committer", view_text(promotion->committer));
+        json_object_set_new(value, "committed", json_of_time(promotion->committed_ms));
+        json_object_set_new(value, "committer", json_of_text(promotion->committer));
         json_object_set_new(value, "moved", view_moved(promotion));
         json_object_set_new(value, "gates", view_kept_gates(promotion));
     }

@@ -8,17 +8,12 @@
 /* JSON documents of the API, built from records. The caller owns each returned value. */
 
 struct catalog_txn;
-struct digest;
 struct evaluation;
 struct hold;
 struct promotion;
 struct reason;
 struct stage;
 
-/* null if the text is not UTF-8. */
-json_t *view_text(struct bytes text);
-json_t *view_time(uint64_t ms);                   /* null for 0. */
-json_t *view_digest(const struct digest *digest); /* null for none. */
 /* A freeze or a quarantine. */
 json_t *view_hold(const struct hold *hold);
 /* A pipeline's document. Unless is_whole, URLs of webhooks are cut after the host, since the rest

@@ -4,13 +4,13 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
 #include "promotion/policy_load.h"
-#include "promotion/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
@@ -134,9 +134,9 @@ void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline)
 
 static json_t *details_of(const struct policy_change *change)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "revision", view_digest(&change->revision), "subject",
-                     view_text(change->subject), "author", view_text(change->author), "agreed",
-                     policy_change_people(change));
+    return json_pack("{s:o, s:o, s:o, s:o}", "revision", json_of_digest(&change->revision),
+                     "subject", json_of_text(change->subject), "author",
+                     json_of_text(change->author), "agreed", policy_change_people(change));
 }
 
 void pending_change_reject(const struct command_context *context, struct bytes pipeline,

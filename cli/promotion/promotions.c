@@ -1,4 +1,5 @@
 #include "base/bytes.h"
+#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/access.h"
 #include "node/access/bindings.h"
 #include "node/access/decision.h"
@@ -11,7 +12,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy_load.h"
-#include "promotion/view.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/read_only.h"
@@ -313,9 +313,9 @@ json_t *decision_explain(struct decision *decision, const char *verb)
     explain_step(decision, step, verb, &search, &because, &way_out);
     is_missing = explain_missing(decision, step, &because, &way_out);
     answer = json_pack("{s:b, s:o, s:o, s:o}", "allowed", step == DECISION_STEPS && !is_missing,
-                       "because", view_text(buffer_view(&because)), "grants", search.grants,
+                       "because", json_of_text(buffer_view(&because)), "grants", search.grants,
                        "way_out",
-                       way_out.size > 0 ? view_text(buffer_view(&way_out)) : json_null());
+                       way_out.size > 0 ? json_of_text(buffer_view(&way_out)) : json_null());
     buffer_release(&search.allowing);
     buffer_release(&search.refusing);
     buffer_release(&because);

@@ -5,7 +5,6 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/operation.h"
-#include "promotion/view.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"
 
@@ -52,7 +51,7 @@ enum error repositories_required(struct api_call *call, struct bytes *out)
 
 json_t *repositories_entry(struct bytes glob)
 {
-    return json_pack("{s:o*}", "repositories", glob.size > 0 ? view_text(glob) : NULL);
+    return json_pack("{s:o*}", "repositories", glob.size > 0 ? json_of_text(glob) : NULL);
 }
 
 const json_t *repositories_together(const struct api_call *call, const char *kind)

@@ -3,11 +3,11 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/version.h"
 #include "node/access/decision.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -155,7 +155,7 @@ json_t *version_choice_json(struct version_choice *choice)
         }
     }
     best = choice->rank > 0 ? choice->best : version_elsewhere(&choice->in, choice->digest);
-    return best.size > 0 ? view_text(best) : json_null();
+    return best.size > 0 ? json_of_text(best) : json_null();
 }
 
 json_t *image_version_json(const struct tags_view *in, const struct digest *digest)
@@ -180,8 +180,8 @@ static void add_channel(const struct channels *channels, struct bytes name)
     if (catalog_tag(channels->in->txn, channels->in->repository, name, &tag) == OK &&
         (channels->only == NULL || digest_equal(channels->only, &tag.digest))) {
         json_array_append_new(channels->list,
-                              json_pack("{s:o, s:o, s:o}", "tag", view_text(name), "digest",
-                                        view_digest(&tag.digest), "version",
+                              json_pack("{s:o, s:o, s:o}", "tag", json_of_text(name), "digest",
+                                        json_of_digest(&tag.digest), "version",
                                         image_version_json(channels->in, &tag.digest)));
     }
 }

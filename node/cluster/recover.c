@@ -24,7 +24,6 @@
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/command_tables.h"
 #include "node/http/handler/lost.h"
-#include "promotion/view.h"
 #include "raft/surviving_state.h"
 #include "store/blobs/path.h"
 #include "store/catalog/bucket/bucket.h"
@@ -331,7 +330,7 @@ static json_t *make_report(struct recover *recover)
         "{s:s, s:s, s:s, s:I, s:I, s:o, s:I, s:s?, s:o, s:O, s:I, s:o, s:I}", "node",
         recover->old.name, "from", recover->old.cluster, "cluster", recover->files.identity.cluster,
         "last_term", (json_int_t)surviving->last_term, "last_index",
-        (json_int_t)surviving->last_index, "last_time", view_time(surviving->last_ms),
+        (json_int_t)surviving->last_index, "last_time", json_of_time(surviving->last_ms),
         "committed_index", (json_int_t)surviving->committed, "damage",
         surviving->damage.text[0] != '\0' ? surviving->damage.text : NULL, "lost_index",
         number_or_null(surviving->lost_index), "doubtful", recover->uncommitted, "lost_blobs",

@@ -2,8 +2,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/pack.h"
-#include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
 
@@ -80,7 +80,7 @@ static json_t *object_of(enum command_kind kind, struct bytes body)
         return json_null();
     }
     tag = kind == COMMAND_MANIFEST_PUT ? first_tag(body) : tag;
-    return tag.size == 0 ? view_text(name)
+    return tag.size == 0 ? json_of_text(name)
                          : json_sprintf(BYTES_FMT ":" BYTES_FMT, BYTES_ARG(name), BYTES_ARG(tag));
 }
 
@@ -101,10 +101,10 @@ static void add_command(json_t *list, const struct entry *entry, struct bytes co
     if (unpack_status(&in) != OK || command_kind_of(command, &kind) != OK || is_content(kind)) {
         return;
     }
-    json_array_append_new(list,
-                          json_pack("{s:I, s:o, s:o, s:s, s:o}", "index", (json_int_t)entry->index,
-                                    "time", view_time(entry->time_ms), "actor", view_text(actor),
-                                    "command", name_of(kind), "object", object_of(kind, body)));
+    json_array_append_new(
+        list, json_pack("{s:I, s:o, s:o, s:s, s:o}", "index", (json_int_t)entry->index, "time",
+                        json_of_time(entry->time_ms), "actor", json_of_text(actor), "command",
+                        name_of(kind), "object", object_of(kind, body)));
 }
 
 void uncommitted_add(json_t *list, const struct entry *entry, const struct buffer *results)

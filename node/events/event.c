@@ -8,7 +8,6 @@
 #include "base/text/wildcard.h"
 #include "promotion/create.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/manifests.h"
@@ -171,7 +170,7 @@ enum error event_pattern_check(struct bytes pattern, struct reason *why)
 
 static json_t *text_or_null(struct bytes text)
 {
-    return text.size > 0 ? view_text(text) : json_null();
+    return text.size > 0 ? json_of_text(text) : json_null();
 }
 
 static json_t *document_or_null(struct bytes text)
@@ -193,9 +192,10 @@ static void describe_tag(struct catalog_txn *txn, const struct event_record *row
     snprintf(out->subject, sizeof out->subject, BYTES_FMT ":" BYTES_FMT, BYTES_ARG(row->repository),
              BYTES_ARG(row->tag));
     out->data = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "repository",
-                          view_text(row->repository), "tag", view_text(row->tag), "digest",
-                          view_digest(row->has_digest ? &row->digest : &row->previous), "previous",
-                          row->has_previous ? view_digest(&row->previous) : json_null(), "actor",
+                          json_of_text(row->repository), "tag", json_of_text(row->tag), "digest",
+                          json_of_digest(row->has_digest ? &row->digest : &row->previous),
+                          "previous",
+                          row->has_previous ? json_of_digest(&row->previous) : json_null(), "actor",
                           text_or_null(row->actor), "promotion", text_or_null(row->promotion));
 }
 
@@ -253,9 +253,9 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
         plan = apply_plan_details(&promotion);
     }
     if (is_known) {
-        json_object_set_new(data, "stage", view_text(promotion.to));
+        json_object_set_new(data, "stage", json_of_text(promotion.to));
     }
-    json_object_set_new(data, "promotion", view_text(id));
+    json_object_set_new(data, "promotion", json_of_text(id));
     json_object_set_new(data, "kind", text_or_null(promotion.kind));
     json_object_set_new(data, "from", text_or_null(promotion.from));
     json_object_set_new(data, "requester", text_or_null(promotion.requester));

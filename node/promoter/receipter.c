@@ -19,7 +19,6 @@
 #include "promotion/record/signing_key.h"
 #include "promotion/stage_receipt_command.h"
 #include "promotion/stage_receipts.h"
-#include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
@@ -192,7 +191,7 @@ static json_t *write_piece(struct making *making, enum stage_receipt_piece which
     CHECK(buffer_status(text) == OK);
     digest_of(DIGEST_SHA256, buffer_view(text), &piece->digest);
     piece->facts.size = text->size;
-    return json_pack("{s:s, s:o, s:I}", "mediaType", type, "digest", view_digest(&piece->digest),
+    return json_pack("{s:s, s:o, s:I}", "mediaType", type, "digest", json_of_digest(&piece->digest),
                      "size", (json_int_t)text->size);
 }
 

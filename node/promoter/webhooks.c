@@ -334,7 +334,7 @@ static void write_body(struct delivery *delivery, struct catalog_txn *txn,
     }
     webhook_secret_release(&secret);
     body = json_pack("{s:s, s:o, s:o}", "type", "promotion.gate", "timestamp",
-                     view_time(promotion->created_ms), "data", data);
+                     json_of_time(promotion->created_ms), "data", data);
     buffer_init(&delivery->body, BODY_MAX);
     json_write(&delivery->body, body);
     json_decref(body);

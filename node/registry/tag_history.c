@@ -11,7 +11,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
@@ -58,7 +57,7 @@ static void describe(struct listing *listing, const struct digest *digest, json_
     struct blob_record blob = {.size = 0};
 
     if (catalog_manifest(&listing->txn, listing->repository, digest, &manifest) == OK) {
-        json_object_set_new(entry, "mediaType", view_text(manifest.media_type));
+        json_object_set_new(entry, "mediaType", json_of_text(manifest.media_type));
         json_object_set_new(entry, "size", json_integer((json_int_t)manifest.size));
         return;
     }
@@ -85,12 +84,12 @@ static bool add_event(struct listing *listing, const struct event *event)
         listing->has_more = listing->n > 0;
         return false;
     }
-    notes = json_pack("{s:o, s:s, s:o}", ANNOTATION "timestamp", view_time(event->time_ms),
-                      ANNOTATION "event", event->kind, "caisson.by", view_text(event->actor));
+    notes = json_pack("{s:o, s:s, s:o}", ANNOTATION "timestamp", json_of_time(event->time_ms),
+                      ANNOTATION "event", event->kind, "caisson.by", json_of_text(event->actor));
     if (event->promotion.size > 0) {
-        json_object_set_new(notes, "caisson.promotion", view_text(event->promotion));
+        json_object_set_new(notes, "caisson.promotion", json_of_text(event->promotion));
     }
-    entry = json_pack("{s:o, s:o}", "digest", view_digest(event->digest), "annotations", notes);
+    entry = json_pack("{s:o, s:o}", "digest", json_of_digest(event->digest), "annotations", notes);
     describe(listing, event->digest, entry);
     json_array_append_new(listing->list, entry);
     listing->last_ms = event->time_ms;
@@ -206,7 +205,7 @@ static void answer(struct exchange *exchange)
                       listing.list);
     if (mark.time_ms > listing.since_ms) {
         json_object_set_new(index, "annotations",
-                            json_pack("{s:o}", "caisson.cut_until", view_time(mark.time_ms)));
+                            json_pack("{s:o}", "caisson.cut_until", json_of_time(mark.time_ms)));
     }
     buffer_init(&body, BODY_MAX);
     json_write(&body, index);

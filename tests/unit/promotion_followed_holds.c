@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "promotion/command_table.h"
 #include "promotion/followed_holds.h"
 #include "promotion/holds.h"

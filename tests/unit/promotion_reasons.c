@@ -1,5 +1,6 @@
 /* The texts of gates are whole, but stay as they were while older members may store them, too. */
 
+#include "base/json.h"
 #include "base/text/letters.h"
 #include "promotion/view.h"
 #include "tests/lib/finding_fixture.h"

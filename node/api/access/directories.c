@@ -13,7 +13,6 @@
 #include "node/api/operation.h"
 #include "node/core/cluster_seal.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
@@ -89,7 +88,7 @@ json_t *directories_export(struct catalog_txn *txn)
 
         if (provider.kind == PROVIDER_DIRECTORY &&
             json_parse(provider.settings, PROVIDER_SETTINGS_SIZE, &object, NULL) == OK) {
-            json_object_set_new(object, "name", view_text(provider.name));
+            json_object_set_new(object, "name", json_of_text(provider.name));
             json_array_append_new(list, object);
         }
     }

@@ -18,7 +18,6 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/mappings.h"
 #include "store/catalog/access/providers.h"
@@ -59,8 +58,8 @@ static json_t *groups_json(struct catalog_txn *txn, const struct directory_looku
             if (memcmp(found->mapped + i * EXTERNAL_GROUP_SIZE, mapping.id, EXTERNAL_GROUP_SIZE) ==
                 0) {
                 json_array_append_new(list,
-                                      json_pack("{s:o, s:o}", "group", view_text(mapping.group),
-                                                "through", view_text(mapping.value)));
+                                      json_pack("{s:o, s:o}", "group", json_of_text(mapping.group),
+                                                "through", json_of_text(mapping.value)));
             }
         }
     }

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "node/access/access.h"
 #include "node/access/bindings.h"
@@ -15,7 +16,6 @@
 #include "node/http/hidden_names.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
@@ -97,7 +97,7 @@ static enum error explain_view(struct api_call *call)
     access_view_open(&view, call->worker, &identity, call->txn);
     decision.view = &view;
     call->answer = decision_explain(&decision, verb);
-    json_object_set_new(call->answer, "repository", view_text(decision.repository));
+    json_object_set_new(call->answer, "repository", json_of_text(decision.repository));
     if (!exchange_may_know(call->exchange, decision.repository)) {
         names_hide_in(call->exchange, call->answer);
     }

@@ -13,7 +13,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 
@@ -72,11 +71,12 @@ static void add_failure(const json_t *members, struct bytes provider, const char
         }
     }
     if (last != NULL) {
-        json_array_append_new(
-            list,
-            json_pack("{s:o, s:s, s:I, s:o, s:o, s:b}", "source", view_text(provider), "kind", kind,
-                      "count", (json_int_t)n, "time", view_time((uint64_t)at_ms), "reason",
-                      view_text(json_member_bytes(last, "reason")), "is_over", over_ms >= at_ms));
+        json_array_append_new(list,
+                              json_pack("{s:o, s:s, s:I, s:o, s:o, s:b}", "source",
+                                        json_of_text(provider), "kind", kind, "count",
+                                        (json_int_t)n, "time", json_of_time((uint64_t)at_ms),
+                                        "reason", json_of_text(json_member_bytes(last, "reason")),
+                                        "is_over", over_ms >= at_ms));
     }
 }
 

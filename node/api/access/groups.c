@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/document.h"
@@ -11,7 +12,6 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
@@ -32,7 +32,7 @@ static json_t *members_json(struct bytes packed)
     struct bytes member;
 
     NAME_FOR_EACH (member, packed) {
-        json_array_append_new(list, view_text(member));
+        json_array_append_new(list, json_of_text(member));
     }
     return list;
 }
@@ -46,7 +46,7 @@ static json_t *group_json(struct catalog_txn *txn, struct bytes name)
     if (catalog_group(txn, name, &group) != OK || bytes_equal_string(name, SUBJECT_ANONYMOUS)) {
         return NULL;
     }
-    object = json_pack("{s:o, s:o, s:o}", "name", view_text(name), "members",
+    object = json_pack("{s:o, s:o, s:o}", "name", json_of_text(name), "members",
                        members_json(group.members), "bindings", grants_json(group.grants, 0));
     subject_show_deny(object, group.grants);
     external = external_groups_json(txn, name);

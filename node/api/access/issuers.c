@@ -19,7 +19,6 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
@@ -138,7 +137,7 @@ json_t *issuers_export(struct catalog_txn *txn)
             json_parse(provider.settings, PROVIDER_SETTINGS_SIZE, &object, NULL) != OK) {
             continue;
         }
-        json_object_set_new(object, "name", view_text(provider.name));
+        json_object_set_new(object, "name", json_of_text(provider.name));
         if (json_is_true(json_object_get(object, "has_fixed_keys")) &&
             json_parse(provider.keys, PROVIDER_KEYS_SIZE, &keys, NULL) == OK) {
             json_object_set_new(object, "jwks", keys);

@@ -14,7 +14,6 @@
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 
@@ -28,9 +27,10 @@ static json_t *key_json(struct catalog_txn *txn, const struct login_key *key, ui
 {
     struct login_key login;
     bool is_valid = key->ends_ms > now_ms && catalog_login_key(txn, key->hash, &login) == OK;
-    json_t *object = json_pack("{s:o, s:o, s:o, s:o, s:b}", "name", view_text(key->name), "owner",
-                               view_text(key->owner), "made", view_time(key->made_ms), "expires",
-                               view_time(key->ends_ms), "valid", (int)is_valid);
+    json_t *object = json_pack("{s:o, s:o, s:o, s:o, s:b}", "name", json_of_text(key->name),
+                               "owner", json_of_text(key->owner), "made",
+                               json_of_time(key->made_ms), "expires", json_of_time(key->ends_ms),
+                               "valid", (int)is_valid);
 
     if (person_key_ends_soon(key, now_ms)) {
         json_object_set_new(object, "ends_soon", json_true());
@@ -156,9 +156,9 @@ static enum error new_key_view(struct api_call *call)
                     "another request ended this key just now: try again");
     }
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
-    call->answer = json_pack("{s:o, s:o, s:s, s:o}", "name", view_text(key.name), "username",
-                             view_text(key.owner), "password", secret->text, "expires",
-                             view_time(key.ends_ms));
+    call->answer = json_pack("{s:o, s:o, s:s, s:o}", "name", json_of_text(key.name), "username",
+                             json_of_text(key.owner), "password", secret->text, "expires",
+                             json_of_time(key.ends_ms));
     return OK;
 }
 

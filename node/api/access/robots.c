@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
@@ -16,7 +17,6 @@
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
@@ -59,8 +59,8 @@ static json_t *show_robot(struct api_call *call, struct bytes name)
     if (n == 0 || catalog_user(call->txn, name, &user) != OK) {
         return NULL;
     }
-    robot = json_pack("{s:o, s:o, s:o, s:o}", "name", view_text(name), "person",
-                      view_text(user.person), "bindings", grants_json(user.bindings, 0), "keys",
+    robot = json_pack("{s:o, s:o, s:o, s:o}", "name", json_of_text(name), "person",
+                      json_of_text(user.person), "bindings", grants_json(user.bindings, 0), "keys",
                       keys_json(keys, n, agreed_time_ms(call->worker)));
     if (robot_lacks_person(call->txn, &user)) {
         json_object_set_new(robot, "person_removed", json_true());
@@ -109,8 +109,8 @@ static enum error new_key_view(struct api_call *call)
         return fail(call->why, ERROR_CONFLICT, "the robot was removed by another request just now");
     }
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
-    call->answer = json_pack("{s:o, s:s, s:o}", "name", view_text(call->name), "key", key->text,
-                             "expires", view_time(stored.ends_ms));
+    call->answer = json_pack("{s:o, s:s, s:o}", "name", json_of_text(call->name), "key", key->text,
+                             "expires", json_of_time(stored.ends_ms));
     return OK;
 }
 

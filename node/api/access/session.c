@@ -13,7 +13,6 @@
 #include "node/http/login.h"
 #include "node/http/response.h"
 #include "node/http/session.h"
-#include "promotion/view.h"
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
@@ -27,14 +26,14 @@ static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
                            const struct session_login *session)
 {
     struct bytes user = exchange_actor(exchange);
-    json_t *person = json_pack("{s:o, s:o, s:o, s:b, s:b}", "name", view_text(user), "person",
-                               view_text(catalog_person(txn, user)), "groups",
+    json_t *person = json_pack("{s:o, s:o, s:o, s:b, s:b}", "name", json_of_text(user), "person",
+                               json_of_text(catalog_person(txn, user)), "groups",
                                subject_groups_json(txn, user), "has_password",
                                subject_has_password(txn, user), "administrator",
                                exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE));
 
     if (session != NULL) {
-        json_object_set_new(person, "expires", view_time(session->ends_ms));
+        json_object_set_new(person, "expires", json_of_time(session->ends_ms));
     }
     return person;
 }
@@ -50,8 +49,8 @@ static enum error session_view(struct api_call *call)
                                session_of(call->exchange, &session) == OK ? &session : NULL);
     if (hash.size > 0 && catalog_login_key(call->txn, hash, &key) == OK) {
         json_object_set_new(call->answer, "key",
-                            json_pack("{s:o, s:o}", "name", view_text(key.name), "expires",
-                                      view_time(key.ends_ms)));
+                            json_pack("{s:o, s:o}", "name", json_of_text(key.name), "expires",
+                                      json_of_time(key.ends_ms)));
     }
     json_object_set_new(call->answer, "job", json_deep_copy(exchange_job(call->exchange)));
     return OK;

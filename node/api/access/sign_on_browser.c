@@ -33,7 +33,6 @@
 #include "node/http/record.h"
 #include "node/http/response.h"
 #include "node/http/session.h"
-#include "promotion/view.h"
 #include "store/catalog/access/providers.h"
 
 #include <stdio.h>
@@ -449,7 +448,7 @@ static enum error providers_view(struct api_call *call)
 
     PROVIDER_FOR_EACH (provider, call->txn) {
         if (issuer_is_for_people(&provider)) {
-            json_array_append_new(list, json_pack("{s:o}", "name", view_text(provider.name)));
+            json_array_append_new(list, json_pack("{s:o}", "name", json_of_text(provider.name)));
         }
     }
     exchange_set_header(call->exchange, "Cache-Control", "no-store");

@@ -2,12 +2,12 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/access/sealed_note.h"
 #include "node/http/cookie.h"
 #include "node/http/exchange.h"
 #include "node/http/record.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 
 #define COOKIE    "caisson-refused"
 #define COOKIE_MS (5ull * 60 * 1000)
@@ -33,7 +33,7 @@ static bool keep(struct exchange *exchange, const char *text)
     if (sign_on_check_line(exchange, &ignored) != OK) {
         return true; /* Without a cookie, sign_on_take_failure() knows this reason itself. */
     }
-    note = json_pack("{s:o}", "text", view_text(bytes_of_string(text)));
+    note = json_pack("{s:o}", "text", json_of_text(bytes_of_string(text)));
     buffer_init(&sealed, NOTE_TEXT);
     error = sealed_note_write(exchange_worker(exchange), PURPOSE, note, COOKIE_MS, &sealed);
     json_decref(note);

@@ -19,7 +19,6 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/mappings.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/catalog_read.h"
@@ -173,8 +172,9 @@ static void add_groups(struct trial *trial, struct catalog_txn *txn,
 
     MAPPING_FOR_EACH (mapping, txn, trial->call->name) {
         if (sign_on_claims_have(claims, mapping.id)) {
-            json_array_append_new(list, json_pack("{s:o, s:o}", "group", view_text(mapping.group),
-                                                  "through", view_text(mapping.value)));
+            json_array_append_new(list,
+                                  json_pack("{s:o, s:o}", "group", json_of_text(mapping.group),
+                                            "through", json_of_text(mapping.value)));
         }
     }
     json_object_set_new(trial->answer, "groups", list);

@@ -2,11 +2,11 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/access/bindings.h"
 #include "node/api/operation.h"
 #include "promotion/shortfalls.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
@@ -93,7 +93,7 @@ void subject_show_deny(json_t *object, struct bytes grants)
 /* through: the group, or "anonymous", that has the grant; empty: the subject itself. */
 static json_t *grant_json(const struct grant *grant, struct bytes through)
 {
-    json_t *object = json_pack("{s:o, s:o}", "repositories", view_text(grant->glob), "actions",
+    json_t *object = json_pack("{s:o, s:o}", "repositories", json_of_text(grant->glob), "actions",
                                action_names(grant->bits));
 
     if (through.size > 0) {
@@ -159,7 +159,7 @@ json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject)
 
     subject_groups(txn, subject, &names);
     for (size_t i = 0; i < names.n; i++) {
-        json_array_append_new(list, view_text(names_at(&names, i)));
+        json_array_append_new(list, json_of_text(names_at(&names, i)));
     }
     free(names.more);
     return list;
@@ -171,7 +171,7 @@ static json_t *account_json(struct catalog_txn *txn, const struct user_record *u
     json_t *sources = json_array();
 
     EXTERNAL_IDENTITY_FOR_EACH (person, txn, user->name) {
-        json_array_append_new(sources, view_text(person.provider));
+        json_array_append_new(sources, json_of_text(person.provider));
     }
     return json_pack("{s:o, s:o, s:b}", "groups", subject_groups_json(txn, user->name), "sources",
                      sources, "disabled", user->is_blocked);
@@ -185,8 +185,8 @@ static enum error show_subject(struct api_call *call, struct bytes name)
     if (!subject.is_known) {
         return refuse_unknown(name, call->why);
     }
-    call->answer = json_pack("{s:o, s:b, s:[], s:[]}", "subject", view_text(name), "has_password",
-                             has_password(call->txn, &subject), "grants", "deny");
+    call->answer = json_pack("{s:o, s:b, s:[], s:[]}", "subject", json_of_text(name),
+                             "has_password", has_password(call->txn, &subject), "grants", "deny");
     subject_walk(call->txn, name, list_grants, call->answer);
     if (!subject.is_group && api_query(call, "account").size > 0) {
         json_object_set_new(call->answer, "account", account_json(call->txn, &subject.user));

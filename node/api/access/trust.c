@@ -18,7 +18,6 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/rights.h"
@@ -57,15 +56,15 @@ json_t *trust_rules_export(struct catalog_txn *txn)
             json_parse(rule.claims, TRUST_CLAIMS_SIZE, &claims, NULL) != OK) {
             continue;
         }
-        object = json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", view_text(rule.name), "issuer",
-                           view_text(rule.issuer), "claims", claims, "bindings",
+        object = json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(rule.name), "issuer",
+                           json_of_text(rule.issuer), "claims", claims, "bindings",
                            grants_json(user.bindings, 0), "expires", life_json(rule.life_ms));
         subject_show_deny(object, user.bindings);
         if (user.person.size > 0) {
-            json_object_set_new(object, "person", view_text(user.person));
+            json_object_set_new(object, "person", json_of_text(user.person));
         }
         if (rule.person_claim.size > 0) {
-            json_object_set_new(object, "person_claim", view_text(rule.person_claim));
+            json_object_set_new(object, "person_claim", json_of_text(rule.person_claim));
         }
         json_array_append_new(list, object);
     }
@@ -212,8 +211,8 @@ static void try_rules(struct catalog_txn *txn, const struct issuer_check *check,
 
         if (bytes_equal_string(rule.issuer, check->provider)) {
             fits = rule_fits(&rule, check->claims, &why);
-            json_array_append_new(out, json_pack("{s:o, s:b, s:o*}", "name", view_text(rule.name),
-                                                 "fits", fits, "because",
+            json_array_append_new(out, json_pack("{s:o, s:b, s:o*}", "name",
+                                                 json_of_text(rule.name), "fits", fits, "because",
                                                  fits ? NULL : json_string(why.text)));
         }
     }

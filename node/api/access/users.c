@@ -4,6 +4,7 @@
 #include "base/bcrypt.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/password.h"
 #include "base/random.h"
 #include "base/text/document.h"
@@ -15,7 +16,6 @@
 #include "node/api/operation.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/imported.h"
 #include "store/catalog/access/rights.h"
@@ -33,12 +33,12 @@
 
 static json_t *user_json(const struct user_record *user)
 {
-    json_t *object = json_pack("{s:o, s:o}", "name", view_text(user->name), "bindings",
+    json_t *object = json_pack("{s:o, s:o}", "name", json_of_text(user->name), "bindings",
                                grants_json(user->bindings, 0));
 
     subject_show_deny(object, user->bindings);
     if (user->person.size > 0) {
-        json_object_set_new(object, "person", view_text(user->person));
+        json_object_set_new(object, "person", json_of_text(user->person));
     }
     return object;
 }
@@ -394,7 +394,7 @@ static enum error user_import(struct api_call *call)
     if (error == OK) {
         user.bindings = buffer_view(&bindings);
         command_user_import(call->command, call->id, call->actor, &user, hash);
-        call->answer = json_pack("{s:o}", "name", view_text(user.name));
+        call->answer = json_pack("{s:o}", "name", json_of_text(user.name));
     }
     buffer_release(&bindings);
     return error;

@@ -12,7 +12,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -26,7 +25,7 @@
 
 static json_t *reason_json(const struct reason *why, bool counts)
 {
-    return counts && why->text[0] != '\0' ? view_text(bytes_of_string(why->text)) : json_null();
+    return counts && why->text[0] != '\0' ? json_of_text(bytes_of_string(why->text)) : json_null();
 }
 
 static json_t *state_json(const struct api_call *call)

@@ -1,6 +1,7 @@
 /* /api/v1/bucket/verify, /prune and /take-over: runs of the leader (node/bucket/verify.h). */
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/at_leader.h"
 #include "node/api/bucket/bucket.h"
@@ -8,7 +9,6 @@
 #include "node/api/operation.h"
 #include "node/bucket/verify.h"
 #include "node/core/worker.h"
-#include "promotion/view.h"
 #include "store/catalog/bucket/bucket.h"
 
 #define PATH  "/api/v1/bucket"
@@ -29,9 +29,9 @@ static json_t *report_json(const struct verify_report *report)
     json_t *findings = json_array();
     json_t *object = json_pack(
         "{s:s, s:s, s:o, s:o, s:o, s:o}", "id", report->id, "step", steps[report->step], "started",
-        view_time(report->started_ms), "finished",
-        view_time(report->step == VERIFY_OVER ? report->finished_ms : 0), "error",
-        report->why.text[0] != '\0' ? view_text(bytes_of_string(report->why.text)) : json_null(),
+        json_of_time(report->started_ms), "finished",
+        json_of_time(report->step == VERIFY_OVER ? report->finished_ms : 0), "error",
+        report->why.text[0] != '\0' ? json_of_text(bytes_of_string(report->why.text)) : json_null(),
         "findings", findings);
 
     for (size_t i = 0; i < SURVEY_CLASSES; i++) {
@@ -40,8 +40,8 @@ static json_t *report_json(const struct verify_report *report)
     for (size_t i = 0; i < result->n_findings; i++) {
         json_array_append_new(findings,
                               json_pack("{s:o, s:s}", "key",
-                                        view_text(bytes_of_string(result->findings[i].key)), "what",
-                                        classes[result->findings[i].class]));
+                                        json_of_text(bytes_of_string(result->findings[i].key)),
+                                        "what", classes[result->findings[i].class]));
     }
     return object;
 }

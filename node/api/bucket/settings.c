@@ -5,7 +5,6 @@
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "node/core/network.h"
-#include "promotion/view.h"
 #include "store/catalog/events/webhooks.h"
 
 #include <stdio.h>
@@ -24,7 +23,7 @@ static json_t *networks_json(struct bytes rest)
         ptrdiff_t comma = bytes_find(rest, ',');
         size_t size = comma < 0 ? rest.size : (size_t)comma;
 
-        json_array_append_new(list, view_text(bytes_slice(rest, 0, size)));
+        json_array_append_new(list, json_of_text(bytes_slice(rest, 0, size)));
         rest = bytes_slice(rest, size + 1, SIZE_MAX);
     }
     return list;
@@ -38,13 +37,13 @@ json_t *bucket_json(const struct bucket_record *record)
     return json_pack("{s:o, s:o, s:o, s:b, s:o, s:s, s:b, s:o, s:o, s:o, s:b}", "url",
                      json_sprintf(SCHEME BYTES_FMT "%s" BYTES_FMT, BYTES_ARG(record->name),
                                   record->prefix.size > 0 ? "/" : "", BYTES_ARG(record->prefix)),
-                     "endpoint", view_text(record->endpoint), "region", view_text(record->region),
-                     "path_style", record->is_path_style, "storage_class",
-                     view_text(record->storage_class), "keep_deleted", keep, "read_only",
-                     record->is_read_only, "redirect_networks",
+                     "endpoint", json_of_text(record->endpoint), "region",
+                     json_of_text(record->region), "path_style", record->is_path_style,
+                     "storage_class", json_of_text(record->storage_class), "keep_deleted", keep,
+                     "read_only", record->is_read_only, "redirect_networks",
                      networks_json(record->redirect_networks), "public_endpoint",
-                     view_text(record->public_endpoint), "adopt_prefix",
-                     view_text(record->adopt_prefix), "delete_adopted", record->deletes_adopted);
+                     json_of_text(record->public_endpoint), "adopt_prefix",
+                     json_of_text(record->adopt_prefix), "delete_adopted", record->deletes_adopted);
 }
 
 json_t *bucket_count_json(struct blobs_count count)

@@ -1,6 +1,7 @@
 /* POST /api/v1/bucket/test: one node tries the bucket, or the settings in the body. */
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "node/api/bucket/bucket.h"
 #include "node/api/bucket/settings.h"
 #include "node/api/cluster/cluster.h"
@@ -11,7 +12,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/forward.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
@@ -43,7 +43,7 @@ static void tested_cb(void *exchange, const struct trial_outcome *outcome)
         exchange, 200,
         json_pack(
             "{s:s, s:o, s:s, s:b, s:o}", "node", exchange_worker(exchange)->self->name, "error",
-            outcome->error != OK ? view_text(bytes_of_string(outcome->why.text)) : json_null(),
+            outcome->error != OK ? json_of_text(bytes_of_string(outcome->why.text)) : json_null(),
             "owner", owners[outcome->owner], "wrote", outcome->has_written, "warnings",
             warnings_of(outcome)));
     exchange_release(exchange);

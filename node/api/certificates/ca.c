@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/hex.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
@@ -11,7 +12,6 @@
 #include "node/api/operation.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/route.h"
-#include "promotion/view.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/members.h"
 
@@ -41,7 +41,7 @@ static json_t *members_of(struct catalog_txn *txn, const uint8_t ca[SHA256_SIZE]
 
         if (catalog_member_certificates(txn, member.id, &certificates) == OK &&
             memcmp(certificates.ca, ca, SHA256_SIZE) == 0) {
-            json_array_append_new(names, view_text(member.name));
+            json_array_append_new(names, json_of_text(member.name));
         }
     }
     return names;
@@ -60,7 +60,7 @@ static json_t *authority_json(struct catalog_txn *txn, struct bytes certificate,
     json_object_update_new(authority,
                            json_pack("{s:s, s:s, s:o, s:o}", "id", text, "state",
                                      replaced_ms == 0 ? "present" : "former", "replaced",
-                                     replaced_ms == 0 ? json_null() : view_time(replaced_ms),
+                                     replaced_ms == 0 ? json_null() : json_of_time(replaced_ms),
                                      "nodes", members_of(txn, id)));
     return authority;
 }

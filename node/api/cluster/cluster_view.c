@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/cluster/certificate_view.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -17,7 +18,6 @@
 #include "node/core/worker.h"
 #include "promotion/cut.h"
 #include "promotion/record/receipted.h"
-#include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/backup/backups.h"
@@ -511,12 +511,12 @@ static json_t *collection_json(const struct cluster_view *view)
                              "starts_in_seconds", (json_int_t)(collection->waits_ms / 1000));
 
     if (last->ended_ms > 0) {
-        json_object_set_new(json, "last",
-                            json_pack("{s:o, s:o, s:I, s:I, s:I, s:I}", "began",
-                                      view_time(last->began_ms), "ended", view_time(last->ended_ms),
-                                      "manifests", (json_int_t)last->manifests, "links",
-                                      (json_int_t)last->links, "blobs", (json_int_t)last->blobs,
-                                      "bytes", (json_int_t)last->bytes));
+        json_object_set_new(
+            json, "last",
+            json_pack("{s:o, s:o, s:I, s:I, s:I, s:I}", "began", json_of_time(last->began_ms),
+                      "ended", json_of_time(last->ended_ms), "manifests",
+                      (json_int_t)last->manifests, "links", (json_int_t)last->links, "blobs",
+                      (json_int_t)last->blobs, "bytes", (json_int_t)last->bytes));
     }
     return json;
 }
@@ -539,5 +539,5 @@ json_t *cluster_view_json(const struct cluster_view *view)
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
         "can_lose_a_node", "yes", (int)view->can_lose_a_node, "why", view->can_lose_why, "node",
         node_json(view), "repair", repair_json(view), "collection", collection_json(view),
-        "warnings", warnings, "last_backup", view_time(view->collection.backup_ms));
+        "warnings", warnings, "last_backup", json_of_time(view->collection.backup_ms));
 }

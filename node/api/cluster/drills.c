@@ -19,7 +19,6 @@
 #include "promotion/record/drill_result.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
 #include "store/catalog/table.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -34,10 +33,10 @@ static json_t *record_json(struct catalog_txn *txn, const struct drill_record *r
 
     hex_format(key.public_key, key_text);
     clock_format(record->time_ms, time);
-    return json_pack("{s:o, s:s, s:I, s:o, s:b, s:s, s:s}", "id", view_text(record->id), "recorded",
-                     time, "index", (json_int_t)record->index, "actor", view_text(record->actor),
-                     "passed", (int)record->is_passed, "signature", is_valid ? "valid" : "invalid",
-                     "key", key_text);
+    return json_pack("{s:o, s:s, s:I, s:o, s:b, s:s, s:s}", "id", json_of_text(record->id),
+                     "recorded", time, "index", (json_int_t)record->index, "actor",
+                     json_of_text(record->actor), "passed", (int)record->is_passed, "signature",
+                     is_valid ? "valid" : "invalid", "key", key_text);
 }
 
 static json_t *report_of(const struct drill_record *record)
@@ -103,7 +102,7 @@ static enum error drill_view(struct api_call *call)
     hex_format(record.signature, signed_text);
     call->answer = record_json(call->txn, &record);
     json_object_set_new(call->answer, "signed", json_string(signed_text));
-    json_object_set_new(call->answer, "document", view_text(record.document));
+    json_object_set_new(call->answer, "document", json_of_text(record.document));
     json_object_set_new(call->answer, "report", report_of(&record));
     return OK;
 }
@@ -123,7 +122,7 @@ static enum error complete(struct api_call *call, const char *id, struct buffer 
         return error;
     }
     json_object_set_new(report, "id", json_string(id));
-    json_object_set_new(report, "recorded_by", view_text(call->actor));
+    json_object_set_new(report, "recorded_by", json_of_text(call->actor));
     json_object_set_new(report, "cluster", json_string(call->worker->self->cluster));
     json_write(out, report);
     return buffer_status(out) == OK

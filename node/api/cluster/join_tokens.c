@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/text/document.h"
@@ -12,7 +13,6 @@
 #include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
@@ -82,7 +82,7 @@ static enum error invitation_view(struct api_call *call)
     join_token_format(&invitation->token, text);
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
     call->answer = json_pack("{s:s, s:s, s:o}", "id", id, "token", text, "expires",
-                             view_time(invitation->expires_ms));
+                             json_of_time(invitation->expires_ms));
     memory_wipe(text, sizeof text);
     return OK;
 }
@@ -100,7 +100,7 @@ static enum error invitation_list(struct api_call *call)
         join_token_id(row.key, id);
         if (token.expires_ms > now_ms) {
             json_array_append_new(list, json_pack("{s:s, s:o, s:I}", "id", id, "expires",
-                                                  view_time(token.expires_ms), "uses",
+                                                  json_of_time(token.expires_ms), "uses",
                                                   (json_int_t)token.uses));
         }
     }

@@ -12,7 +12,6 @@
 #include "node/api/operation.h"
 #include "node/api/yaml_write.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/view.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
 
@@ -31,7 +30,7 @@ static json_t *yaml_of(const json_t *documents)
 
         buffer_init(&text, CONFIG_SIZE_MAX);
         yaml_write(&text, json_array_get(documents, i));
-        json_array_append_new(texts, view_text(buffer_view(&text)));
+        json_array_append_new(texts, json_of_text(buffer_view(&text)));
         buffer_release(&text);
     }
     return texts;

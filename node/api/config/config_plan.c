@@ -3,13 +3,13 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/config/kinds.h"
 #include "node/api/forms/form.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/http/handler/propose.h"
-#include "promotion/view.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
@@ -402,7 +402,7 @@ json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
     for (size_t i = 0; i < plan->n; i++) {
         const struct config_step *step = &plan->steps[i];
         json_t *object = json_pack("{s:s, s:o, s:s}", "kind", step->kind->name, "name",
-                                   view_text(step->name), "action", actions[step->action]);
+                                   json_of_text(step->name), "action", actions[step->action]);
         json_t *before = spelled(step->kind, step->before, as_documents);
         json_t *after = spelled(step->kind, step->after, as_documents);
 

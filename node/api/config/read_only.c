@@ -2,12 +2,12 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/config/config.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
-#include "promotion/view.h"
 
 static enum error read_only_list(struct api_call *call)
 {
@@ -17,9 +17,9 @@ static enum error read_only_list(struct api_call *call)
     READ_ONLY_FOR_EACH (mode, call->txn) {
         if (pattern_is_readable(call->exchange, call->txn, mode.glob)) {
             json_array_append_new(
-                list, json_pack("{s:o, s:o, s:o, s:o}", "repositories", view_text(mode.glob),
-                                "text", view_text(mode.text), "since", view_time(mode.since_ms),
-                                "by", view_text(mode.actor)));
+                list, json_pack("{s:o, s:o, s:o, s:o}", "repositories", json_of_text(mode.glob),
+                                "text", json_of_text(mode.text), "since",
+                                json_of_time(mode.since_ms), "by", json_of_text(mode.actor)));
         }
     }
     call->answer = json_pack("{s:o}", "read_only", list);
@@ -45,7 +45,7 @@ static enum error read_only_put(struct api_call *call)
     glob = glob.size > 0 ? glob : BYTES_LITERAL(READ_ONLY_ALL);
     command_read_only_put(call->command, call->id, call->actor, glob, text);
     call->answer =
-        json_pack("{s:o, s:o}", "repositories", view_text(glob), "text", view_text(text));
+        json_pack("{s:o, s:o}", "repositories", json_of_text(glob), "text", json_of_text(text));
     return OK;
 }
 

@@ -12,7 +12,6 @@
 #include "node/api/readable.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
-#include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/quota.h"
@@ -234,7 +233,7 @@ enum error copies_put(struct api_call *call)
     if (error == OK) {
         command_settings_put(call->command, call->id, call->actor, glob, &setting);
         call->answer = json_pack("{s:o, s:i, s:i, s:o}", "repositories",
-                                 glob.size > 0 ? view_text(glob) : json_null(), "copies",
+                                 glob.size > 0 ? json_of_text(glob) : json_null(), "copies",
                                  (int)setting.copies, "write_quorum", (int)setting.write_quorum,
                                  "notice", notice(&setting, &members));
         add_store(call->answer, &setting);

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/duration.h"
 #include "node/api/operation.h"
 #include "node/content/upkeep/collector.h"
@@ -14,7 +15,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/at_leader.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
@@ -47,7 +47,7 @@ static json_t *settings_json(struct catalog_txn *txn)
     catalog_collection_setting(txn, &setting);
     UNTAGGED_LIFETIME_FOR_EACH (glob, kept_ms, txn) {
         json_array_append_new(untagged, json_pack("{s:o, s:o}", "repositories",
-                                                  glob.size > 0 ? view_text(glob) : json_null(),
+                                                  glob.size > 0 ? json_of_text(glob) : json_null(),
                                                   "untagged", duration_json(kept_ms)));
     }
     return json_pack("{s:o, s:o, s:o}", "lease", duration_json(setting.lease_ms), "untagged",

@@ -6,11 +6,11 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/handler/naming.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
@@ -45,7 +45,7 @@ static void why_naming(struct why *why)
     struct digest digest;
 
     NAMING_FOR_EACH (digest, manifest, why->txn, why->repository, &why->naming) {
-        json_array_append_new(why->names, view_digest(&digest));
+        json_array_append_new(why->names, json_of_digest(&digest));
         if (json_array_size(why->names) == NAMES_MAX) {
             return;
         }
@@ -57,10 +57,11 @@ static void why_add(struct why *why, const char *as, const char *kept_by, uint64
     bool is_over = until_ms != 0 && until_ms <= why->now_ms;
 
     why->is_kept = why->is_kept || (kept_by != NULL && !is_over);
-    json_array_append_new(why->repositories, json_pack("{s:o, s:s, s:s?, s:o, s:o}", "repository",
-                                                       view_text(why->repository), "as", as,
-                                                       "kept_by", is_over ? NULL : kept_by, "until",
-                                                       view_time(until_ms), "names", why->names));
+    json_array_append_new(why->repositories,
+                          json_pack("{s:o, s:s, s:s?, s:o, s:o}", "repository",
+                                    json_of_text(why->repository), "as", as, "kept_by",
+                                    is_over ? NULL : kept_by, "until", json_of_time(until_ms),
+                                    "names", why->names));
     why->names = NULL;
 }
 
@@ -82,7 +83,7 @@ static void why_tags(struct why *why)
     struct bytes tag;
 
     TAG_OF_FOR_EACH (tag, why->txn, why->repository, &why->digest) {
-        json_array_append_new(why->names, view_text(tag));
+        json_array_append_new(why->names, json_of_text(tag));
         if (json_array_size(why->names) == NAMES_MAX) {
             return;
         }
@@ -94,7 +95,7 @@ static void why_pins(struct why *why)
     struct pin pin;
 
     PIN_FOR_EACH (pin, why->txn, why->repository, &why->digest, why->now_ms) {
-        json_array_append_new(why->names, view_text(pin.holder));
+        json_array_append_new(why->names, json_of_text(pin.holder));
         if (json_array_size(why->names) == NAMES_MAX) {
             return;
         }
@@ -152,8 +153,8 @@ static json_t *why_json(struct why *why)
     /* Only scans use content that no repository has. */
     is_package_list = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
     why->is_kept = why->is_kept || is_package_list || until_ms > why->now_ms;
-    return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*}", "digest", view_digest(&why->digest),
-                     "is_kept", (int)why->is_kept, "lease_until", view_time(until_ms),
+    return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*}", "digest", json_of_digest(&why->digest),
+                     "is_kept", (int)why->is_kept, "lease_until", json_of_time(until_ms),
                      "repositories", why->repositories, "is_complete",
                      n < REPOSITORIES_MAX && why->naming.left > 0, "is_package_list",
                      is_package_list ? json_true() : NULL);

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/access/decision.h"
 #include "node/api/content/gc.h"
@@ -14,7 +15,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/naming.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -50,9 +50,9 @@ static enum error refuse_end(struct api_call *call, struct bytes repository)
 
 static json_t *pin_json(const struct pin *pin)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "repository", view_text(pin->repository), "digest",
-                     view_digest(&pin->digest), "holder", view_text(pin->holder), "until",
-                     view_time(pin->until_ms));
+    return json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(pin->repository), "digest",
+                     json_of_digest(&pin->digest), "holder", json_of_text(pin->holder), "until",
+                     json_of_time(pin->until_ms));
 }
 
 /* The name of a position is "DIGEST/HOLDER". */

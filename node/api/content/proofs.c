@@ -20,7 +20,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/proof.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/tags.h"
@@ -111,7 +110,8 @@ static enum error proof_post(struct api_call *call)
                       request.repository, &request.digest, bytes_of(challenge, sizeof challenge));
     exchange_set_header(call->exchange, "Location", "/api/v1/proofs/%s", proof);
     call->answer = json_pack("{s:s, s:o, s:o}", "id", proof, "repository",
-                             view_text(request.repository), "digest", view_digest(&request.digest));
+                             json_of_text(request.repository), "digest",
+                             json_of_digest(&request.digest));
     return OK;
 }
 
@@ -119,11 +119,11 @@ static enum error proof_post(struct api_call *call)
 
 static json_t *proof_json(const struct proof *proof)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I}", "id", view_text(proof->id),
-                     "repository", view_text(proof->repository), "digest",
-                     view_digest(&proof->root), "closure", view_digest(&proof->closure), "actor",
-                     view_text(proof->actor), "time", view_time(proof->time_ms), "blobs",
-                     (json_int_t)proof->n, "bytes", (json_int_t)proof->bytes);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I}", "id", json_of_text(proof->id),
+                     "repository", json_of_text(proof->repository), "digest",
+                     json_of_digest(&proof->root), "closure", json_of_digest(&proof->closure),
+                     "actor", json_of_text(proof->actor), "time", json_of_time(proof->time_ms),
+                     "blobs", (json_int_t)proof->n, "bytes", (json_int_t)proof->bytes);
 }
 
 static enum error proofs_list(struct api_call *call)
@@ -154,8 +154,8 @@ static json_t *statement_json(const struct proof_statement *statement)
         json_sprintf("%016" PRIx64, statement->member), "name", json_object_get(document, "name"),
         "blobs", json_object_get(document, "blobs"), "bytes", json_object_get(document, "bytes"),
         "root", json_object_get(document, "root"), "damaged", json_object_get(document, "damaged"),
-        "time", view_time(statement->time_ms), "signature", signature, "document",
-        view_text(statement->document));
+        "time", json_of_time(statement->time_ms), "signature", signature, "document",
+        json_of_text(statement->document));
     json_decref(document);
     return object;
 }
@@ -192,7 +192,7 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
     }
     MEMBER_FOR_EACH (member, txn) {
         if (!proof_is_answered(txn, proof->id, member.id)) {
-            json_array_append_new(waiting, view_text(member.name));
+            json_array_append_new(waiting, json_of_text(member.name));
         }
     }
     json_object_set_new(object, "key", json_string(key_text));

@@ -3,13 +3,13 @@
 #include "store/catalog/content/quota.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/content/settings.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
-#include "promotion/view.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/table.h"
 
@@ -45,10 +45,10 @@ static enum error quota_list(struct api_call *call)
              is_used(quota.used.tags, quota.max_tags, percent)) &&
             pattern_is_writable(call->exchange, call->txn, glob)) {
             json_array_append_new(
-                list,
-                json_pack("{s:o, s:o, s:o, s:I, s:I}", "repositories", view_text(glob), "max_bytes",
-                          maximum(quota.max_bytes), "max_tags", maximum(quota.max_tags), "bytes",
-                          (json_int_t)quota.used.bytes, "tags", (json_int_t)quota.used.tags));
+                list, json_pack("{s:o, s:o, s:o, s:I, s:I}", "repositories", json_of_text(glob),
+                                "max_bytes", maximum(quota.max_bytes), "max_tags",
+                                maximum(quota.max_tags), "bytes", (json_int_t)quota.used.bytes,
+                                "tags", (json_int_t)quota.used.tags));
         }
     }
     call->answer = json_pack("{s:o}", "quotas", list);
@@ -166,7 +166,7 @@ enum error quota_put(struct api_call *call)
     }
     if (error == OK) {
         command_quota_put(call->command, call->id, call->actor, glob, &quota);
-        call->answer = json_pack("{s:o, s:o, s:o}", "repositories", view_text(glob), "max_bytes",
+        call->answer = json_pack("{s:o, s:o, s:o}", "repositories", json_of_text(glob), "max_bytes",
                                  maximum(quota.max_bytes), "max_tags", maximum(quota.max_tags));
     }
     return error;

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/operation.h"
@@ -17,7 +18,6 @@
 #include "node/http/handler/forward.h"
 #include "node/http/handler/lost.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -44,10 +44,11 @@ static json_t *pass_json(const struct scrub_pass *pass)
     if (pass->started_ms == 0) {
         return json_null();
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "started", view_time(pass->started_ms),
-                     "finished", view_time(pass->finished_ms), "blobs", json_number(pass->blobs),
-                     "bytes", json_number(pass->bytes), "damaged", json_number(pass->bad),
-                     "missing", json_number(pass->missing), "healed", json_number(pass->healed));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "started",
+                     json_of_time(pass->started_ms), "finished", json_of_time(pass->finished_ms),
+                     "blobs", json_number(pass->blobs), "bytes", json_number(pass->bytes),
+                     "damaged", json_number(pass->bad), "missing", json_number(pass->missing),
+                     "healed", json_number(pass->healed));
 }
 
 static json_t *findings_json(const struct scrub_status *status)
@@ -61,7 +62,7 @@ static json_t *findings_json(const struct scrub_status *status)
         json_array_append_new(findings,
                               json_pack("{s:s, s:s, s:o}", "digest", text, "what",
                                         status->findings[i].is_missing ? "missing" : "damaged",
-                                        "time", view_time(status->findings[i].at_ms)));
+                                        "time", json_of_time(status->findings[i].at_ms)));
     }
     return findings;
 }
@@ -161,7 +162,7 @@ static json_t *uses_json(struct catalog_txn *txn, const struct digest *digest)
         struct manifest_record manifest;
         bool is_manifest = catalog_manifest(txn, name, digest, &manifest) == OK;
 
-        json_array_append_new(list, json_pack("{s:o, s:s}", "repository", view_text(name), "as",
+        json_array_append_new(list, json_pack("{s:o, s:s}", "repository", json_of_text(name), "as",
                                               is_manifest ? "manifest" : "blob"));
         if (json_array_size(list) == USES_MAX) {
             break;
@@ -196,10 +197,10 @@ static void add_members(struct catalog_txn *txn, const struct blob_record *recor
             continue;
         }
         object = json_pack("{s:o, s:o}", "id", json_sprintf("%016" PRIx64, member.id), "name",
-                           view_text(member.name));
+                           json_of_text(member.name));
         if (proven != NULL) {
             json_object_set_new(object, "belongs", json_boolean(is_wanted));
-            json_object_set_new(object, "proven", view_time(*proven));
+            json_object_set_new(object, "proven", json_of_time(*proven));
         }
         json_array_append_new(proven != NULL ? holders : missing, object);
     }
@@ -252,7 +253,7 @@ static json_t *blob_json(struct catalog_txn *txn, const struct digest *digest,
     return json_pack(
         "{s:s, s:o, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:o*}", "digest", text, "size",
         json_number(record->size), "generation", json_number(record->generation), "created",
-        view_time(record->created_ms), "state", blob_state(record, &state), "is_complete",
+        json_of_time(record->created_ms), "state", blob_state(record, &state), "is_complete",
         (int)(state.right == state.wanted), "copies", json_number(state.wanted), "holders", holders,
         "missing", missing, "used_by", uses, "used_by_is_complete",
         (int)(json_array_size(uses) < USES_MAX), "object", object_json(txn, digest, record));

@@ -13,7 +13,6 @@
 #include "node/http/handler/ask_members.h"
 #include "node/http/handler/forward.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
@@ -41,7 +40,7 @@ static json_t *member_name(struct worker *worker, uint64_t id)
 
     catalog_read(worker->catalog, &txn);
     if (catalog_member(&txn, id, &member) == OK) {
-        name = view_text(member.name);
+        name = json_of_text(member.name);
     }
     catalog_read_end(&txn);
     return name != NULL ? name : json_sprintf("%016" PRIx64, id);
@@ -54,7 +53,7 @@ static void upload_visit(void *data, const struct upload_view *upload)
     json_array_append_new(
         data,
         json_pack("{s:s, s:s, s:s, s:o, s:I, s:o}", "id", upload->uuid, "repository",
-                  upload->repository, "user", upload->user, "begun", view_time(upload->begun_ms),
+                  upload->repository, "user", upload->user, "begun", json_of_time(upload->begun_ms),
                   "bytes", (json_int_t)upload->bytes, "idle_seconds",
                   upload->idle_ms == 0 ? json_null()
                                        : json_integer((json_int_t)(upload->idle_ms / 1000))));

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/mailbox.h"
 #include "base/random.h"
 #include "node/api/operation.h"
@@ -17,7 +18,6 @@
 #include "node/events/post.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/table.h"
@@ -56,7 +56,7 @@ static void posted_cb(struct post *post, const struct post_outcome *outcome)
         test->exchange, 200,
         json_pack("{s:b, s:o, s:o, s:I}", "delivered", is_delivered, "status",
                   outcome->status != 0 ? json_integer(outcome->status) : json_null(), "error",
-                  is_delivered ? json_null() : view_text(bytes_of_string(outcome->why.text)),
+                  is_delivered ? json_null() : json_of_text(bytes_of_string(outcome->why.text)),
                   "milliseconds", (json_int_t)(clock_monotonic_ms() - test->start_ms)));
     test->task.run = close_run;
     mailbox_post(&post->worker->mailbox, &test->task);
@@ -72,8 +72,8 @@ static void make_event(const struct api_call *call, struct catalog_txn *txn, str
     random_hex(unique, 8);
     snprintf(out->id, sizeof out->id, "%.*s-test%s", CLUSTER_ID_DIGITS, cursor, unique);
     snprintf(out->subject, sizeof out->subject, BYTES_FMT, BYTES_ARG(call->name));
-    out->data =
-        json_pack("{s:o, s:o}", "actor", view_text(call->actor), "object", view_text(call->name));
+    out->data = json_pack("{s:o, s:o}", "actor", json_of_text(call->actor), "object",
+                          json_of_text(call->name));
 }
 
 static enum error test_check(struct api_call *call)

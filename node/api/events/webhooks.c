@@ -10,7 +10,6 @@
 #include "node/events/backlog.h"
 #include "node/events/event.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "promotion/webhook.h"
 #include "store/catalog/audit/changes/webhook_records.h"
 #include "store/catalog/events/event_log.h"
@@ -41,7 +40,7 @@ static json_t *skipped_json(struct catalog_txn *txn, const struct webhook_state 
 
         json_array_append_new(
             list, json_pack("{s:o, s:o, s:o}", "id", cursor_json(txn, skip->number), "time",
-                            view_time(skip->time_ms), "why", view_text(skip->why)));
+                            json_of_time(skip->time_ms), "why", json_of_text(skip->why)));
     }
     return list;
 }
@@ -67,17 +66,17 @@ static json_t *state_json(struct catalog_txn *txn, const struct webhook_record *
                      condition_of(record, &state, &backlog), "recovered", record->is_recovered,
                      "cursor", cursor_json(txn, state.position), "newest",
                      cursor_json(txn, event_log_last(txn)), "waiting", (json_int_t)backlog.waiting,
-                     "partial", backlog.is_partial, "oldest", view_time(backlog.oldest_ms), "error",
-                     state.error.size > 0 ? view_text(state.error) : json_null(), "failing_since",
-                     view_time(state.failing_since_ms), "dropped", (json_int_t)state.dropped,
-                     "skipped", skipped_json(txn, &state));
+                     "partial", backlog.is_partial, "oldest", json_of_time(backlog.oldest_ms),
+                     "error", state.error.size > 0 ? json_of_text(state.error) : json_null(),
+                     "failing_since", json_of_time(state.failing_since_ms), "dropped",
+                     (json_int_t)state.dropped, "skipped", skipped_json(txn, &state));
 }
 
 static json_t *named_settings(const struct webhook_record *record)
 {
     json_t *object = webhook_settings_json(record);
 
-    json_object_set_new(object, "name", view_text(record->name));
+    json_object_set_new(object, "name", json_of_text(record->name));
     return object;
 }
 
@@ -160,7 +159,7 @@ void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
         bool is_new = catalog_webhook(txn, name, &stored) == OK && !bytes_equal(stored.url, url);
 
         buffer_append_string(&shown, is_new ? "/ (new)" : WEBHOOK_URL_REST);
-        json_object_set_new(object, "url", view_text(buffer_view(&shown)));
+        json_object_set_new(object, "url", json_of_text(buffer_view(&shown)));
     }
     buffer_release(&shown);
 }

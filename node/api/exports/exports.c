@@ -16,7 +16,6 @@
 #include "node/http/handler/pull_rule.h"
 #include "node/http/remote_name.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/transfers.h"
 #include "store/catalog/content/tags.h"
@@ -113,7 +112,7 @@ static json_t *annotations_of(const struct api_call *call, const struct image *i
         return NULL;
     }
     time_ms = catalog_tag_rank(call->txn, repository, image->tag, &tag).earliest_ms;
-    return time_ms == TAG_DATE_UNKNOWN ? NULL : json_pack("{s:o}", "pushed", view_time(time_ms));
+    return time_ms == TAG_DATE_UNKNOWN ? NULL : json_pack("{s:o}", "pushed", json_of_time(time_ms));
 }
 
 static json_t *subject_of(const struct api_call *call, const struct image *image)
@@ -135,8 +134,8 @@ static json_t *statement_of(struct exchange *exchange, json_t *subjects, json_t 
     return json_pack(
         "{s:s, s:o, s:s, s:{s:s, s:o, s:o, s:O*}}", "_type", "https://in-toto.io/Statement/v1",
         "subject", subjects, "predicateType", EXPORT_PREDICATE, "predicate", "cluster",
-        exchange_worker(exchange)->self->cluster, "exported", view_time(clock_wall_ms()), "by",
-        view_text(exchange_actor(exchange)), "platforms", platforms);
+        exchange_worker(exchange)->self->cluster, "exported", json_of_time(clock_wall_ms()), "by",
+        json_of_text(exchange_actor(exchange)), "platforms", platforms);
 }
 
 _Static_assert(EXPORT_IMAGES_MAX <= TRANSFER_ITEMS_MAX, "one record has all images");

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hex.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "node/api/json_body.h"
@@ -12,7 +13,6 @@
 #include "node/http/handler/cluster_key.h"
 #include "promotion/evidence/signature.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
 #include "store/catalog/access/known_keys.h"
 #include "store/catalog/table.h"
 
@@ -27,7 +27,7 @@ static json_t *key_json(const struct signing_key *key, const char *cluster)
     buffer_init(&pem, 256);
     signature_key_pem(key->public_key, &pem);
     hex_format(key->public_key, hex);
-    object = json_pack("{s:s, s:o, s:s}", "key", hex, "pem", view_text(buffer_view(&pem)),
+    object = json_pack("{s:s, s:o, s:s}", "key", hex, "pem", json_of_text(buffer_view(&pem)),
                        "cluster", cluster);
     buffer_release(&pem);
     return object;
@@ -61,7 +61,7 @@ static json_t *known_key_json(const struct known_key *key)
     char hex[2 * KNOWN_KEY_SIZE + 1];
 
     hex_format(key->key, hex);
-    return json_pack("{s:o, s:s}", "name", view_text(key->name), "key", hex);
+    return json_pack("{s:o, s:s}", "name", json_of_text(key->name), "key", hex);
 }
 
 static enum error signing_keys_view(struct api_call *call)
@@ -72,8 +72,8 @@ static enum error signing_keys_view(struct api_call *call)
     KNOWN_KEY_FOR_EACH (key, call->txn) {
         json_t *object = known_key_json(&key);
 
-        json_object_set_new(object, "added", view_time(key.time_ms));
-        json_object_set_new(object, "by", view_text(key.actor));
+        json_object_set_new(object, "added", json_of_time(key.time_ms));
+        json_object_set_new(object, "by", json_of_text(key.actor));
         json_array_append_new(keys, object);
     }
     call->answer = json_pack("{s:o}", "keys", keys);

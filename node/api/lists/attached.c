@@ -11,7 +11,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
-#include "promotion/view.h"
 #include "store/catalog/scans/scans.h"
 
 #include <string.h>
@@ -40,8 +39,8 @@ static bool has_room(struct attached *attached, const json_t *list)
 
 static json_t *about_json(const struct image_manifest *subject)
 {
-    return json_pack("{s:o, s:o}", "subject", view_digest(subject->digest), "platform",
-                     subject->platform[0] != '\0' ? view_text(bytes_of_string(subject->platform))
+    return json_pack("{s:o, s:o}", "subject", json_of_digest(subject->digest), "platform",
+                     subject->platform[0] != '\0' ? json_of_text(bytes_of_string(subject->platform))
                                                   : json_null());
 }
 
@@ -50,7 +49,7 @@ static json_t *manifest_json(const struct image_manifest *subject, const struct 
 {
     json_t *manifest = about_json(subject), *signed_layers = json_array();
 
-    json_object_set_new(manifest, "manifest", view_digest(digest));
+    json_object_set_new(manifest, "manifest", json_of_digest(digest));
     json_object_set_new(manifest, "signed", signed_layers);
     for (size_t i = 0; i < findings->n_facts; i++) {
         const struct evidence_fact *fact = &findings->facts[i];
@@ -58,15 +57,15 @@ static json_t *manifest_json(const struct image_manifest *subject, const struct 
         if (fact->signer.size > 0 && digest_equal(&fact->evidence, digest)) {
             json_array_append_new(
                 signed_layers,
-                json_pack("{s:o, s:o, s:{s:o, s:o}}", "layer", view_digest(&fact->blob), "type",
-                          view_text(fact->predicate_type), "signer", "name",
-                          view_text(fact->signer), "identity",
-                          fact->identity.size > 0 ? view_text(fact->identity) : json_null()));
+                json_pack("{s:o, s:o, s:{s:o, s:o}}", "layer", json_of_digest(&fact->blob), "type",
+                          json_of_text(fact->predicate_type), "signer", "name",
+                          json_of_text(fact->signer), "identity",
+                          fact->identity.size > 0 ? json_of_text(fact->identity) : json_null()));
         }
     }
     for (size_t i = 0; i < findings->n_refusals; i++) {
         if (digest_equal(&findings->refusals[i].evidence, digest)) {
-            json_object_set_new(manifest, "refusal", view_text(findings->refusals[i].text));
+            json_object_set_new(manifest, "refusal", json_of_text(findings->refusals[i].text));
         }
     }
     return manifest;
@@ -87,7 +86,7 @@ static void add_scanned(const struct search *search, const struct image_manifest
             json_object_update_new(
                 entry, json_pack("{s:o, s:s, s:o, s:s, s:[]}", "id",
                                  json_sprintf(BYTES_FMT "@%s", BYTES_ARG(row.scanner), digest),
-                                 "kind", "sbom", "scanner", view_text(row.scanner), "state",
+                                 "kind", "sbom", "scanner", json_of_text(row.scanner), "state",
                                  "scanned", "signers"));
             json_array_append_new(search->out->list, entry);
         }

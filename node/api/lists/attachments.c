@@ -18,7 +18,6 @@
 #include "node/http/response.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/reading.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
@@ -170,7 +169,7 @@ static void end_layer(struct request *request)
     request->reserved = 0;
     request->reading = NULL;
     if (reading == NULL) {
-        json_object_set_new(entry, "problem", view_text(bytes_of_string(request->problem.text)));
+        json_object_set_new(entry, "problem", json_of_text(bytes_of_string(request->problem.text)));
         if (json_member_string(entry, "kind") == NULL) {
             json_object_set_new(entry, "kind", json_string("other"));
         }

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/moving.h"
 #include "node/api/lists/page.h"
@@ -69,8 +70,8 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
         json_decref(promotions);
         return json_null();
     }
-    return json_pack("{s:o, s:o, s:o, s:b}", "repository", view_text(repository), "newest", newest,
-                     "promotions", promotions, "may_promote",
+    return json_pack("{s:o, s:o, s:o, s:b}", "repository", json_of_text(repository), "newest",
+                     newest, "promotions", promotions, "may_promote",
                      access_view_may(&board->access, ACTION_PROMOTE, repository));
 }
 
@@ -97,7 +98,7 @@ static json_t *image_json(struct board *board, const struct stage *stage, struct
         return NULL;
     }
     (void)repository_pattern_match(&stage->repos, repository, &capture);
-    return json_pack("{s:o, s:o}", "name", view_text(capture.size > 0 ? capture : repository),
+    return json_pack("{s:o, s:o}", "name", json_of_text(capture.size > 0 ? capture : repository),
                      "cells", cells);
 }
 
@@ -290,7 +291,8 @@ static json_t *board_json(struct board *board)
     return json_pack("{s:s, s:I, s:o, s:o, s:o, s:o}", "pipeline", board->pipeline->name,
                      "raft_index", (json_int_t)catalog_txn_index(board->txn), "stages",
                      stages_json(board), "moving", moving, "images", board->images, "last",
-                     board->is_more && board->last.size > 0 ? view_text(board->last) : json_null());
+                     board->is_more && board->last.size > 0 ? json_of_text(board->last)
+                                                            : json_null());
 }
 
 enum error board_get(struct api_call *call)

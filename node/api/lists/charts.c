@@ -10,7 +10,6 @@
 #include "node/http/challenge.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/pull_rule.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -97,11 +96,11 @@ static void add_chart(struct listing *listing, struct bytes tag, uint64_t since_
         json_loadb((const char *)manifest->annotations.data, manifest->annotations.size, 0, NULL);
     struct bytes name = json_member_bytes(notes, ANNOTATION "title");
     json_t *chart = json_pack("{s:s, s:o, s:o}", "apiVersion", "v2", "version", version_json(tag),
-                              "created", view_time(since_ms));
+                              "created", json_of_time(since_ms));
     json_t *paths;
 
     name = name.size > 0 ? name : last_part(listing->repository);
-    json_object_set_new(chart, "name", view_text(name));
+    json_object_set_new(chart, "name", json_of_text(name));
     json_object_set_new(
         chart, "urls",
         json_pack("[o]", json_sprintf("oci://" BYTES_FMT "/" BYTES_FMT ":" BYTES_FMT,
@@ -184,7 +183,7 @@ static json_t *index_json(struct api_call *call, struct bytes folder)
     entries = entries_of(listing.found);
     json_decref(listing.found);
     return json_pack("{s:s, s:o, s:o}", "apiVersion", "v1", "generated",
-                     view_time(catalog_log_time(call->txn)), "entries", entries);
+                     json_of_time(catalog_log_time(call->txn)), "entries", entries);
 }
 
 static enum error check_folder(struct api_call *call)

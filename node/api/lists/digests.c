@@ -3,11 +3,11 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
@@ -46,8 +46,8 @@ static bool add_match(struct matching *matching, struct bytes repository,
     matching->is_cut = json_array_size(matching->images) == MATCHES_MAX;
     if (!matching->is_cut) {
         json_array_append_new(matching->images,
-                              json_pack("{s:o, s:o}", "repository", view_text(repository), "digest",
-                                        view_digest(digest)));
+                              json_pack("{s:o, s:o}", "repository", json_of_text(repository),
+                                        "digest", json_of_digest(digest)));
     }
     return true;
 }

@@ -20,7 +20,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/scan_search.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -68,7 +67,7 @@ static void add_holders(const struct listing *listing, struct bytes repository,
 
     PIN_FOR_EACH (pin, listing->txn, repository, digest, listing->now_ms) {
         if (!pin_is_reserved(pin.holder)) {
-            json_array_append_new(holders, view_text(pin.holder));
+            json_array_append_new(holders, json_of_text(pin.holder));
         }
         if (json_array_size(holders) >= HOLDERS_LISTED) {
             return;
@@ -78,7 +77,7 @@ static void add_holders(const struct listing *listing, struct bytes repository,
 
 static json_t *text_or_null(struct bytes text)
 {
-    return text.size > 0 ? view_text(text) : json_null();
+    return text.size > 0 ? json_of_text(text) : json_null();
 }
 
 /* The number of promotions from the stage to the end of its pipeline, by the longest way. */
@@ -128,8 +127,8 @@ static json_t *place_of(struct listing *listing, struct bytes repository, const 
     catalog_write_rule(listing->txn, repository, &rule);
     rank =
         rank_of(listing->pipeline, stage, json_array_size(tags) > 0, json_array_size(holders) > 0);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "repository", view_text(repository),
-                     "digest", view_digest(&listing->subject), "tags", tags, "pipeline",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "repository", json_of_text(repository),
+                     "digest", json_of_digest(&listing->subject), "tags", tags, "pipeline",
                      text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "runs_in",
                      holders, "rank", (int)rank);
 }
@@ -183,7 +182,7 @@ static void match_installed(struct listing *listing)
         scan_query_match_installed(&listing->query->scan, row.result.installed, listing->matches);
         for (; i < json_array_size(listing->matches); i++) {
             json_object_set_new(json_array_get(listing->matches, i), "found_by",
-                                view_text(row.scanner));
+                                json_of_text(row.scanner));
         }
         listing->cost += row.result.installed.size / SKIM_SHARE;
     }
@@ -244,7 +243,7 @@ static void match_report(struct listing *listing, const json_t *details,
             is_new = !is_same_finding(match, json_array_get(listing->matches, k));
         }
         if (is_new) {
-            json_object_set_new(match, "found_by", view_text(witness->signer));
+            json_object_set_new(match, "found_by", json_of_text(witness->signer));
             json_array_append(listing->matches, match);
             json_array_append_new(listing->known, json_integer((json_int_t)witness->known_ms));
         }
@@ -440,6 +439,6 @@ enum error findings_get(struct api_call *call)
                                   bytes_equal_string(api_query(call, "installed"), "true");
     query.n = page.n;
     list = findings_list(call->exchange, call->txn, &query, &last);
-    call->answer = json_pack("{s:o, s:o}", "findings", list, "last", view_digest(&last));
+    call->answer = json_pack("{s:o, s:o}", "findings", list, "last", json_of_digest(&last));
     return OK;
 }

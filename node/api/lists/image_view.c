@@ -7,7 +7,6 @@
 #include "base/text/platform.h"
 #include "node/api/lists/tagged.h"
 #include "promotion/record/image_walk.h"
-#include "promotion/view.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/manifests.h"
@@ -52,8 +51,8 @@ static void visit_platform(void *data, const struct image_manifest *manifest)
     }
     json_array_append_new(choosing->platforms,
                           json_pack("{s:o, s:o, s:I}", "platform",
-                                    platform.size > 0 ? view_text(platform) : json_null(), "digest",
-                                    view_digest(manifest->digest), "bytes",
+                                    platform.size > 0 ? json_of_text(platform) : json_null(),
+                                    "digest", json_of_digest(manifest->digest), "bytes",
                                     (json_int_t)manifest->bytes));
     if (fit > choosing->fit) {
         choosing->chosen = *manifest->digest;
@@ -79,9 +78,9 @@ static uint64_t add_layers(struct catalog_txn *txn, struct bytes repository,
             uint64_t size = image_reference_size(txn, repository, &ref);
 
             bytes += size;
-            json_array_append_new(layers,
-                                  json_pack("{s:o, s:I, s:n}", "digest", view_digest(&ref.digest),
-                                            "bytes", (json_int_t)size, "command"));
+            json_array_append_new(layers, json_pack("{s:o, s:I, s:n}", "digest",
+                                                    json_of_digest(&ref.digest), "bytes",
+                                                    (json_int_t)size, "command"));
         }
     }
     return bytes;
@@ -109,10 +108,10 @@ static json_t *commit_of(struct catalog_txn *txn, const struct digest *digest,
     struct bytes commit;
 
     if (catalog_commit_of(txn, digest, &commit) == OK) {
-        return view_text(commit);
+        return json_of_text(commit);
     }
     if (origin_read(record->origin, &origin) == OK && origin.parts[FROM_COMMIT].size > 0) {
-        return view_text(origin.parts[FROM_COMMIT]);
+        return json_of_text(origin.parts[FROM_COMMIT]);
     }
     return text != NULL ? json_string(text) : json_null();
 }
@@ -137,13 +136,14 @@ static void describe(struct catalog_txn *txn, struct bytes repository, const str
                        annotations);
     out->document =
         json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:n, s:o}", "repository",
-                  view_text(repository), "digest", view_digest(digest), "media_type",
-                  view_text(root->media_type), "tags",
+                  json_of_text(repository), "digest", json_of_digest(digest), "media_type",
+                  json_of_text(root->media_type), "tags",
                   image_tags_json(txn, repository, digest, &tagged, &left), "annotations",
                   annotations, "platforms", choosing->platforms, "platform",
                   choosing->platform[0] != '\0' ? json_string(choosing->platform) : json_null(),
                   "bytes", (json_int_t)bytes, "layers", layers, "config", "commit", commit);
-    json_object_set_new(out->document, "type", view_text(artifact_kind(txn, repository, digest)));
+    json_object_set_new(out->document, "type",
+                        json_of_text(artifact_kind(txn, repository, digest)));
 }
 
 enum error image_view_make(struct catalog_txn *txn, struct bytes repository,

@@ -3,12 +3,12 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -32,8 +32,9 @@ static json_t *image_json(struct catalog_txn *txn, struct bytes repository,
         json_decref(tags);
         return NULL;
     }
-    image = json_pack("{s:o, s:o, s:o, s:o}", "digest", view_digest(digest), "tags", tags, "since",
-                      view_time(manifest->since_ms), "by", view_text(manifest->pusher));
+    image = json_pack("{s:o, s:o, s:o, s:o}", "digest", json_of_digest(digest), "tags", tags,
+                      "since", json_of_time(manifest->since_ms), "by",
+                      json_of_text(manifest->pusher));
     image_measures_add(txn, repository, digest, image);
     return image;
 }
@@ -62,8 +63,8 @@ static json_t *page_json(struct catalog_txn *txn, struct bytes repository, const
         }
         last = digest;
     }
-    return json_pack("{s:o, s:o, s:o}", "repository", view_text(repository), "images", list, "last",
-                     is_more ? view_digest(&last) : json_null());
+    return json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "images", list,
+                     "last", is_more ? json_of_digest(&last) : json_null());
 }
 
 enum error images_get(struct api_call *call)

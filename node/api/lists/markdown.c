@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/controls.h"
-#include "promotion/view.h"
+#include "base/json.h"
 
 #include <md4c.h>
 #include <string.h>
@@ -73,7 +73,7 @@ static void append_without_tags(struct builder *builder, struct bytes html)
 static void end_text(struct builder *builder)
 {
     size_t depth = builder->depth < MARKDOWN_DEPTH_MAX ? builder->depth : MARKDOWN_DEPTH_MAX;
-    json_t *text = view_text(buffer_view(&builder->text));
+    json_t *text = json_of_text(buffer_view(&builder->text));
 
     if (json_string_length(text) > 0) {
         json_array_append(builder->open[depth], text);
@@ -145,7 +145,7 @@ static json_t *address_json(struct builder *builder, const MD_ATTRIBUTE *address
             buffer_append(&decoded, piece);
         }
     }
-    json = view_text(buffer_view(&decoded));
+    json = json_of_text(buffer_view(&decoded));
     buffer_release(&decoded);
     return json;
 }
@@ -270,7 +270,7 @@ json_t *markdown_json(struct bytes text, bool is_plain)
     } else {
         parse(&builder, &valid);
     }
-    document = json_pack("{s:o, s:o, s:b}", "text", view_text(buffer_view(&valid)), "tree",
+    document = json_pack("{s:o, s:o, s:b}", "text", json_of_text(buffer_view(&valid)), "tree",
                          builder.open[0], "is_cut", builder.is_cut || is_long);
     buffer_release(&builder.text);
     buffer_release(&valid);

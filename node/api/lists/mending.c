@@ -12,7 +12,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -107,9 +106,9 @@ static void add_releases(struct mending *mending, struct bytes repository,
         if (is_later(mending, &in, &tag.digest, name)) {
             json_array_insert_new(
                 mending->releases, first,
-                json_pack("{s:o, s:o, s:o, s:s?}", "repository", view_text(repository), "tag",
-                          json_is_string(name) ? json_incref(name) : view_text(place.name),
-                          "digest", view_digest(&tag.digest), "stage",
+                json_pack("{s:o, s:o, s:o, s:s?}", "repository", json_of_text(repository), "tag",
+                          json_is_string(name) ? json_incref(name) : json_of_text(place.name),
+                          "digest", json_of_digest(&tag.digest), "stage",
                           stage != NULL ? stage->name : NULL));
         }
         json_decref(name);

@@ -163,15 +163,15 @@ static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
         evaluate(moving, one);
     }
     item = &promotion->items[i]; /* The evaluation may have created a new plan. */
-    value = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", view_text(promotion->id), "kind",
-                      view_text(promotion->kind), "tag",
-                      item->n_tags > 0 ? view_text(item->tags[0].name) : json_null(), "digest",
-                      view_digest(&item->root), "requester", view_text(promotion->requester),
-                      "since", view_time(promotion->created_ms));
+    value = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_of_text(promotion->id), "kind",
+                      json_of_text(promotion->kind), "tag",
+                      item->n_tags > 0 ? json_of_text(item->tags[0].name) : json_null(), "digest",
+                      json_of_digest(&item->root), "requester", json_of_text(promotion->requester),
+                      "since", json_of_time(promotion->created_ms));
     json_object_set_new(value, "version",
                         promotion_item_version(moving->txn, &moving->access, item));
     for (size_t k = 0; k < item->n_tags; k++) {
-        json_array_append_new(tags, view_text(item->tags[k].name));
+        json_array_append_new(tags, json_of_text(item->tags[k].name));
     }
     json_object_set_new(value, "tags", tags);
     json_object_update(value, one->state);

@@ -18,7 +18,6 @@
 #include "node/http/handler/pull_rule.h"
 #include "node/http/response.h"
 #include "promotion/record/attachment.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
@@ -105,9 +104,9 @@ static void set_source(struct request *request, struct bytes tag, const struct d
                        const struct digest *attachment)
 {
     json_decref(request->source);
-    request->source = json_pack("{s:o, s:o, s:o}", "tag", view_text(tag), "digest",
-                                view_digest(image), "attachment",
-                                attachment != NULL ? view_digest(attachment) : json_null());
+    request->source = json_pack("{s:o, s:o, s:o}", "tag", json_of_text(tag), "digest",
+                                json_of_digest(image), "attachment",
+                                attachment != NULL ? json_of_digest(attachment) : json_null());
 }
 
 /* Of several, take the newest of the best format. */

@@ -17,7 +17,6 @@
 #include "node/http/remote_name.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -59,7 +58,7 @@ struct listing {
 
 static json_t *text_or_null(struct bytes text)
 {
-    return text.size > 0 ? view_text(text) : json_null();
+    return text.size > 0 ? json_of_text(text) : json_null();
 }
 
 static struct bytes kind_of(struct catalog_txn *txn, struct bytes name, const struct digest *digest)
@@ -119,28 +118,28 @@ static json_t *repository_json(struct listing *listing, const struct repository_
         json_object_set_new(newest, "by", json_string(""));
     }
     return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
-                     view_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
+                     json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
                      (json_int_t)row->values[COLUMN_BYTES], "newest", newest, "pipeline",
                      text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "may_promote",
                      access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
                      may_write(listing, ACTION_PUSH, name), "may_delete",
                      may_write(listing, ACTION_DELETE, name), "kind",
-                     has_tag ? view_text(kind_of(txn, name, &digest)) : json_null(), "description",
-                     has_tag ? description_of(listing, name, &digest) : NULL, "pulls",
-                     (json_int_t)row->values[COLUMN_PULLS], "pulled",
-                     view_time(row->values[COLUMN_PULLED]));
+                     has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(),
+                     "description", has_tag ? description_of(listing, name, &digest) : NULL,
+                     "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
+                     json_of_time(row->values[COLUMN_PULLED]));
 }
 
 static json_t *folder_json(const struct repository_row *row)
 {
-    return json_pack("{s:o, s:o, s:I, s:I, s:I, s:o, s:I, s:o}", "name",
-                     view_text(bytes_slice(row->name, 0, row->name.size - 1)), "common",
-                     view_text(bytes_slice(row->common, 0, row->common.size - 1)), "repositories",
-                     (json_int_t)row->repositories, "tags", (json_int_t)row->values[COLUMN_TAGS],
-                     "bytes", (json_int_t)row->values[COLUMN_BYTES], "pushed",
-                     view_time(row->values[COLUMN_PUSHED]), "pulls",
-                     (json_int_t)row->values[COLUMN_PULLS], "pulled",
-                     view_time(row->values[COLUMN_PULLED]));
+    return json_pack(
+        "{s:o, s:o, s:I, s:I, s:I, s:o, s:I, s:o}", "name",
+        json_of_text(bytes_slice(row->name, 0, row->name.size - 1)), "common",
+        json_of_text(bytes_slice(row->common, 0, row->common.size - 1)), "repositories",
+        (json_int_t)row->repositories, "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
+        (json_int_t)row->values[COLUMN_BYTES], "pushed", json_of_time(row->values[COLUMN_PUSHED]),
+        "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
+        json_of_time(row->values[COLUMN_PULLED]));
 }
 
 /* --- the rows --------------------------------------------------------------------------------- */
@@ -236,7 +235,7 @@ static json_t *last_json(const struct listing *listing)
     }
     row = &listing->rows.all[listing->page.n - 1];
     return column == COLUMN_NAME
-               ? view_text(row->name)
+               ? json_of_text(row->name)
                : place_json(&(struct newest_place){row->values[column], row->name});
 }
 
@@ -346,7 +345,7 @@ enum error repositories_get(struct api_call *call)
         exchange_view_access(call->exchange, call->txn, &listing.access);
         call->answer = page_json(&listing);
         if (glob.size > 0) { /* Earlier versions ignore it, and clients must be able to tell. */
-            json_object_set_new(call->answer, "pattern", view_text(glob));
+            json_object_set_new(call->answer, "pattern", json_of_text(glob));
         }
     }
     repository_rows_release(&listing.rows);

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/findings.h"
 #include "node/api/lists/page.h"
@@ -12,7 +13,6 @@
 #include "node/http/remote_name.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/scan_search.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/commits.h"
@@ -92,10 +92,10 @@ static void search_tags(struct search *search, struct bytes repository)
             return;
         }
         json_array_append_new(search->tags.list,
-                              json_pack("{s:o, s:o, s:o, s:o}", "repository", view_text(repository),
-                                        "tag", view_text(tag), "digest",
-                                        view_digest(&record.digest), "since",
-                                        view_time(record.time_ms)));
+                              json_pack("{s:o, s:o, s:o, s:o}", "repository",
+                                        json_of_text(repository), "tag", json_of_text(tag),
+                                        "digest", json_of_digest(&record.digest), "since",
+                                        json_of_time(record.time_ms)));
     }
 }
 
@@ -106,7 +106,7 @@ static void add_repository(struct search *search, struct bytes name)
     if (search->repositories.is_cut || !access_view_may(&search->access, ACTION_PULL, name)) {
         return;
     }
-    entry = view_text(name);
+    entry = json_of_text(name);
     if (!has_entry(&search->repositories, entry) && has_room(search, &search->repositories)) {
         json_array_append(search->repositories.list, entry);
     }
@@ -181,9 +181,9 @@ static void add_image(struct search *search, struct bytes repository, const stru
     }
     tags = image_tags_json(search->txn, repository, digest, &root, &search->indexes_left);
     commit = find_commit(search->txn, digest, &manifest);
-    image = json_pack("{s:o, s:o, s:o, s:o}", "repository", view_text(repository), "digest",
-                      view_digest(&root), "tags", tags, "commit",
-                      commit.size > 0 ? view_text(commit) : json_null());
+    image = json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(repository), "digest",
+                      json_of_digest(&root), "tags", tags, "commit",
+                      commit.size > 0 ? json_of_text(commit) : json_null());
     if (!has_entry(&search->images, image) && has_room(search, &search->images)) {
         json_array_append(search->images.list, image);
     }

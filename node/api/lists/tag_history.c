@@ -2,13 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/page.h"
 #include "node/api/operation.h"
 #include "node/api/version_tags.h"
 #include "node/http/anonymous.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
@@ -20,7 +20,7 @@
 
 static json_t *actor_json(const struct api_call *call, struct bytes actor)
 {
-    return view_text(anonymous_is_visitor(call->exchange) ? BYTES_NONE : actor);
+    return json_of_text(anonymous_is_visitor(call->exchange) ? BYTES_NONE : actor);
 }
 
 static json_t *interval_json(const struct api_call *call, const struct tags_view *in,
@@ -29,14 +29,14 @@ static json_t *interval_json(const struct api_call *call, const struct tags_view
     struct manifest_record manifest;
 
     return json_pack(
-        "{s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "digest", view_digest(&interval->digest),
+        "{s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "digest", json_of_digest(&interval->digest),
         "version", image_version_json(in, &interval->digest), "is_present",
         (int)(catalog_manifest(in->txn, in->repository, &interval->digest, &manifest) == OK),
-        "since", view_time(interval->from_ms), "by", actor_json(call, interval->from_actor),
+        "since", json_of_time(interval->from_ms), "by", actor_json(call, interval->from_actor),
         "promotion",
-        interval->from_promotion.size > 0 ? view_text(interval->from_promotion) : json_null(),
-        "until", interval->to_index != 0 ? view_time(interval->to_ms) : json_null(), "deleted_by",
-        was_deleted ? actor_json(call, interval->to_actor) : json_null());
+        interval->from_promotion.size > 0 ? json_of_text(interval->from_promotion) : json_null(),
+        "until", interval->to_index != 0 ? json_of_time(interval->to_ms) : json_null(),
+        "deleted_by", was_deleted ? actor_json(call, interval->to_actor) : json_null());
 }
 
 enum error tag_history_add(struct api_call *call, struct bytes tag, const struct page *page)
@@ -70,7 +70,7 @@ enum error tag_history_add(struct api_call *call, struct bytes tag, const struct
         later.since_ms = interval.from_ms;
     }
     if (cut.time_ms > 0) {
-        json_object_set_new(call->answer, "history_cut_until", view_time(cut.time_ms));
+        json_object_set_new(call->answer, "history_cut_until", json_of_time(cut.time_ms));
     }
     return OK;
 }

@@ -10,7 +10,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
@@ -70,9 +69,9 @@ json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage)
     }
     version_choice_add(&choice, tag);
     version = version_choice_json(&choice);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o}", "tag", view_text(tag), "digest",
-                     view_digest(&record.digest), "since", view_time(record.time_ms), "by",
-                     view_text(record.actor), "version", version, "has_version_tag",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o}", "tag", json_of_text(tag), "digest",
+                     json_of_digest(&record.digest), "since", json_of_time(record.time_ms), "by",
+                     json_of_text(record.actor), "version", version, "has_version_tag",
                      (int)(choice.rank > 0), "channels", channels_json(in, stage, only));
 }
 
@@ -86,7 +85,7 @@ bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct
 
     TAG_OF_FOR_EACH (tag, txn, repository, digest) {
         if (!attachment_tag_is(tag)) {
-            json_array_append_new(list, view_text(tag));
+            json_array_append_new(list, json_of_text(tag));
         }
         if (json_array_size(list) == TAGS_MAX) {
             break;
@@ -131,7 +130,8 @@ static void measure(void *data, const struct image_manifest *manifest)
 
     measured->bytes += manifest->bytes;
     if (manifest->platform[0] != '\0' && !manifest->is_index && !image_is_attestation(manifest)) {
-        json_array_append_new(measured->platforms, view_text(bytes_of_string(manifest->platform)));
+        json_array_append_new(measured->platforms,
+                              json_of_text(bytes_of_string(manifest->platform)));
     }
 }
 
@@ -142,7 +142,7 @@ void image_measures_add(struct catalog_txn *txn, struct bytes repository,
     bool is_whole = image_walk(txn, repository, digest, measure, &measured);
     struct bytes type = artifact_kind(txn, repository, digest);
 
-    json_object_set_new(object, "type", type.size > 0 ? view_text(type) : json_null());
+    json_object_set_new(object, "type", type.size > 0 ? json_of_text(type) : json_null());
     json_object_set_new(object, "bytes",
                         is_whole ? json_integer((json_int_t)measured.bytes) : json_null());
     json_object_set_new(object, "platforms", measured.platforms);

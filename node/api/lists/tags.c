@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/tag_history.h"
 #include "node/api/lists/tagged.h"
@@ -13,7 +14,6 @@
 #include "promotion/image_scan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/newest.h"
@@ -62,7 +62,7 @@ static json_t *pushed_json(struct listing *listing, struct bytes name)
     struct tag_record tag;
 
     return catalog_tag(listing->txn, listing->repository, name, &tag) == OK && !tag.date.is_loose
-               ? view_time(tag_order_ms(&tag))
+               ? json_of_time(tag_order_ms(&tag))
                : json_null();
 }
 
@@ -76,15 +76,15 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
         return json_null();
     }
     ends_ms = catalog_tag_expiry(listing->txn, listing->repository, tag);
-    entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", view_text(tag),
-                      "digest", view_digest(&now.digest), "since", view_time(now.from_ms), "pushed",
-                      pushed_json(listing, tag), "by", view_text(now.from_actor), "promotion",
-                      now.from_promotion.size > 0 ? view_text(now.from_promotion) : json_null(),
-                      "also_in",
-                      also_in_json(listing->exchange, listing->txn, listing->repository, tag,
-                                   &now.digest, ALSO_MAX),
-                      "ends", ends_ms > 0 ? view_time(ends_ms) : NULL, "vulnerabilities",
-                      listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
+    entry = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", json_of_text(tag), "digest",
+        json_of_digest(&now.digest), "since", json_of_time(now.from_ms), "pushed",
+        pushed_json(listing, tag), "by", json_of_text(now.from_actor), "promotion",
+        now.from_promotion.size > 0 ? json_of_text(now.from_promotion) : json_null(), "also_in",
+        also_in_json(listing->exchange, listing->txn, listing->repository, tag, &now.digest,
+                     ALSO_MAX),
+        "ends", ends_ms > 0 ? json_of_time(ends_ms) : NULL, "vulnerabilities",
+        listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
     image_measures_add(listing->txn, listing->repository, &now.digest, entry);
     return entry;
 }
@@ -114,7 +114,7 @@ static json_t *last_json(const struct listing *listing, enum order order)
     if (!listing->is_more || listing->last.name.size == 0) {
         return json_null();
     }
-    return order == BY_TIME ? place_json(&listing->last) : view_text(listing->last.name);
+    return order == BY_TIME ? place_json(&listing->last) : json_of_text(listing->last.name);
 }
 
 /* --- one tag, and the three orders; each returns "last" --------------------------------------- */
@@ -211,8 +211,9 @@ enum error tags_get(struct api_call *call)
            : order == BY_NAME ? list_by_name(&listing)
                               : list_by_version(&listing);
     pipeline_release(pipeline);
-    call->answer = json_pack("{s:o, s:o, s:o}", "name", view_text(exchange_named(call->exchange)),
-                             "tags", listing.list, "last", last);
+    call->answer = json_pack("{s:o, s:o, s:o}", "name",
+                             json_of_text(exchange_named(call->exchange)), "tags", listing.list,
+                             "last", last);
     return query_is(call->exchange, "history", "true") ? tag_history_add(call, only, &listing.page)
                                                        : OK;
 }

@@ -3,11 +3,11 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/lists/page.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/name.h"
@@ -54,10 +54,10 @@ static bool count_one(struct listing *listing, struct bytes name)
     catalog_usage(listing->txn, name, &usage);
     json_array_append_new(
         listing->list,
-        json_pack("{s:o, s:I, s:I, s:I, s:I, s:o, s:o}", "name", view_text(name), "bytes",
+        json_pack("{s:o, s:I, s:I, s:I, s:I, s:o, s:o}", "name", json_of_text(name), "bytes",
                   (json_int_t)usage.bytes, "alone", (json_int_t)share->alone, "together",
                   (json_int_t)share->together, "tags", (json_int_t)usage.tags, "pushed",
-                  view_time(share->pushed_ms), "pulled", view_time(share->pulled_ms)));
+                  json_of_time(share->pushed_ms), "pulled", json_of_time(share->pulled_ms)));
     listing->place = (struct share_place){0};
     listing->share = (struct share){0};
     return true;
@@ -96,7 +96,7 @@ static json_t *last_json(const struct listing *listing)
         return json_null();
     }
     if (!listing->is_cut) {
-        return view_text(listing->last);
+        return json_of_text(listing->last);
     }
     if (listing->place.after.algorithm != 0) {
         digest_format(&listing->place.after, digest);

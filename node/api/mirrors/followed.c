@@ -8,7 +8,6 @@
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "node/remotes/mirrors/receipt.h"
-#include "promotion/view.h"
 #include "store/catalog/access/known_keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/mirrors/receipts.h"
@@ -127,7 +126,7 @@ static json_t *known_name(struct catalog_txn *txn, const char *text)
     if (hex_parse(bytes_of_string(text), key, sizeof key)) {
         KNOWN_KEY_FOR_EACH (known, txn) {
             if (bytes_equal(known.key, bytes_of(key, sizeof key))) {
-                return view_text(known.name);
+                return json_of_text(known.name);
             }
         }
     }
@@ -140,7 +139,7 @@ static json_t *receipt_json(struct catalog_txn *txn, const struct receipt *recei
     const json_t *promotion = content->promotion;
 
     return json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "promotion",
-                     view_text(receipt->id), "remote", view_text(receipt->remote), "cluster",
+                     json_of_text(receipt->id), "remote", json_of_text(receipt->remote), "cluster",
                      member(promotion, "cluster"), "key", content->key, "known_key",
                      known_name(txn, content->key), "pipeline", member(promotion, "pipeline"), "to",
                      member(promotion, "to"), "requester", member(promotion, "requester"), "reason",

@@ -82,7 +82,7 @@ static json_t *state_json(struct showing *showing, const struct mirror_record *m
     return json_pack("{s:I, s:I, s:I, s:b, s:o, s:I, s:I, s:s*}", "repositories",
                      (json_int_t)progress->repositories, "tags", (json_int_t)progress->tags,
                      "failed", (json_int_t)progress->failed, "is_empty", (int)progress->is_empty,
-                     "complete", view_time(progress->good_ms), "lag_seconds",
+                     "complete", json_of_time(progress->good_ms), "lag_seconds",
                      (json_int_t)mirror_lag_s(progress, showing->now_ms), "pulls",
                      (json_int_t)state.pulls, "waits", cause_of_wait(showing->txn, mirror));
 }
@@ -141,10 +141,10 @@ static json_t *sync_json(const struct mirrored *record)
     return json_pack(
         "{s:o, s:I, s:I, s:o, s:o, s:o}", "repository",
         bytes_equal_string(record->repository, MIRROR_LIST) ? json_null()
-                                                            : view_text(record->repository),
+                                                            : json_of_text(record->repository),
         "tags", (json_int_t)mirrored_tags_count(record), "images", (json_int_t)record->images,
-        "time", view_time(record->synced_ms), "complete", view_time(record->good_ms), "trouble",
-        record->trouble.size > 0 ? view_text(record->trouble) : json_null());
+        "time", json_of_time(record->synced_ms), "complete", json_of_time(record->good_ms),
+        "trouble", record->trouble.size > 0 ? json_of_text(record->trouble) : json_null());
 }
 
 static enum error mirror_status(struct api_call *call)
@@ -171,7 +171,7 @@ static enum error mirror_status(struct api_call *call)
             json_array_append_new(quarantines, view_hold(&hold));
         }
     }
-    call->answer = json_pack("{s:o, s:o, s:o, s:o}", "mirror", view_text(call->name), "state",
+    call->answer = json_pack("{s:o, s:o, s:o, s:o}", "mirror", json_of_text(call->name), "state",
                              state_json(showing, &mirror), "looks", syncs, "quarantines",
                              quarantines);
     free(showing);

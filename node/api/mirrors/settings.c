@@ -7,7 +7,6 @@
 #include "base/text/duration.h"
 #include "node/api/json_body.h"
 #include "node/api/remotes/settings.h"
-#include "promotion/view.h"
 #include "store/catalog/mirrors/mirrors.h"
 #include "store/catalog/remotes/mirror_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -37,7 +36,8 @@ static enum error begin_remote(struct catalog_txn *txn, struct bytes name, struc
     const char *upstream;
 
     if (catalog_remote(txn, name, &old) != OK) {
-        *out = json_pack("{s:o, s:s, s:[]}", "upstream", view_text(url), "fresh", "10s", "serves");
+        *out =
+            json_pack("{s:o, s:s, s:[]}", "upstream", json_of_text(url), "fresh", "10s", "serves");
         return OK;
     }
     *out = remote_body_write(&old);
@@ -57,7 +57,7 @@ enum error mirror_followed_remote(struct catalog_txn *txn, struct bytes name, co
     json_t *credentials = json_object_get(body, "credentials");
     enum error error = begin_remote(txn, name, json_member_bytes(body, "follow"), out, why);
 
-    json_object_set_new(*out, "name", view_text(name));
+    json_object_set_new(*out, "name", json_of_text(name));
     json_object_set(*out, "allow", json_object_get(body, "repositories"));
     json_object_set_new(*out, "preset", json_string("caisson"));
     if (json_is_string(credentials)) {
@@ -147,7 +147,7 @@ static json_t *whole_names(struct catalog_txn *txn, struct bytes remote, const j
         remote_repository_whole(&settings, buffer_view(&local), &full);
         if (json_is_string(name) && !mirror_name_is_pattern(json_string_value(name)) &&
             buffer_status(&full) == OK) {
-            json_array_append_new(whole, view_text(remote_upstream_name(buffer_view(&full))));
+            json_array_append_new(whole, json_of_text(remote_upstream_name(buffer_view(&full))));
         } else {
             json_array_append(whole, name); /* Unchanged, to be checked later. */
         }
@@ -213,7 +213,7 @@ static enum error read_settings(struct catalog_txn *txn, struct bytes remote, co
     json_t *stored = json_object();
     enum error error = take_every(body, &every_ms, why);
 
-    json_object_set_new(stored, "remote", view_text(remote));
+    json_object_set_new(stored, "remote", json_of_text(remote));
     json_object_set_new(stored, "follow", json_boolean(is_followed));
     json_object_set_new(stored, "repositories",
                         whole_names(txn, remote, made, json_object_get(body, "repositories")));
@@ -303,14 +303,14 @@ static void put_upstream(struct catalog_txn *txn, struct bytes name, json_t *obj
 
 json_t *mirror_body_write(struct catalog_txn *txn, const struct mirror_record *mirror)
 {
-    json_t *object = json_pack("{s:o}", "name", view_text(mirror->name));
+    json_t *object = json_pack("{s:o}", "name", json_of_text(mirror->name));
     struct mirror_settings settings;
     struct reason why;
 
     if (mirror_settings_read(mirror->settings, &settings, &why) != OK) {
         return object;
     }
-    json_object_set_new(object, "remote", view_text(settings.remote));
+    json_object_set_new(object, "remote", json_of_text(settings.remote));
     if (settings.is_followed) {
         put_upstream(txn, settings.remote, object);
     }

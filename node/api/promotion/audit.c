@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/instant.h"
 #include "node/api/operation.h"
@@ -11,7 +12,6 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/kinds.h"
@@ -146,18 +146,19 @@ static json_t *entry_json(const struct audit_record *record, bool is_whole)
 {
     json_t *entry = json_pack(
         "{s:I, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "number", (json_int_t)record->number,
-        "time", view_time(record->time_ms), "raft_index", (json_int_t)record->index, "actor",
-        view_text(record->actor), "kind", view_text(record->kind), "pipeline",
-        view_text(record->pipeline), "promotion", view_text(record->subject), "details",
-        document_of(record->details), "previous", view_digest(&record->previous));
+        "time", json_of_time(record->time_ms), "raft_index", (json_int_t)record->index, "actor",
+        json_of_text(record->actor), "kind", json_of_text(record->kind), "pipeline",
+        json_of_text(record->pipeline), "promotion", json_of_text(record->subject), "details",
+        document_of(record->details), "previous", json_of_digest(&record->previous));
     struct digest digest;
 
     digest_of(DIGEST_SHA256, record->packed, &digest);
-    json_object_set_new(entry, "digest", is_whole ? view_digest(&digest) : json_null());
+    json_object_set_new(entry, "digest", is_whole ? json_of_digest(&digest) : json_null());
     json_object_set_new(entry, "from",
-                        record->from.size > 0 && is_whole ? view_text(record->from) : json_null());
-    json_object_set_new(entry, "action", view_text(record->kind));
-    json_object_set_new(entry, "object", view_text(object_of(record)));
+                        record->from.size > 0 && is_whole ? json_of_text(record->from)
+                                                          : json_null());
+    json_object_set_new(entry, "action", json_of_text(record->kind));
+    json_object_set_new(entry, "object", json_of_text(object_of(record)));
     json_object_set_new(entry, "before", document_of(record->before));
     json_object_set_new(entry, "after", document_of(record->after));
     json_object_set_new(entry, "origin", is_whole ? origin_json(record->origin) : json_null());
@@ -387,7 +388,7 @@ static enum error read_cut(struct api_call *call, const struct listing *listing,
     }
     AUDIT_FOR_EACH (first, call->txn, mark.n) {
         *out = json_pack("{s:I, s:o, s:o}", "number", (json_int_t)mark.n, "time",
-                         view_time(mark.time_ms), "digest", view_digest(&first.previous));
+                         json_of_time(mark.time_ms), "digest", json_of_digest(&first.previous));
         break;
     }
     return OK;

@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "node/access/decision.h"
@@ -18,7 +19,6 @@
 #include "promotion/policy_load.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
@@ -57,7 +57,7 @@ static json_t *tags_json(struct catalog_txn *txn, struct bytes repository,
 
     TAG_OF_FOR_EACH (tag, txn, repository, digest) {
         if (!attachment_subject(tag, &subject)) {
-            json_array_append_new(tags, view_text(tag));
+            json_array_append_new(tags, json_of_text(tag));
         }
     }
     return tags;
@@ -91,9 +91,9 @@ static json_t *view_stage(const struct residence *residence, const struct stage 
         if (access_view_may(residence->access, ACTION_PULL, buffer_view(&name))) {
             tags = tags_json(residence->txn, buffer_view(&name), &item->digest);
             json_array_append_new(images, json_pack("{s:o, s:o, s:o, s:o}", "repo",
-                                                    view_text(buffer_view(&name)), "digest",
-                                                    view_digest(&item->digest), "tags", tags,
-                                                    "since", view_time(manifest.since_ms)));
+                                                    json_of_text(buffer_view(&name)), "digest",
+                                                    json_of_digest(&item->digest), "tags", tags,
+                                                    "since", json_of_time(manifest.since_ms)));
         }
     }
     buffer_release(&name);
@@ -111,17 +111,18 @@ static json_t *view_candidate(const struct access_view *access, struct catalog_t
 
     for (i = 0; i < candidate->n_items; i++) {
         if (candidate_image_is_visible(access, candidate->items[i].repository)) {
-            json_array_append_new(
-                images, json_pack("{s:o, s:o}", "repo", view_text(candidate->items[i].repository),
-                                  "digest", view_digest(&candidate->items[i].digest)));
+            json_array_append_new(images,
+                                  json_pack("{s:o, s:o}", "repo",
+                                            json_of_text(candidate->items[i].repository), "digest",
+                                            json_of_digest(&candidate->items[i].digest)));
         }
     }
     for (i = 0; i < pipeline->n_stages; i++) {
         json_array_append_new(stages, view_stage(&residence, &pipeline->stages[i]));
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", view_digest(&candidate->id), "name",
-                     view_text(candidate->name), "by", view_text(candidate->actor), "time",
-                     view_time(candidate->time_ms), "images", images, "stages", stages);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_of_digest(&candidate->id), "name",
+                     json_of_text(candidate->name), "by", json_of_text(candidate->actor), "time",
+                     json_of_time(candidate->time_ms), "images", images, "stages", stages);
 }
 
 /* --- GET -------------------------------------------------------------------------------------- */
@@ -174,7 +175,7 @@ static json_t *page_json(struct api_call *call, const struct pipeline *pipeline,
         }
         if (is_visible(&access, &candidate)) {
             size += list_add_item(list, view_candidate(&access, call->txn, pipeline, &candidate));
-            last = json_array_size(list) == n || size > size_max ? view_digest(&id) : NULL;
+            last = json_array_size(list) == n || size > size_max ? json_of_digest(&id) : NULL;
         }
         candidate_release(&candidate);
     }
@@ -290,7 +291,7 @@ static enum error candidate_post(struct api_call *call)
     error = error != OK ? error : find_id(call, pipeline, items, n, &id);
     if (error == OK) {
         command_candidate_put(call->command, call->id, call->actor, pipeline, name, items, n);
-        call->answer = json_pack("{s:o}", "id", view_digest(&id));
+        call->answer = json_pack("{s:o}", "id", json_of_digest(&id));
     }
     return error;
 }

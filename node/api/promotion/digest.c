@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/mirrors/followed.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
@@ -11,7 +12,6 @@
 #include "promotion/holds.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
@@ -65,10 +65,11 @@ static void add_promotion(struct about *about, struct bytes id)
     if (promotion_is_visible(about->exchange, about->txn, &promotion)) {
         json_array_append_new(
             about->promotions,
-            json_pack("{s:o, s:o, s:o, s:o, s:s, s:o}", "id", view_text(promotion.id), "pipeline",
-                      view_text(promotion.pipeline), "to", view_text(promotion.to), "kind",
-                      view_text(promotion.kind), "state", promotion_state_name(promotion.state),
-                      "updated", view_time(promotion.updated_ms)));
+            json_pack("{s:o, s:o, s:o, s:o, s:s, s:o}", "id", json_of_text(promotion.id),
+                      "pipeline", json_of_text(promotion.pipeline), "to",
+                      json_of_text(promotion.to), "kind", json_of_text(promotion.kind), "state",
+                      promotion_state_name(promotion.state), "updated",
+                      json_of_time(promotion.updated_ms)));
     }
     promotion_release(&promotion);
 }
@@ -95,11 +96,12 @@ static void add_residence(struct about *about, struct bytes repository)
         }
         json_array_append_new(
             about->residence,
-            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "repository", view_text(repository),
-                      "stage", rule.stage.size > 0 ? view_text(rule.stage) : json_null(), "tag",
-                      view_text(interval.tag), "from", view_time(interval.from_ms), "to",
-                      view_time(interval.to_ms), "by", view_text(interval.from_actor), "promotion",
-                      interval.from_promotion.size > 0 ? view_text(interval.from_promotion)
+            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "repository", json_of_text(repository),
+                      "stage", rule.stage.size > 0 ? json_of_text(rule.stage) : json_null(), "tag",
+                      json_of_text(interval.tag), "from", json_of_time(interval.from_ms), "to",
+                      json_of_time(interval.to_ms), "by", json_of_text(interval.from_actor),
+                      "promotion",
+                      interval.from_promotion.size > 0 ? json_of_text(interval.from_promotion)
                                                        : json_null()));
         if (interval.from_promotion.size > 0) {
             add_promotion(about, interval.from_promotion);
@@ -131,11 +133,11 @@ static void add_leases_on(struct about *about, struct bytes repository, const st
             return;
         }
         if (!pin_is_reserved(pin.holder)) {
-            json_array_append_new(about->leases,
-                                  json_pack("{s:o, s:o, s:o, s:o}", "repository",
-                                            view_text(repository), "digest", view_digest(digest),
-                                            "holder", view_text(pin.holder), "until",
-                                            view_time(pin.until_ms)));
+            json_array_append_new(about->leases, json_pack("{s:o, s:o, s:o, s:o}", "repository",
+                                                           json_of_text(repository), "digest",
+                                                           json_of_digest(digest), "holder",
+                                                           json_of_text(pin.holder), "until",
+                                                           json_of_time(pin.until_ms)));
         }
     }
 }
@@ -166,7 +168,7 @@ static void add_repositories(struct about *about)
         if (!exchange_may_in(about->exchange, about->txn, ACTION_PULL, name)) {
             continue;
         }
-        json_array_append_new(about->repositories, view_text(name));
+        json_array_append_new(about->repositories, json_of_text(name));
         if (catalog_manifest(about->txn, name, &about->digest, &manifest) != OK) {
             continue;
         }
@@ -210,10 +212,10 @@ static json_t *statuses_json(const struct about *about)
 
     STATUS_FOR_EACH (status, about->txn, &about->digest) {
         json_array_append_new(
-            list,
-            json_pack("{s:o, s:o, s:s, s:o, s:o}", "context", view_text(status.context), "reporter",
-                      view_text(status.reporter), "state", status_state_name(status.state), "url",
-                      view_text(status.url), "time", view_time(status.time_ms)));
+            list, json_pack("{s:o, s:o, s:s, s:o, s:o}", "context", json_of_text(status.context),
+                            "reporter", json_of_text(status.reporter), "state",
+                            status_state_name(status.state), "url", json_of_text(status.url),
+                            "time", json_of_time(status.time_ms)));
     }
     return list;
 }
@@ -226,10 +228,11 @@ static json_t *holds_json(const struct about *about)
     HOLD_FOR_EACH (hold, about->txn, about->now_ms) {
         if (hold.kind == HOLD_QUARANTINE && digest_equal(&hold.digest, &about->digest)) {
             json_array_append_new(
-                list, json_pack("{s:o, s:s, s:o, s:b, s:o, s:o}", "id", view_text(hold.id), "kind",
-                                hold_kind_name(hold.kind), "reason", view_text(hold.reason),
-                                "blocks_pull", (int)hold.blocks_pull, "actor",
-                                view_text(hold.actor), "time", view_time(hold.time_ms)));
+                list,
+                json_pack("{s:o, s:s, s:o, s:b, s:o, s:o}", "id", json_of_text(hold.id), "kind",
+                          hold_kind_name(hold.kind), "reason", json_of_text(hold.reason),
+                          "blocks_pull", (int)hold.blocks_pull, "actor", json_of_text(hold.actor),
+                          "time", json_of_time(hold.time_ms)));
         }
     }
     return list;
@@ -254,7 +257,7 @@ static json_t *about_json(struct about *about, uint64_t size)
     is_complete = !residence_is_cut(about) &&
                   json_array_size(about->repositories) < REPOSITORIES_MAX;
     return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "digest",
-                     view_digest(&about->digest), "size", (json_int_t)size, "repositories",
+                     json_of_digest(&about->digest), "size", (json_int_t)size, "repositories",
                      about->repositories, "residence", about->residence, "promotions",
                      about->promotions, "statuses", statuses_json(about), "holds",
                      holds_json(about), "evidence", about->evidence, "origins", about->origins,

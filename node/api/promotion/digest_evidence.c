@@ -13,7 +13,6 @@
 #include "promotion/policy_load.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/scan_search.h"
-#include "promotion/view.h"
 #include "store/catalog/content/manifests.h"
 
 /* Facts about the evidence attached to a digest, by the keys of each pipeline that the repository
@@ -38,13 +37,14 @@ static void add(json_t *list, json_t *entry_taken)
 
 static json_t *fact_json(struct bytes pipeline, const struct evidence_fact *fact)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s}", "evidence", view_digest(&fact->evidence),
-                     "pipeline", view_text(pipeline), "type",
-                     fact->predicate_type.size > 0 ? view_text(fact->predicate_type)
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s}", "evidence", json_of_digest(&fact->evidence),
+                     "pipeline", json_of_text(pipeline), "type",
+                     fact->predicate_type.size > 0 ? json_of_text(fact->predicate_type)
                                                    : json_string("signature"),
-                     "signer", fact->signer.size > 0 ? view_text(fact->signer) : json_null(),
-                     "identity", fact->identity.size > 0 ? view_text(fact->identity) : json_null(),
-                     "state", fact->signer.size > 0 ? "verified" : "unsigned");
+                     "signer", fact->signer.size > 0 ? json_of_text(fact->signer) : json_null(),
+                     "identity",
+                     fact->identity.size > 0 ? json_of_text(fact->identity) : json_null(), "state",
+                     fact->signer.size > 0 ? "verified" : "unsigned");
 }
 
 /* "Verified" is only about the signature: add what a scan, a test or a review says. */
@@ -100,13 +100,13 @@ static void add_findings(json_t *list, struct bytes pipeline, const struct findi
         const struct finding_refusal *refusal = &findings->refusals[i];
 
         add(list,
-            json_pack("{s:o, s:o, s:s, s:o, s:o}", "evidence", view_digest(&refusal->evidence),
-                      "pipeline", view_text(pipeline), "state", "refused", "code",
-                      view_text(refusal->code), "detail", view_text(refusal->text)));
+            json_pack("{s:o, s:o, s:s, s:o, s:o}", "evidence", json_of_digest(&refusal->evidence),
+                      "pipeline", json_of_text(pipeline), "state", "refused", "code",
+                      json_of_text(refusal->code), "detail", json_of_text(refusal->text)));
     }
     for (i = 0; i < findings->n_unverified; i++) {
-        add(list, json_pack("{s:o, s:o, s:s}", "evidence", view_digest(&findings->unverified[i]),
-                            "pipeline", view_text(pipeline), "state", "not looked at"));
+        add(list, json_pack("{s:o, s:o, s:s}", "evidence", json_of_digest(&findings->unverified[i]),
+                            "pipeline", json_of_text(pipeline), "state", "not looked at"));
     }
 }
 

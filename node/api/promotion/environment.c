@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/instant.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
@@ -15,7 +16,6 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
 #include "promotion/rollback.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
@@ -123,10 +123,10 @@ static bool is_selected(struct catalog_txn *txn, const struct stage *stage,
 
 static json_t *tag_json(const struct tag_interval *interval)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", view_text(interval->tag), "digest",
-                     view_digest(&interval->digest), "since", view_time(interval->from_ms), "by",
-                     view_text(interval->from_actor), "promotion",
-                     view_text(interval->from_promotion));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(interval->tag), "digest",
+                     json_of_digest(&interval->digest), "since", json_of_time(interval->from_ms),
+                     "by", json_of_text(interval->from_actor), "promotion",
+                     json_of_text(interval->from_promotion));
 }
 
 /* The number of a position is the log's index at the first page: later pages show the stage as it
@@ -162,8 +162,8 @@ static json_t *repositories_json(struct api_call *call, struct environment_part 
         }
         if (tags == NULL) {
             tags = json_array();
-            json_array_append_new(
-                repositories, json_pack("{s:o, s:o}", "name", view_text(repository), "tags", tags));
+            json_array_append_new(repositories, json_pack("{s:o, s:o}", "name",
+                                                          json_of_text(repository), "tags", tags));
         }
         json_array_append_new(tags, tag_json(&tag.interval));
     }
@@ -221,8 +221,8 @@ struct comparison {
 static json_t *image_json(const struct digest *digest, uint64_t since_ms)
 {
     return digest->algorithm == 0 ? json_null()
-                                  : json_pack("{s:o, s:o}", "digest", view_digest(digest), "since",
-                                              view_time(since_ms));
+                                  : json_pack("{s:o, s:o}", "digest", json_of_digest(digest),
+                                              "since", json_of_time(since_ms));
 }
 
 /* other: the same repository in the other stage. */
@@ -250,9 +250,9 @@ static void compare_tag(struct comparison *comparison, const struct environment_
     theirs = image_json(&there.digest, there.time_ms);
     json_array_append_new(comparison->differences,
                           json_pack("{s:o, s:o, s:o, s:o, s:o}", "from",
-                                    view_text(is_back ? other : here->repository), "to",
-                                    view_text(is_back ? here->repository : other), "tag",
-                                    view_text(tag), "left", is_back ? theirs : ours, "right",
+                                    json_of_text(is_back ? other : here->repository), "to",
+                                    json_of_text(is_back ? here->repository : other), "tag",
+                                    json_of_text(tag), "left", is_back ? theirs : ours, "right",
                                     is_back ? ours : theirs));
 }
 

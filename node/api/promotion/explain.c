@@ -36,10 +36,10 @@ enum error promotion_explain(struct api_call *call)
         if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
             evaluate_stored(call->txn, &promotion, now_ms, &evaluation);
             call->answer =
-                json_pack("{s:o, s:s, s:s, s:o, s:o, s:o}", "id", view_text(promotion.id), "state",
-                          view_state(&promotion, &evaluation), "code", evaluation.code, "summary",
-                          view_summary(&promotion, &evaluation), "plan_hash",
-                          view_digest(&promotion.plan_hash), "gates",
+                json_pack("{s:o, s:s, s:s, s:o, s:o, s:o}", "id", json_of_text(promotion.id),
+                          "state", view_state(&promotion, &evaluation), "code", evaluation.code,
+                          "summary", view_summary(&promotion, &evaluation), "plan_hash",
+                          json_of_digest(&promotion.plan_hash), "gates",
                           view_gates_in_full(call->txn, &promotion, now_ms, &evaluation));
             promotion_hide_texts(call->exchange, call->txn, &promotion, call->answer);
         }
@@ -118,14 +118,14 @@ static void add_place(const struct slowest *slowest, json_t *gate)
     buffer_init(&detail, (size_t)2 * GATE_TEXT_SIZE);
     buffer_append(&detail, json_member_bytes(gate, "detail"));
     describe_place(slowest, &detail);
-    json_object_set_new(gate, "detail", view_text(buffer_view(&detail)));
+    json_object_set_new(gate, "detail", json_of_text(buffer_view(&detail)));
     buffer_release(&detail);
     json_object_set_new(
         gate, "scan",
         json_pack("{s:s, s:b, s:I, s:o, s:o}", "scanner", slowest->scanner, "is_running",
                   (int)place->is_running, "position", (json_int_t)place->position, "wait_seconds",
                   place->wait_ms > 0 ? json_integer((json_int_t)wait_seconds(place)) : json_null(),
-                  "absent_since", view_time(place->absent_since_ms)));
+                  "absent_since", json_of_time(place->absent_since_ms)));
     if (place->absent_since_ms != 0) {
         json_object_set_new(gate, "fix",
                             json_sprintf("start a worker of %s; `caisson scan list` shows the "

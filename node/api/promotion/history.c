@@ -8,7 +8,6 @@
 #include "node/api/promotion/visible.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/table.h"
@@ -46,11 +45,11 @@ static json_t *revision_json(struct exchange *exchange, struct catalog_txn *txn,
 
     value = json_pack(
         "{s:I, s:o, s:o, s:O, s:o, s:o, s:o, s:I, s:O}", "revision",
-        (json_int_t)promotion->stage_revision, "promotion", view_text(promotion->id), "kind",
-        view_text(promotion->kind), "time", json_object_get(document, "committed"), "requester",
-        view_text(promotion->requester), "committer", view_text(promotion->committer), "reason",
-        view_text(promotion->reason), "raft_index", (json_int_t)promotion->commit_index, "moved",
-        json_object_get(document, "moved"));
+        (json_int_t)promotion->stage_revision, "promotion", json_of_text(promotion->id), "kind",
+        json_of_text(promotion->kind), "time", json_object_get(document, "committed"), "requester",
+        json_of_text(promotion->requester), "committer", json_of_text(promotion->committer),
+        "reason", json_of_text(promotion->reason), "raft_index",
+        (json_int_t)promotion->commit_index, "moved", json_object_get(document, "moved"));
     json_object_set_new(value, "approvals", of_the_plan(json_object_get(document, "approvals")));
     json_object_set_new(value, "overrides", of_the_plan(json_object_get(document, "overrides")));
     json_decref(document);
@@ -85,7 +84,7 @@ static json_t *history_json(struct api_call *call, const char *pipeline, const c
     return json_pack("{s:s, s:s, s:o, s:o, s:o*}", "pipeline", pipeline, "stage", stage,
                      "revisions", list, "last",
                      revision > 0 ? json_integer((json_int_t)revision + 1) : json_null(),
-                     "cut_until", mark.n > 0 ? view_time(mark.time_ms) : NULL);
+                     "cut_until", mark.n > 0 ? json_of_time(mark.time_ms) : NULL);
 }
 
 enum error environment_history(struct api_call *call)

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
@@ -116,7 +117,7 @@ static json_t *page_json(const struct listing *listing, uint64_t n)
         json_t *document;
 
         if (json_array_size(list) == n || left == 0 || size > size_max) {
-            last = examined.size > 0 ? view_text(examined) : NULL;
+            last = examined.size > 0 ? json_of_text(examined) : NULL;
             break;
         }
         left--;

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
 #include "node/api/operation.h"
@@ -12,7 +13,6 @@
 #include "promotion/environment.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
@@ -171,9 +171,10 @@ static json_t *lock_json(struct api_call *call, const struct lock *lock,
     exchange_view_access(call->exchange, call->txn, &access);
     for (i = 0; i < lock->n; i++) {
         const struct locked *image = &lock->images[i];
-        json_t *entry = json_pack("{s:o, s:o, s:o, s:o}", "name", view_text(image->name),
-                                  "repository", view_text(image->repository), "tag",
-                                  view_text(image->tag), "digest", view_digest(&image->digest));
+        json_t *entry = json_pack("{s:o, s:o, s:o, s:o}", "name", json_of_text(image->name),
+                                  "repository", json_of_text(image->repository), "tag",
+                                  json_of_text(image->tag), "digest",
+                                  json_of_digest(&image->digest));
 
         if (has_versions) {
             struct version_choice choice = {.in = {call->txn, &access, image->repository},
@@ -189,7 +190,7 @@ static json_t *lock_json(struct api_call *call, const struct lock *lock,
                      revision != ENVIRONMENT_REVISION_UNKNOWN ? json_integer((json_int_t)revision)
                                                               : json_null(),
                      "raft_index", (json_int_t)catalog_txn_index(call->txn), "registry",
-                     view_text(lock->registry), "images", images);
+                     json_of_text(lock->registry), "images", images);
 }
 
 /* The cluster's address: host, host:port, or with a path. */

@@ -48,11 +48,12 @@ enum error pipeline_list(struct api_call *call)
                      pending_change_find(call->txn, policy.name, NULL, now_ms, &pending);
 
         json_array_append_new(
-            list, json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:b}", "name", view_text(policy.name),
-                            "number", (json_int_t)policy.number, "revision",
-                            view_digest(&policy.revision), "changed", view_time(policy.time_ms),
-                            "by", view_text(policy.actor), "document",
-                            view_document(policy.document, is_whole), "change_waits", (int)waits));
+            list,
+            json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:b}", "name", json_of_text(policy.name),
+                      "number", (json_int_t)policy.number, "revision",
+                      json_of_digest(&policy.revision), "changed", json_of_time(policy.time_ms),
+                      "by", json_of_text(policy.actor), "document",
+                      view_document(policy.document, is_whole), "change_waits", (int)waits));
     }
     call->answer = json_pack("{s:o}", "pipelines", list);
     return OK;
@@ -113,13 +114,13 @@ enum error pipeline_list_revisions(struct api_call *call)
     for (; number > 0 && json_array_size(list) < n; number--) {
         if (policy_find_number(call->txn, call->name, number, &record) == OK) {
             json_array_append_new(
-                list,
-                json_pack("{s:I, s:o, s:o, s:o, s:I}", "number", (json_int_t)number, "revision",
-                          view_digest(&record.revision), "changed", view_time(record.time_ms), "by",
-                          view_text(record.actor), "raft_index", (json_int_t)record.index));
+                list, json_pack("{s:I, s:o, s:o, s:o, s:I}", "number", (json_int_t)number,
+                                "revision", json_of_digest(&record.revision), "changed",
+                                json_of_time(record.time_ms), "by", json_of_text(record.actor),
+                                "raft_index", (json_int_t)record.index));
         }
     }
-    call->answer = json_pack("{s:o, s:o}", "name", view_text(call->name), "revisions", list);
+    call->answer = json_pack("{s:o, s:o}", "name", json_of_text(call->name), "revisions", list);
     return OK;
 }
 
@@ -182,8 +183,8 @@ static json_t *trial_json(struct api_call *call, const struct pipeline *pipeline
     if (plan_again(call->txn, pipeline, promotion, &why) == OK) {
         evaluate_planned(call->txn, pipeline, promotion, now_ms, &then);
     }
-    return json_pack("{s:o, s:o, s:s, s:s, s:s}", "id", view_text(id), "to",
-                     view_text(promotion->to), "now", view_verdict(&now), "then",
+    return json_pack("{s:o, s:o, s:s, s:s, s:s}", "id", json_of_text(id), "to",
+                     json_of_text(promotion->to), "now", view_verdict(&now), "then",
                      view_verdict(&then), "code", then.code);
 }
 
@@ -204,8 +205,8 @@ static json_t *dry_run_json(struct api_call *call, const struct pipeline *pipeli
         }
         promotion_release(&promotion);
     }
-    return json_pack("{s:b, s:o, s:o}", "dry_run", 1, "revision", view_digest(&pipeline->revision),
-                     "open", open);
+    return json_pack("{s:b, s:o, s:o}", "dry_run", 1, "revision",
+                     json_of_digest(&pipeline->revision), "open", open);
 }
 
 static bool is_dry_run(const struct api_call *call)
@@ -290,8 +291,8 @@ enum error pipeline_put_view(struct api_call *call)
         return ERROR_CORRUPT;
     }
     is_waiting = put.given < put.wanted;
-    call->answer = json_pack("{s:o, s:I, s:o}", "name", view_text(call->name), "number",
-                             (json_int_t)put.number, "revision", view_digest(&put.revision));
+    call->answer = json_pack("{s:o, s:I, s:o}", "name", json_of_text(call->name), "number",
+                             (json_int_t)put.number, "revision", json_of_digest(&put.revision));
     if (is_waiting) {
         json_object_set_new(call->answer, "agreed", json_integer((json_int_t)put.given));
         json_object_set_new(call->answer, "wanted", json_integer((json_int_t)put.wanted));
@@ -322,7 +323,7 @@ json_t *pipelines_export(struct catalog_txn *txn)
         json_t *document = view_document(policy.document, true);
 
         if (json_is_object(document) && json_object_get(document, "pipeline") == NULL) {
-            json_object_set_new(document, "pipeline", view_text(policy.name));
+            json_object_set_new(document, "pipeline", json_of_text(policy.name));
         }
         if (document != NULL) {
             json_array_append_new(list, document);

@@ -71,11 +71,11 @@ static json_t *change_json(const struct showing *showing, const struct policy_ch
     struct catalog_txn *txn = showing->txn;
 
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o}", "name",
-                     view_text(showing->name), "revision", view_digest(&change->revision), "base",
-                     view_digest(&showing->in_force->revision), "author", view_text(change->author),
-                     "time", view_time(change->time_ms), "until", view_time(change->until_ms),
-                     "people", policy_change_people(change), "agreed",
-                     (json_int_t)policy_change_count(txn, change, rule), "wanted",
+                     json_of_text(showing->name), "revision", json_of_digest(&change->revision),
+                     "base", json_of_digest(&showing->in_force->revision), "author",
+                     json_of_text(change->author), "time", json_of_time(change->time_ms), "until",
+                     json_of_time(change->until_ms), "people", policy_change_people(change),
+                     "agreed", (json_int_t)policy_change_count(txn, change, rule), "wanted",
                      (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor),
                      "document", view_document(document, showing->is_whole));
 }
@@ -98,7 +98,8 @@ static json_t *untagged_settings(struct bytes glob, uint64_t kept_ms)
         duration_format(kept_ms, time);
     }
     return json_pack("{s:o, s:s}", "repositories",
-                     glob.size > 0 ? view_text(glob) : json_string("all others"), "untagged", time);
+                     glob.size > 0 ? json_of_text(glob) : json_string("all others"), "untagged",
+                     time);
 }
 
 /* Set "before" and "after" where there is such a setting. */
@@ -143,7 +144,7 @@ static json_t *pending_change_json(const struct showing *showing,
     object = change_json(showing, &pending->change, record.document);
     json_object_update_new(object,
                            json_pack("{s:o, s:{}, s:{}}", "subject",
-                                     view_text(pending->change.subject), "before", "after"));
+                                     json_of_text(pending->change.subject), "before", "after"));
     if (pending->kind == COMMAND_STAGE_IMPORT) {
         json_object_set_new(object, "after",
                             import_view(showing->txn, pending->body, &pending->change.revision));
@@ -176,11 +177,11 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
 
         if (showing->is_whole) {
             PENDING_CHANGE_FOR_EACH (pending, txn, showing->name, showing->now_ms) {
-                json_array_append_new(waiting, view_digest(&pending.change.revision));
+                json_array_append_new(waiting, json_of_digest(&pending.change.revision));
             }
         }
         if (has_document) { /* Last, since it may name other people. */
-            json_array_append_new(waiting, view_digest(&change.revision));
+            json_array_append_new(waiting, json_of_digest(&change.revision));
         }
         json_object_set_new(object, "waiting", waiting);
     }
@@ -269,13 +270,13 @@ enum error policy_change_post_view(struct api_call *call)
     }
     is_waiting = decided.given < decided.wanted;
     call->status = is_waiting ? 202 : 200;
-    call->answer =
-        json_pack("{s:o, s:I, s:o, s:s, s:I, s:I, s:s*}", "name", view_text(call->name), "number",
-                  (json_int_t)decided.number, "revision", view_digest(&decided.revision), "state",
-                  !is_approval ? "rejected"
-                  : is_waiting ? "waiting"
-                               : "in force",
-                  "agreed", (json_int_t)decided.given, "wanted", (json_int_t)decided.wanted,
-                  "pipeline", decided.pipeline[0] != '\0' ? decided.pipeline : NULL);
+    call->answer = json_pack(
+        "{s:o, s:I, s:o, s:s, s:I, s:I, s:s*}", "name", json_of_text(call->name), "number",
+        (json_int_t)decided.number, "revision", json_of_digest(&decided.revision), "state",
+        !is_approval ? "rejected"
+        : is_waiting ? "waiting"
+                     : "in force",
+        "agreed", (json_int_t)decided.given, "wanted", (json_int_t)decided.wanted, "pipeline",
+        decided.pipeline[0] != '\0' ? decided.pipeline : NULL);
     return OK;
 }

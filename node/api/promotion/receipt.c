@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/mirrors/followed.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
@@ -32,7 +33,7 @@ static json_t *subjects_of(const struct promotion *promotion)
 
         digest_format(&item->root, text);
         json_array_append_new(
-            subjects, json_pack("{s:o, s:{s:s}}", "name", view_text(item->target), "digest",
+            subjects, json_pack("{s:o, s:{s:s}}", "name", json_of_text(item->target), "digest",
                                 digest_algorithm_name((enum digest_algorithm)item->root.algorithm),
                                 strchr(text, ':') + 1));
     }

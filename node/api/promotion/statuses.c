@@ -9,7 +9,6 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/readable.h"
 #include "node/core/route.h"
-#include "promotion/view.h"
 
 #include <string.h>
 #include <strings.h>
@@ -101,18 +100,19 @@ static enum error status_post(struct api_call *call)
     }
     command_status_put(call->command, call->id, call->actor, &report.digest, report.context,
                        report.state, report.url, report.description, report.ttl_ms);
-    call->answer = json_pack("{s:o, s:o, s:s}", "digest", view_digest(&report.digest), "context",
-                             view_text(report.context), "state", status_state_name(report.state));
+    call->answer = json_pack("{s:o, s:o, s:s}", "digest", json_of_digest(&report.digest), "context",
+                             json_of_text(report.context), "state",
+                             status_state_name(report.state));
     return OK;
 }
 
 static json_t *status_json(const struct status_record *status)
 {
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "context", view_text(status->context),
-                     "reporter", view_text(status->reporter), "state",
-                     status_state_name(status->state), "url", view_text(status->url), "description",
-                     view_text(status->description), "time", view_time(status->time_ms), "until",
-                     view_time(status->until_ms));
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "context",
+                     json_of_text(status->context), "reporter", json_of_text(status->reporter),
+                     "state", status_state_name(status->state), "url", json_of_text(status->url),
+                     "description", json_of_text(status->description), "time",
+                     json_of_time(status->time_ms), "until", json_of_time(status->until_ms));
 }
 
 static enum error statuses_list(struct api_call *call)
@@ -131,7 +131,7 @@ static enum error statuses_list(struct api_call *call)
             json_array_append_new(list, status_json(&status));
         }
     }
-    call->answer = json_pack("{s:o, s:o}", "digest", view_digest(&digest), "statuses", list);
+    call->answer = json_pack("{s:o, s:o}", "digest", json_of_digest(&digest), "statuses", list);
     return OK;
 }
 

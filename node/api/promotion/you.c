@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
@@ -14,7 +15,6 @@
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 
 #include <stdlib.h>
@@ -172,5 +172,5 @@ json_t *promotion_you_json(const struct promotion_you *you)
     }
     return json_pack(
         "{s:o, s:b, s:o}", "may", may, "approval_finishes", (int)you->approval_finishes, "why_not",
-        you->may_approve ? json_null() : view_text(bytes_of_string(you->why_not.text)));
+        you->may_approve ? json_null() : json_of_text(bytes_of_string(you->why_not.text)));
 }

@@ -14,7 +14,6 @@
 #include "node/http/response.h"
 #include "node/remotes/tags.h"
 #include "node/remotes/upstream/upstream.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -76,7 +75,7 @@ static void refreshed_cb(struct remote_tag_request *request)
         exchange_answer_json(
             exchange, 200,
             json_pack("{s:s, s:s, s:o, s:o}", "repository", refresh->target.repository, "tag",
-                      refresh->target.tag, "digest", view_digest(&request->digest), "warning",
+                      refresh->target.tag, "digest", json_of_digest(&request->digest), "warning",
                       request->warning[0] != '\0' ? json_string(request->warning) : json_null()));
     } else if (request->error == ERROR_UNAVAILABLE) {
         exchange_fail_later(exchange, request->retry_s, &request->why);
@@ -246,7 +245,7 @@ static void done_cb(struct upstream_request *request, enum error error, const st
     if (error == OK) {
         check_went_well(check);
     } else {
-        check_note(check, false, view_text(bytes_of_string(why->text)));
+        check_note(check, false, json_of_text(bytes_of_string(why->text)));
         /* Referrers have their own URL, which may still work. */
         check->step = check->step == CHECK_TAG || check->step == CHECK_REFERRERS ? CHECK_DONE
                                                                                  : CHECK_REFERRERS;

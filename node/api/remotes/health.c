@@ -6,7 +6,6 @@
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "node/remotes/upstream/upstream.h"
-#include "promotion/view.h"
 #include "store/catalog/remotes/remotes.h"
 
 #include <stdio.h>
@@ -20,7 +19,7 @@ static void visit_status(void *data, const struct upstream_status *status)
         return;
     }
     one = json_pack("{s:b, s:o, s:I}", "up", (int)status->is_up, "trouble",
-                    view_text(bytes_of_string(status->trouble)), "age_ms",
+                    json_of_text(bytes_of_string(status->trouble)), "age_ms",
                     (json_int_t)(now_ms - status->ended_ms));
     if (status->good_ms != 0) {
         json_object_set_new(one, "good_age_ms",
@@ -88,7 +87,7 @@ void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, jso
     }
     good_ms = age(one, "good_age_ms");
     if (good_ms >= 0 && (uint64_t)good_ms < now_ms) {
-        json_object_set_new(state, "answered", view_time(now_ms - (uint64_t)good_ms));
+        json_object_set_new(state, "answered", json_of_time(now_ms - (uint64_t)good_ms));
     }
 }
 

@@ -14,7 +14,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
-#include "promotion/view.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/cached/remote_commands.h"
 #include "store/catalog/catalog_read.h"
@@ -82,7 +81,7 @@ static json_t *finish_entry(struct catalog_txn *txn, const json_t *entry)
     }
     buffer_release(&stage);
     add_place(txn, out);
-    json_object_set_new(out, "last", view_time((uint64_t)json_member_int(entry, "last_ms", 0)));
+    json_object_set_new(out, "last", json_of_time((uint64_t)json_member_int(entry, "last_ms", 0)));
     json_object_del(out, "last_ms");
     return out;
 }

@@ -20,7 +20,6 @@
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
 #include "node/remotes/upstream/location.h"
-#include "promotion/view.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/cached/cached.h"
@@ -95,9 +94,9 @@ static json_t *state_json(struct worker *worker, struct catalog_txn *txn,
                       (json_int_t)usage.tags, "anonymous", is_public(worker, txn, remote->name));
     if (remote->frozen_ms > 0) {
         json_object_set_new(state, "frozen",
-                            json_pack("{s:o, s:o, s:o}", "since", view_time(remote->frozen_ms),
-                                      "by", view_text(remote->frozen_by), "reason",
-                                      view_text(remote->frozen_why)));
+                            json_pack("{s:o, s:o, s:o}", "since", json_of_time(remote->frozen_ms),
+                                      "by", json_of_text(remote->frozen_by), "reason",
+                                      json_of_text(remote->frozen_why)));
     }
     if (remote->is_ending) {
         json_object_set_new(state, "ending", json_true());
@@ -273,8 +272,8 @@ enum error remote_list_gone(struct api_call *call)
             break;
         }
         json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o}", "repository", view_text(gone.repository), "tag",
-                            view_text(gone.tag), "since", view_time(gone.gone_ms)));
+            list, json_pack("{s:o, s:o, s:o}", "repository", json_of_text(gone.repository), "tag",
+                            json_of_text(gone.tag), "since", json_of_time(gone.gone_ms)));
     }
     list_page_end(call, &page, json_pack("{s:o}", "gone", list));
     return OK;
@@ -293,9 +292,9 @@ enum error remote_list_blocked(struct api_call *call)
     list = json_array();
     BLOCKED_FOR_EACH (blocked, call->txn, remote.name) {
         json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o}", "digest", view_digest(&blocked.digest), "time",
-                            view_time(blocked.time_ms), "by", view_text(blocked.actor), "reason",
-                            view_text(blocked.why)));
+            list, json_pack("{s:o, s:o, s:o, s:o}", "digest", json_of_digest(&blocked.digest),
+                            "time", json_of_time(blocked.time_ms), "by",
+                            json_of_text(blocked.actor), "reason", json_of_text(blocked.why)));
     }
     call->answer = json_pack("{s:o}", "drops", list);
     return OK;

@@ -2,11 +2,11 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
-#include "promotion/view.h"
 #include "store/catalog/cached/cache_commands.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/caches.h"
@@ -29,10 +29,10 @@ static enum error cache_list(struct api_call *call)
     CACHE_FOR_EACH (glob, since_ms, call->txn) {
         if (catalog_quota(call->txn, glob, &quota) == OK) {
             json_array_append_new(
-                list,
-                json_pack("{s:o, s:I, s:I, s:I, s:o}", "repositories", view_text(glob), "max_bytes",
-                          (json_int_t)quota.max_bytes, "bytes", (json_int_t)quota.used.bytes,
-                          "tags", (json_int_t)quota.used.tags, "since", view_time(since_ms)));
+                list, json_pack("{s:o, s:I, s:I, s:I, s:o}", "repositories", json_of_text(glob),
+                                "max_bytes", (json_int_t)quota.max_bytes, "bytes",
+                                (json_int_t)quota.used.bytes, "tags", (json_int_t)quota.used.tags,
+                                "since", json_of_time(since_ms)));
         }
     }
     call->answer = json_pack("{s:o}", "caches", list);
@@ -48,7 +48,7 @@ json_t *caches_export(struct catalog_txn *txn)
 
     CACHE_FOR_EACH (glob, since_ms, txn) {
         if (catalog_quota(txn, glob, &quota) == OK) {
-            json_array_append_new(list, json_pack("{s:o, s:I}", "repositories", view_text(glob),
+            json_array_append_new(list, json_pack("{s:o, s:I}", "repositories", json_of_text(glob),
                                                   "max_bytes", (json_int_t)quota.max_bytes));
         }
     }
@@ -107,7 +107,7 @@ enum error cache_put(struct api_call *call)
     error = json_body_check_force(call, PLACE, &warning, "cache create");
     if (error == OK) {
         command_cache_put(call->command, call->id, call->actor, glob, (uint64_t)max_bytes);
-        call->answer = json_pack("{s:o, s:I}", "repositories", view_text(glob), "max_bytes",
+        call->answer = json_pack("{s:o, s:I}", "repositories", json_of_text(glob), "max_bytes",
                                  (json_int_t)max_bytes);
     }
     return error;

@@ -11,7 +11,6 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -117,8 +116,8 @@ static enum error tag_put(struct api_call *call)
                     BYTES_ARG(call->name));
     }
     write_push(call, &manifest, &put);
-    call->answer = json_pack("{s:o, s:o, s:o}", "repository", view_text(call->name), "tag",
-                             view_text(tag), "digest", view_digest(&put.digest));
+    call->answer = json_pack("{s:o, s:o, s:o}", "repository", json_of_text(call->name), "tag",
+                             json_of_text(tag), "digest", json_of_digest(&put.digest));
     return OK;
 }
 
@@ -149,9 +148,9 @@ static json_t *deletion_json(const struct api_call *call)
 {
     const struct deletion *deletion = call->state;
 
-    return json_pack("{s:o, s:I, s:I, s:o, s:b}", "repository", view_text(call->name), "tags",
+    return json_pack("{s:o, s:I, s:I, s:o, s:b}", "repository", json_of_text(call->name), "tags",
                      (json_int_t)deletion->sum.tags, "manifests",
-                     (json_int_t)deletion->sum.manifests, "since", view_time(deletion->since_ms),
+                     (json_int_t)deletion->sum.manifests, "since", json_of_time(deletion->since_ms),
                      "is_done", (int)deletion->sum.is_done);
 }
 

@@ -1,8 +1,8 @@
 #include "node/api/repositories/repositories.h"
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "node/api/operation.h"
-#include "promotion/view.h"
 #include "store/catalog/config/overlaps.h"
 
 #include <jansson.h>
@@ -14,10 +14,11 @@ static bool visit_overlap(void *data, const struct overlap *overlap)
     const struct stage_rule *rule = &overlap->rule;
 
     json_array_append_new(
-        data, json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "kind", overlap->kind, "name",
-                        view_text(overlap->name), "pipeline", view_text(rule->pipeline), "stage",
-                        view_text(rule->stage), "repositories", view_text(rule->pattern), "remedy",
-                        json_sprintf("%s " BYTES_FMT, overlap->remedy, BYTES_ARG(overlap->name))));
+        data,
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "kind", overlap->kind, "name",
+                  json_of_text(overlap->name), "pipeline", json_of_text(rule->pipeline), "stage",
+                  json_of_text(rule->stage), "repositories", json_of_text(rule->pattern), "remedy",
+                  json_sprintf("%s " BYTES_FMT, overlap->remedy, BYTES_ARG(overlap->name))));
     return json_array_size(data) < LISTED_MAX;
 }
 

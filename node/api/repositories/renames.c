@@ -4,12 +4,12 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "promotion/holds.h"
-#include "promotion/view.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/renames.h"
@@ -25,9 +25,9 @@ static enum error alias_list(struct api_call *call)
     struct alias alias;
 
     ALIAS_FOR_EACH (alias, call->txn) {
-        json_array_append_new(list, json_pack("{s:o, s:o, s:o}", "name", view_text(alias.name),
-                                              "repository", view_text(alias.repository), "until",
-                                              view_time(alias.until_ms)));
+        json_array_append_new(list, json_pack("{s:o, s:o, s:o}", "name", json_of_text(alias.name),
+                                              "repository", json_of_text(alias.repository), "until",
+                                              json_of_time(alias.until_ms)));
     }
     call->answer = json_pack("{s:o}", "aliases", list);
     return OK;

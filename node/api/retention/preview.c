@@ -4,12 +4,12 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/worker.h"
 #include "promotion/sweep_plan.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/leases.h"
@@ -182,9 +182,10 @@ static void add_row(struct search *search, struct bytes tag)
 {
     struct preview *preview = search->preview;
 
-    json_array_append_new(preview->rows, json_pack("{s:o, s:o, s:s}", "repository",
-                                                   view_text(repository_of(search)), "tag",
-                                                   view_text(tag), "retention", search->plan.rule));
+    json_array_append_new(preview->rows,
+                          json_pack("{s:o, s:o, s:s}", "repository",
+                                    json_of_text(repository_of(search)), "tag", json_of_text(tag),
+                                    "retention", search->plan.rule));
     if (json_array_size(preview->rows) == preview->rows_max) {
         search->last_row = list_position_json(
             &(struct list_position){search->plan.next_rule, repository_of(search), tag});
@@ -227,9 +228,10 @@ static void unranked_cb(void *data, struct bytes tag, bool goes)
     preview->unranked_removed += goes;
     if ((goes ? preview->unranked_removed : preview->unranked - preview->unranked_removed) <=
         EXAMPLES_MAX) {
-        json_array_append_new(preview->examples, json_pack("{s:o, s:o, s:b}", "repository",
-                                                           view_text(repository_of(search)), "tag",
-                                                           view_text(tag), "stays", !goes));
+        json_array_append_new(preview->examples,
+                              json_pack("{s:o, s:o, s:b}", "repository",
+                                        json_of_text(repository_of(search)), "tag",
+                                        json_of_text(tag), "stays", !goes));
     }
 }
 

@@ -20,7 +20,6 @@
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "promotion/sweep_plan.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/deleted.h"
@@ -375,12 +374,12 @@ static void explain_done(struct pool_work *work)
         exchange_answer_json(
             exchange, 200,
             json_pack("{s:o, s:o, s:b, s:o, s:s, s:o, s:o, s:o}", "repository",
-                      view_text(explanation->repository), "tag", view_text(explanation->tag),
+                      json_of_text(explanation->repository), "tag", json_of_text(explanation->tag),
                       "stays", (int)answer->stays, "retention",
                       answer->rule[0] != '\0' ? json_string(answer->rule) : json_null(), "why",
-                      answer->why.text, "until", view_time(answer->until_ms), "ends",
-                      view_time(answer->end_ms), "waits_until",
-                      view_time(retainer_waits_until(retainer))));
+                      answer->why.text, "until", json_of_time(answer->until_ms), "ends",
+                      json_of_time(answer->end_ms), "waits_until",
+                      json_of_time(retainer_waits_until(retainer))));
     }
     exchange_release(exchange);
 }

@@ -8,7 +8,6 @@
 #include "base/text/duration.h"
 #include "node/api/pattern.h"
 #include "promotion/sweep.h"
-#include "promotion/view.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/name.h"
 
@@ -222,7 +221,7 @@ static json_t *list_json(struct bytes packed)
     struct bytes text;
 
     NAME_FOR_EACH (text, packed) {
-        json_array_append_new(list, view_text(text));
+        json_array_append_new(list, json_of_text(text));
     }
     return list;
 }
@@ -262,11 +261,11 @@ static json_t *keep_json(const struct retention_rule *rule)
 
 json_t *rule_json(const struct retention_rule *rule)
 {
-    json_t *object = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "retention",
-                               view_text(rule->name), "repositories", list_json(rule->repositories),
-                               "tags", list_json(rule->tags), "stages", list_json(rule->stages),
-                               "keep", keep_json(rule), "changed", view_time(rule->changed_ms),
-                               "by", view_text(rule->actor));
+    json_t *object =
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "retention", json_of_text(rule->name),
+                  "repositories", list_json(rule->repositories), "tags", list_json(rule->tags),
+                  "stages", list_json(rule->stages), "keep", keep_json(rule), "changed",
+                  json_of_time(rule->changed_ms), "by", json_of_text(rule->actor));
 
     if (rule->kinds.size > 0) {
         json_object_set_new(object, "kinds", list_json(rule->kinds));

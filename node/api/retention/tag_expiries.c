@@ -1,6 +1,7 @@
 #include "store/catalog/content/tag_expiries.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "node/access/decision.h"
 #include "node/api/list_page.h"
@@ -9,7 +10,6 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/name.h"
 
@@ -18,8 +18,8 @@
 
 static json_t *end_json(struct bytes repository, struct bytes tag, uint64_t until_ms)
 {
-    return json_pack("{s:o, s:o, s:o}", "repository", view_text(repository), "tag", view_text(tag),
-                     "ends", view_time(until_ms));
+    return json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "tag",
+                     json_of_text(tag), "ends", json_of_time(until_ms));
 }
 
 /* The number of a position is the tag's end. */

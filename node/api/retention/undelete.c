@@ -11,7 +11,6 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
@@ -83,10 +82,10 @@ static void add_deleted(const struct listing *listing, struct bytes tag,
     json_object_set_new(listing->digests, text, json_true());
     json_array_append_new(listing->list,
                           json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "repository",
-                                    view_text(listing->repository), "tag",
-                                    tag.size > 0 ? view_text(tag) : json_null(), "digest",
-                                    view_digest(digest), "time", view_time(time_ms), "by",
-                                    view_text(actor), "can_return", (int)can_return));
+                                    json_of_text(listing->repository), "tag",
+                                    tag.size > 0 ? json_of_text(tag) : json_null(), "digest",
+                                    json_of_digest(digest), "time", json_of_time(time_ms), "by",
+                                    json_of_text(actor), "can_return", (int)can_return));
 }
 
 static void add_deleted_tags(struct listing *listing)
@@ -240,9 +239,9 @@ static enum error undelete(struct api_call *call)
                     was_cut ? ", or its image is gone and its history was cut" : "");
     }
     command_undelete(call->command, call->id, call->actor, repository, tag, &digest);
-    call->answer = json_pack("{s:o, s:o, s:o}", "repository", view_text(repository), "tag",
-                             tag.size > 0 ? view_text(tag) : json_null(), "digest",
-                             view_digest(&digest));
+    call->answer = json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "tag",
+                             tag.size > 0 ? json_of_text(tag) : json_null(), "digest",
+                             json_of_digest(&digest));
     return OK;
 }
 
@@ -297,10 +296,10 @@ static json_t *untagged_json(struct catalog_txn *txn, const struct untagged *unt
         catalog_keep_verdict(txn, untagged->repository, &untagged->digest, now_ms);
 
     return json_pack("{s:o, s:o, s:o, s:I, s:o, s:o}", "repository",
-                     view_text(untagged->repository), "digest", view_digest(&untagged->digest),
-                     "since", view_time(untagged->since_ms), "size", (json_int_t)manifest->size,
-                     "media_type", view_text(manifest->media_type), "until",
-                     view_time(verdict.until_ms));
+                     json_of_text(untagged->repository), "digest",
+                     json_of_digest(&untagged->digest), "since", json_of_time(untagged->since_ms),
+                     "size", (json_int_t)manifest->size, "media_type",
+                     json_of_text(manifest->media_type), "until", json_of_time(verdict.until_ms));
 }
 
 static enum error untagged_list(struct api_call *call)

@@ -21,7 +21,6 @@
 #include "node/scans/queue.h"
 #include "promotion/evidence/scan_result.h"
 #include "promotion/evidence/signature.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
@@ -112,7 +111,7 @@ static enum error list_offer(struct api_call *call)
 
     command_scan_list(call->command, call->id, call->actor, &scanner, &list->sender.image,
                       &list->digest, list->size, placement_slot_of_digest(&list->digest), &claim);
-    call->answer = json_pack("{s:o}", "packages", view_digest(&list->digest));
+    call->answer = json_pack("{s:o}", "packages", json_of_digest(&list->digest));
     return OK;
 }
 
@@ -320,7 +319,7 @@ static void result_answer(struct api_call *call)
 
     scan_queue_done(queue_of(call), call->actor, &state->sender.image);
     exchange_answer_json(call->exchange, 200,
-                         json_pack("{s:o}", "findings", view_digest(&state->result.findings)));
+                         json_pack("{s:o}", "findings", json_of_digest(&state->result.findings)));
 }
 
 static enum error same_write(struct api_call *call)

@@ -20,7 +20,6 @@
 #include "node/http/response.h"
 #include "node/scans/queue.h"
 #include "node/scans/roster.h"
-#include "promotion/view.h"
 #include "store/catalog/scans/scanners.h"
 
 #define PLACE      "the request"
@@ -126,22 +125,23 @@ static json_t *job_json(const struct scan_desk *desk, const struct scan_job *job
 {
     const struct scan_image *image = &job->image;
     bool reads_layers = job->package_list.algorithm == 0;
-    json_t *object = json_pack(
-        "{s:o, s:o, s:s?, s:s, s:o, s:o}", "repository", view_text(image->repository), "digest",
-        view_digest(image->digest), "platform", image->platform[0] != '\0' ? image->platform : NULL,
-        "read", reads_layers ? "layers" : "packages", "findings",
-        job->fingerprint.size > 0 ? view_text(job->fingerprint) : json_null(), "until",
-        view_time(until_ms));
+    json_t *object =
+        json_pack("{s:o, s:o, s:s?, s:s, s:o, s:o}", "repository", json_of_text(image->repository),
+                  "digest", json_of_digest(image->digest), "platform",
+                  image->platform[0] != '\0' ? image->platform : NULL, "read",
+                  reads_layers ? "layers" : "packages", "findings",
+                  job->fingerprint.size > 0 ? json_of_text(job->fingerprint) : json_null(), "until",
+                  json_of_time(until_ms));
     struct buffer key;
 
     if (!reads_layers) {
-        json_object_set_new(object, "packages", view_digest(&job->package_list));
+        json_object_set_new(object, "packages", json_of_digest(&job->package_list));
         return object;
     }
     buffer_init(&key, TOKEN_MAX);
     if (image_key_write(desk->txn, desk->scanner.name, image->repository, image->digest,
                         desk->now_ms / 1000, &key) == OK) {
-        json_object_set_new(object, "key", view_text(buffer_view(&key)));
+        json_object_set_new(object, "key", json_of_text(buffer_view(&key)));
     } else {
         json_decref(object);
         object = NULL;

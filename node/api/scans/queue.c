@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/list.h"
 #include "base/text/document.h"
 #include "node/access/decision.h"
@@ -18,7 +19,6 @@
 #include "node/http/remote_name.h"
 #include "node/scans/queue.h"
 #include "node/scans/roster.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -37,14 +37,14 @@ static enum error not_leader(struct api_call *call)
 
 static json_t *text_or_null(const char *text)
 {
-    return text[0] != '\0' ? view_text(bytes_of_string(text)) : json_null();
+    return text[0] != '\0' ? json_of_text(bytes_of_string(text)) : json_null();
 }
 
 static json_t *image_json(const struct scan_desk *desk, const struct scan_image *image)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "scanner", view_text(desk->scanner.name), "repository",
-                     view_text(image->repository), "digest", view_digest(image->digest), "platform",
-                     text_or_null(image->platform));
+    return json_pack("{s:o, s:o, s:o, s:o}", "scanner", json_of_text(desk->scanner.name),
+                     "repository", json_of_text(image->repository), "digest",
+                     json_of_digest(image->digest), "platform", text_or_null(image->platform));
 }
 
 static void add_place(json_t *object, uint64_t position, uint64_t wait_ms)
@@ -95,7 +95,7 @@ static json_t *add_waiting(struct listing *listing, const struct line_entry *ent
 
     if (row != NULL) {
         json_object_set_new(row, "reason", json_string(scan_reason_name(entry->reason)));
-        json_object_set_new(row, "since", view_time(entry->since_ms));
+        json_object_set_new(row, "since", json_of_time(entry->since_ms));
         json_object_set_new(row, "tries", json_integer(entry->n_failed));
     }
     return row;
@@ -143,8 +143,8 @@ static void list_failures(struct listing *listing)
 
         if (row != NULL &&
             catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &record) == OK) {
-            json_object_set_new(row, "time", view_time(record.failure.time_ms));
-            json_object_set_new(row, "cause", view_text(record.failure.cause));
+            json_object_set_new(row, "time", json_of_time(record.failure.time_ms));
+            json_object_set_new(row, "cause", json_of_text(record.failure.cause));
         }
     }
 }
@@ -162,11 +162,11 @@ static void list_workers(struct listing *listing)
 
         json_array_append_new(listing->workers,
                               json_pack("{s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "scanner",
-                                        view_text(desk->scanner.name), "name", worker->name,
+                                        json_of_text(desk->scanner.name), "name", worker->name,
                                         "state", state, "tool_version", worker->tool_version,
-                                        "database_time", view_time(worker->database_ms),
+                                        "database_time", json_of_time(worker->database_ms),
                                         "database_error", text_or_null(worker->database_error),
-                                        "asked", view_time(worker->asked_ms)));
+                                        "asked", json_of_time(worker->asked_ms)));
     }
 }
 
@@ -189,13 +189,13 @@ static void list_scanner(struct api_call *call, struct listing *listing)
     json_array_append_new(
         listing->scanners,
         json_pack("{s:o, s:s, s:I, s:o, s:o, s:b, s:I, s:I, s:I, s:o, s:b, s:b}", "name",
-                  view_text(desk->scanner.name), "tool", scanner_tool_names[desk->scanner.tool],
+                  json_of_text(desk->scanner.name), "tool", scanner_tool_names[desk->scanner.tool],
                   "workers", (json_int_t)totals.n_able, "absent_since",
-                  view_time(totals.absent_since_ms), "database_time", view_time(line->database_ms),
-                  "database_is_old", is_old, "waiting", (json_int_t)totals.waiting, "running",
-                  (json_int_t)totals.running, "failed", (json_int_t)totals.failed, "oldest",
-                  view_time(totals.oldest_ms), "counting", !scan_roster_is_settled(desk->roster),
-                  "more", listing->is_cut));
+                  json_of_time(totals.absent_since_ms), "database_time",
+                  json_of_time(line->database_ms), "database_is_old", is_old, "waiting",
+                  (json_int_t)totals.waiting, "running", (json_int_t)totals.running, "failed",
+                  (json_int_t)totals.failed, "oldest", json_of_time(totals.oldest_ms), "counting",
+                  !scan_roster_is_settled(desk->roster), "more", listing->is_cut));
 }
 
 static enum error queue_show(struct api_call *call)
@@ -262,13 +262,13 @@ static void request_image(void *data, const struct scan_image *image)
         scan_tried_ms(&record) > request->since_ms) {
         json_object_set_new(row, "state", json_string(record.has_failure ? "failed" : "done"));
         json_object_set_new(row, "cause",
-                            record.has_failure ? view_text(record.failure.cause) : json_null());
+                            record.has_failure ? json_of_text(record.failure.cause) : json_null());
         return;
     }
     request->is_refused = !scan_roster_request(desk, image);
     place = scan_desk_place(desk, image->digest);
     add_place(row, place.position, place.wait_ms);
-    json_object_set_new(row, "absent_since", view_time(place.absent_since_ms));
+    json_object_set_new(row, "absent_since", json_of_time(place.absent_since_ms));
 }
 
 static enum error read_request(struct api_call *call, struct request *out)
@@ -314,7 +314,7 @@ static enum error request_post(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    call->answer = json_pack("{s:o, s:o}", "since", view_time(request.since_ms), "scans",
+    call->answer = json_pack("{s:o, s:o}", "since", json_of_time(request.since_ms), "scans",
                              request.scans = json_array());
     scan_queue_enter(call->worker->upkeep->scans, &visit);
     SCANNER_FOR_EACH (scanner, &visit.txn) {

@@ -9,7 +9,6 @@
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "promotion/evidence/signature.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/changes/scanner_records.h"
 #include "store/catalog/scans/scanners.h"
@@ -22,7 +21,7 @@ static json_t *scanner_json(const struct scanner_record *record)
 {
     json_t *object = scanner_settings_json(record);
 
-    json_object_set_new(object, "name", view_text(record->name));
+    json_object_set_new(object, "name", json_of_text(record->name));
     return object;
 }
 

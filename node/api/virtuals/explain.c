@@ -1,10 +1,10 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/operation.h"
 #include "node/api/virtuals/virtuals.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
@@ -32,7 +32,7 @@ static json_t *repository_json(struct explanation *explanation, size_t member)
     buffer_init(&whole, 2 * NAME_MAX_SIZE);
     virtual_repository(explanation->txn, &explanation->record.members[member], explanation->name,
                        &whole);
-    text = view_text(buffer_view(&whole));
+    text = json_of_text(buffer_view(&whole));
     buffer_release(&whole);
     return text;
 }
@@ -58,7 +58,7 @@ static json_t *members_json(struct explanation *explanation)
                    (is_admin || may(explanation, ACTION_PULL, whole));
         bool is_remote = catalog_remote(explanation->txn, name, &remote) == OK;
 
-        json_array_append_new(list, json_pack("{s:o, s:o, s:s, s:b}", "member", view_text(name),
+        json_array_append_new(list, json_pack("{s:o, s:o, s:s, s:b}", "member", json_of_text(name),
                                               "repository", repository, "kind",
                                               is_remote ? "remote" : "local", "has", has));
     }
@@ -122,10 +122,10 @@ static json_t *explain(struct explanation *explanation)
     snprintf(name, sizeof name, BYTES_FMT "/" BYTES_FMT, BYTES_ARG(record->name),
              BYTES_ARG(explanation->name));
     return json_pack("{s:s, s:o, s:o, s:s, s:o, s:s, s:o}", "name", name, "member",
-                     is_found ? view_text(record->members[i].name) : json_null(), "repository",
+                     is_found ? json_of_text(record->members[i].name) : json_null(), "repository",
                      is_found ? repository_json(explanation, i) : json_null(), "state",
                      states[explanation->owner.state], "since",
-                     view_time(explanation->owner.since_ms), "because", because, "members",
+                     json_of_time(explanation->owner.since_ms), "because", because, "members",
                      members_json(explanation));
 }
 

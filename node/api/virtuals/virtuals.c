@@ -8,7 +8,6 @@
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
-#include "promotion/view.h"
 #include "store/catalog/name.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -22,11 +21,11 @@ static json_t *virtual_json(const struct virtual_record *record)
 
     for (size_t i = 0; i < record->n_members; i++) {
         const struct virtual_member *member = &record->members[i];
-        json_t *list = json_array(), *name = view_text(member->name);
+        json_t *list = json_array(), *name = json_of_text(member->name);
         struct bytes claim;
 
         NAME_FOR_EACH (claim, member->claims) {
-            json_array_append_new(list, view_text(claim));
+            json_array_append_new(list, json_of_text(claim));
         }
         if (json_array_size(list) > 0) {
             json_object_set(claims, json_string_value(name), list);
@@ -34,10 +33,10 @@ static json_t *virtual_json(const struct virtual_record *record)
         json_decref(list);
         json_array_append_new(members, name);
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", view_text(record->name), "members",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(record->name), "members",
                      members, "claims", claims, "push",
-                     record->push.size > 0 ? view_text(record->push) : json_null(), "changed",
-                     view_time(record->changed_ms));
+                     record->push.size > 0 ? json_of_text(record->push) : json_null(), "changed",
+                     json_of_time(record->changed_ms));
 }
 
 static enum error virtual_show(struct api_call *call)

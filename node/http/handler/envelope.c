@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "promotion/evidence/signature.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
 
 #define STATEMENT_TYPE "application/vnd.in-toto+json"
 
@@ -29,8 +28,8 @@ static json_t *sign(struct bytes statement, const struct signing_key *key)
     base64_encode(bytes_of(signature, sizeof signature), &text);
     hex_format(key->public_key, key_id);
     envelope = json_pack("{s:s, s:o, s:[{s:s, s:o}]}", "payloadType", STATEMENT_TYPE, "payload",
-                         view_text(buffer_view(&payload)), "signatures", "keyid", key_id, "sig",
-                         view_text(buffer_view(&text)));
+                         json_of_text(buffer_view(&payload)), "signatures", "keyid", key_id, "sig",
+                         json_of_text(buffer_view(&text)));
     buffer_release(&signed_bytes);
     buffer_release(&payload);
     buffer_release(&text);

@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/json.h"
 #include "base/memory.h"
-#include "promotion/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/replication.h"
@@ -55,7 +55,7 @@ static void add_missing(struct search *search, json_t *text)
 static void look_up(struct search *search, const struct digest *digest)
 {
     if (bsearch(digest, search->lost, search->n, sizeof *search->lost, compare) != NULL) {
-        add_missing(search, view_digest(digest));
+        add_missing(search, json_of_digest(digest));
     }
 }
 
@@ -84,11 +84,11 @@ static void check_manifest(struct search *search, struct bytes repository,
     }
     tags = json_array();
     TAG_OF_FOR_EACH (tag, search->txn, repository, digest) {
-        json_array_append_new(tags, view_text(tag));
+        json_array_append_new(tags, json_of_text(tag));
     }
     json_array_append_new(search->out->images,
-                          json_pack("{s:o, s:o, s:o, s:o}", "repository", view_text(repository),
-                                    "digest", view_digest(digest), "tags", tags, "missing",
+                          json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(repository),
+                                    "digest", json_of_digest(digest), "tags", tags, "missing",
                                     search->missing));
 }
 
