@@ -72,6 +72,11 @@ unsigned level_of_guarantees(void)
     return LEVEL_GUARANTEES;
 }
 
+unsigned level_of_verified(void)
+{
+    return LEVEL_VERIFIED;
+}
+
 unsigned catalog_own_level(const struct catalog *catalog)
 {
     return level_of_rows(catalog->rows, catalog->n_rows);

@@ -48,9 +48,12 @@ struct catalog_txn;
 /* From this level on, apply keeps the rules that hold between features
  * (docs/decisions/0009-levels.md lists them). */
 #define LEVEL_GUARANTEES 7u
-#define LEVEL_MAX        1000000u
-#define VERSION_MAX      63
-#define LEVEL_TEXT_MAX   160
+/* From this level on, apply refuses what it cannot check completely, such as an index that is
+ * nested too deeply (docs/decisions/0009-levels.md lists the changes). */
+#define LEVEL_VERIFIED 8u
+#define LEVEL_MAX      1000000u
+#define VERSION_MAX    63
+#define LEVEL_TEXT_MAX 160
 
 /* NULL: this program does not know the kind. */
 const struct command_row *catalog_command_row(const struct catalog *catalog,
@@ -66,10 +69,11 @@ uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
 
 /* Returns LEVEL_CLIENTS, for body_level in command rows. */
 unsigned level_of_clients(void);
-/* LEVEL_PEOPLE, LEVEL_OPERATIONS and LEVEL_GUARANTEES, likewise. */
+/* LEVEL_PEOPLE, LEVEL_OPERATIONS, LEVEL_GUARANTEES and LEVEL_VERIFIED, likewise. */
 unsigned level_of_people(void);
 unsigned level_of_operations(void);
 unsigned level_of_guarantees(void);
+unsigned level_of_verified(void);
 
 /* The level and version that a member announced. ERROR_NOT_FOUND: none yet. version is borrowed. */
 enum error catalog_member_level(struct catalog_txn *txn, uint64_t id, unsigned *level,
