@@ -68,6 +68,7 @@ enum error(fail)(struct reason *why, enum error error, const char *format, ...)
 
     PRE(error != OK && error < ERROR_N);
     if (why != NULL) {
+        why->code = 0;
         va_start(args, format);
         vsnprintf(why->text, sizeof why->text, format, args);
         va_end(args);
@@ -83,6 +84,7 @@ enum error(fail_errno)(struct reason *why, int errnum, const char *format, ...)
 
     PRE(errnum != 0);
     if (why != NULL) {
+        why->code = 0;
         va_start(args, format);
         vsnprintf(why->text, sizeof why->text, format, args);
         va_end(args);

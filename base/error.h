@@ -46,9 +46,10 @@ enum error {
         ERROR_N
 };
 
-/* A sentence for a person: what was wrong and what to do about it. */
+/* Why something failed. Programs must decide by the code, because the wording may change. */
 struct reason {
-    char text[512];
+    char text[512]; /* For a person: what was wrong and what to do about it. */
+    unsigned code;  /* An enum reason_code (base/reason_code.h), or 0. fail() resets it. */
 };
 
 #define MUST_USE __attribute__((warn_unused_result))
