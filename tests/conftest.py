@@ -14,6 +14,7 @@ import pytest
 MARKS = {
     "long": "runs in scripts/test --long: it takes long, or needs what only that run installs or builds",
     "alone": "runs in scripts/test --long, when the machine does nothing else: it has a tight limit on time",
+    "interop": "runs in scripts/test --interop: it is slow, and tests a third-party program that rarely changes",
 }
 # A test without one of these marks must not start these programs: after scripts/test alone, a machine lacks them.
 ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-registry", "dockerd", "fish", "go",
