@@ -6,11 +6,13 @@
 #include "base/text/name.h"
 #include "promotion/awaited.h"
 #include "promotion/evaluate.h"
+#include "promotion/evidence/trust.h"
 #include "promotion/evidence_wanted.h"
 #include "promotion/gates/gate.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy_load.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
-#include "promotion/scan_news.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/keys.h"
@@ -351,6 +353,27 @@ static void note_awaited(struct watched *watched, struct watch_turn *turn)
     if (watched->due_ms > turn->now_ms + WATCH_WORK_MS) {
         watched->due_ms = turn->now_ms + WATCH_WORK_MS;
     }
+}
+
+/* True if a scan blocks the promotion, in a pipeline with one of the registry's scanners, and its
+ * record does not say so yet. A commit is then refused, which writes "promotion.refused" once.
+ * evaluation: from evaluate_stored(). */
+static bool scan_refusal_is_due(struct catalog_txn *txn, const struct promotion *promotion,
+                                const struct evaluation *evaluation)
+{
+    struct bytes code = bytes_of_string(evaluation->code);
+    struct pipeline *pipeline = NULL;
+    bool is_due;
+
+    if (evaluation->verdict != VERDICT_BLOCKED || bytes_equal(promotion->code, code) ||
+        !(bytes_starts_with(code, BYTES_LITERAL("VULNERABILITY_")) ||
+          bytes_starts_with(code, BYTES_LITERAL("SCAN_")))) {
+        return false;
+    }
+    is_due = policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK &&
+             trust_has_scanner(pipeline->trust);
+    pipeline_release(pipeline);
+    return is_due;
 }
 
 static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struct watch_turn *turn)

@@ -11,7 +11,7 @@
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/scans/roster.h"
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/memory.h"
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"

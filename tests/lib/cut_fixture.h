@@ -2,7 +2,7 @@
 #define TESTS_LIB_CUT_FIXTURE_H
 
 #include "base/error.h"
-#include "promotion/cut.h"
+#include "promotion/retention/cut.h"
 #include "store/catalog/history_lifetimes.h"
 #include "tests/lib/sweep_fixture.h"
 

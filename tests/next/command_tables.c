@@ -17,7 +17,7 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "promotion/command_table.h"
+#include "promotion/machine/command_table.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "node/scans/roster.h"
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"

@@ -1,6 +1,6 @@
 /* The vulnerabilities of an image, as people see them. */
 
-#include "promotion/image_scan.h"
+#include "promotion/scans/image_scan.h"
 
 #include "base/json.h"
 #include "tests/lib/finding_fixture.h"

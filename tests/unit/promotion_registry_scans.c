@@ -2,7 +2,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/gates/gates.h"
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 #include "store/catalog/level.h"
 #include "tests/lib/registry_scan_fixture.h"
 

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/expire.h"
+#include "promotion/retention/expire.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"

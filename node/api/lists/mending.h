@@ -31,7 +31,7 @@ struct mending *mending_open(const struct mending_of *image);
 void mending_close(struct mending *mending);
 /* {"repository", "tag", "digest", "stage"}, or null. The caller owns it. */
 json_t *mending_json(struct mending *mending, const char *id, const struct scan_witness *witness);
-/* The work so far, as in promotion/image_scan.h. */
+/* The work so far, as in promotion/scans/image_scan.h. */
 size_t mending_cost(const struct mending *mending);
 
 #endif

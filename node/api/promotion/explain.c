@@ -15,7 +15,7 @@
 #include "node/scans/roster.h"
 #include "promotion/evaluate.h"
 #include "promotion/record/promotion.h"
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 #include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
 

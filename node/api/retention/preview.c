@@ -9,7 +9,7 @@
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/worker.h"
-#include "promotion/sweep_plan.h"
+#include "promotion/retention/sweep_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/leases.h"

@@ -19,7 +19,7 @@
 #include "node/http/handler/at_leader.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "promotion/sweep_plan.h"
+#include "promotion/retention/sweep_plan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/deleted.h"

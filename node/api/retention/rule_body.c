@@ -7,7 +7,7 @@
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "node/api/pattern.h"
-#include "promotion/sweep.h"
+#include "promotion/retention/sweep.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/name.h"
 

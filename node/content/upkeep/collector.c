@@ -27,7 +27,7 @@
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "promotion/expire.h"
+#include "promotion/retention/expire.h"
 #include "raft/consensus.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/catalog_read.h"

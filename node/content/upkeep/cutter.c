@@ -18,7 +18,7 @@
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "promotion/cut.h"
+#include "promotion/retention/cut.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"

@@ -5,8 +5,8 @@
 #include <stdint.h>
 
 /* Retention, the leader's part: finds tags that no rule keeps, or that have expired, and proposes
- * their removal a few at a time (promotion/sweep.h). One per node, on the loop of worker 0; the
- * search itself is in libuv's pool. */
+ * their removal a few at a time (promotion/retention/sweep.h). One per node, on the loop of worker
+ * 0; the search itself is in libuv's pool. */
 
 struct retainer;
 struct worker;

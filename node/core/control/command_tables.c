@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/route.h"
-#include "promotion/command_table.h"
+#include "promotion/machine/command_table.h"
 #include "store/catalog/machine/catalog.h"
 
 const char program_version[] = CAISSON_VERSION;

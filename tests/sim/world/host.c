@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/control/catalog_machine.h"
-#include "promotion/command_table.h"
+#include "promotion/machine/command_table.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/membership.h"

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_SCAN_WANTED_H
-#define PROMOTION_SCAN_WANTED_H
+#ifndef PROMOTION_SCANS_SCAN_WANTED_H
+#define PROMOTION_SCANS_SCAN_WANTED_H
 
 #include "base/bytes.h"
 #include "base/digest.h"

@@ -1,4 +1,4 @@
-#include "promotion/image_scan.h"
+#include "promotion/scans/image_scan.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-#include "promotion/version_ranks.h"
+#include "promotion/retention/version_ranks.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-#include "promotion/explain.h"
+#include "promotion/retention/explain.h"
 
 #include "base/error.h"
 

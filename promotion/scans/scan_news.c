@@ -1,13 +1,9 @@
-#include "promotion/scan_news.h"
-
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pack.h"
-#include "promotion/evaluate.h"
-#include "promotion/evidence/trust.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
@@ -28,6 +24,13 @@
 
 #include <string.h>
 
+/* Telling people what the registry's scanners found while nobody was asking.
+ *
+ * A result that names a vulnerability which the one before did not, in an image that has a tag in a
+ * stage, writes "vulnerability.found" into the audit trail: once for the vulnerability and the
+ * stage, however many images have it (scan.record, here). An image's first result is no news, or a
+ * new scanner would report all that was ever known. */
+
 /* TABLE_PROMOTIONS, "v" period pipeline stage vulnerability -> nothing: it was announced in that
  * period. A mark counts in its period and the next; later marks remove it. */
 
@@ -35,24 +38,6 @@
 #define PERIOD_MS ((uint64_t)30 * 24 * 3600 * 1000)
 /* For one result: the repositories of its image, and their tags in the search for an index. */
 #define LOOKS_MAX 20000u
-
-bool scan_refusal_is_due(struct catalog_txn *txn, const struct promotion *promotion,
-                         const struct evaluation *evaluation)
-{
-    struct bytes code = bytes_of_string(evaluation->code);
-    struct pipeline *pipeline = NULL;
-    bool is_due;
-
-    if (evaluation->verdict != VERDICT_BLOCKED || bytes_equal(promotion->code, code) ||
-        !(bytes_starts_with(code, BYTES_LITERAL("VULNERABILITY_")) ||
-          bytes_starts_with(code, BYTES_LITERAL("SCAN_")))) {
-        return false;
-    }
-    is_due = policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK &&
-             trust_has_scanner(pipeline->trust);
-    pipeline_release(pipeline);
-    return is_due;
-}
 
 /* --- what is new in a result ------------------------------------------------------------------ */
 

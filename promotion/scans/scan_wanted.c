@@ -1,4 +1,4 @@
-#include "promotion/scan_wanted.h"
+#include "promotion/scans/scan_wanted.h"
 
 #include "base/bytes.h"
 #include "base/error.h"

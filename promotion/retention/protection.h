@@ -1,5 +1,5 @@
-#ifndef PROMOTION_PROTECTION_H
-#define PROMOTION_PROTECTION_H
+#ifndef PROMOTION_RETENTION_PROTECTION_H
+#define PROMOTION_RETENTION_PROTECTION_H
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_IMAGE_SCAN_H
-#define PROMOTION_IMAGE_SCAN_H
+#ifndef PROMOTION_SCANS_IMAGE_SCAN_H
+#define PROMOTION_SCANS_IMAGE_SCAN_H
 
 #include "base/bytes.h"
 #include "base/digest.h"

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_CUT_H
-#define PROMOTION_CUT_H
+#ifndef PROMOTION_RETENTION_CUT_H
+#define PROMOTION_RETENTION_CUT_H
 
 #include "base/bytes.h"
 #include "base/error.h"

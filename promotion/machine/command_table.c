@@ -1,4 +1,4 @@
-#include "promotion/command_table.h"
+#include "promotion/machine/command_table.h"
 
 #include "promotion/evidence_record.h"
 #include "promotion/gates/gate_kinds.h"

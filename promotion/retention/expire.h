@@ -1,5 +1,5 @@
-#ifndef PROMOTION_EXPIRE_H
-#define PROMOTION_EXPIRE_H
+#ifndef PROMOTION_RETENTION_EXPIRE_H
+#define PROMOTION_RETENTION_EXPIRE_H
 
 #include "base/bytes.h"
 

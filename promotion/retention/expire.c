@@ -1,15 +1,15 @@
 /* manifest.expire: [by_ms, [[repository, digest], ...]] -> number deleted. store/ decides which
  * manifests may be deleted; this adds an audit record for each that arrived by promotion. */
 
-#include "promotion/expire.h"
+#include "promotion/retention/expire.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "promotion/protection.h"
 #include "promotion/record/apply.h"
+#include "promotion/retention/protection.h"
 #include "promotion/stage_receipts.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -46,8 +46,8 @@ static void audit_expired(const struct command_context *context, struct bytes re
         json_pack("{s:s%, s:s}", "repository", repository.data, repository.size, "digest", text));
 }
 
-/* A retired manifest passed the checks of promotion/protection.h when it lost its last tag. Since
- * then it may have come under a hold or reached a later stage. */
+/* A retired manifest passed the checks of promotion/retention/protection.h when it lost its last
+ * tag. Since then it may have come under a hold or reached a later stage. */
 static bool is_protected(const struct command_context *context, const struct content_name *name,
                          uint64_t by_ms)
 {

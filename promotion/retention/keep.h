@@ -1,10 +1,10 @@
-#ifndef PROMOTION_KEEP_H
-#define PROMOTION_KEEP_H
+#ifndef PROMOTION_RETENTION_KEEP_H
+#define PROMOTION_RETENTION_KEEP_H
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/version_ranks.h"
+#include "promotion/retention/version_ranks.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_SWEEP_H
-#define PROMOTION_SWEEP_H
+#ifndef PROMOTION_RETENTION_SWEEP_H
+#define PROMOTION_RETENTION_SWEEP_H
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -11,8 +11,8 @@
 
 /* tags.sweep: remove tags that a retention rule does not keep, or that have expired. The leader
  * proposes a few at a time, so that no push waits long. Every member decides again when it applies
- * the entry (promotion/keep.h, promotion/protection.h): tags that were pushed, promoted, pulled or
- * leased meanwhile stay.
+ * the entry (promotion/retention/keep.h, promotion/retention/protection.h): tags that were pushed,
+ * promoted, pulled or leased meanwhile stay.
  *
  * Apply cannot search a million tags for the newest five. So the entry names five tags that are
  * newer than all those it removes, which is quick to check. */
@@ -35,7 +35,7 @@ struct sweep {
     uint64_t changed_ms; /* The rule's time: if it has changed since, nothing is removed. */
     uint64_t by_ms;      /* Decide as of this time, if it is before the entry's. */
     /* Tags that stay, in bytewise order: as many as the rule keeps by number, and at most
-     * SWEEP_VERSIONS_MAX that displace the tags below (promotion/version_ranks.h). */
+     * SWEEP_VERSIONS_MAX that displace the tags below (promotion/retention/version_ranks.h). */
     const struct bytes *newest, *versions;
     size_t n_newest, n_versions;
     const struct sweep_tag *tags; /* At most SWEEP_TAGS_MAX. */

@@ -1,7 +1,7 @@
 /* tags.sweep: [repository, rule, changed_ms, by_ms, [newest tag, ...], [highest version, ...],
  *              [[tag, digest], ...]] -> number of tags removed */
 
-#include "promotion/sweep.h"
+#include "promotion/retention/sweep.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -10,10 +10,10 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/version.h"
-#include "promotion/keep.h"
-#include "promotion/protection.h"
 #include "promotion/record/apply.h"
-#include "promotion/version_ranks.h"
+#include "promotion/retention/keep.h"
+#include "promotion/retention/protection.h"
+#include "promotion/retention/version_ranks.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/rules.h"

@@ -1,4 +1,4 @@
-#include "promotion/keep.h"
+#include "promotion/retention/keep.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -8,8 +8,8 @@
 #include "base/text/duration.h"
 #include "base/text/version.h"
 #include "base/text/wildcard.h"
-#include "promotion/explain.h"
 #include "promotion/record/attachment.h"
+#include "promotion/retention/explain.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"

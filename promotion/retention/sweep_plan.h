@@ -1,10 +1,10 @@
-#ifndef PROMOTION_SWEEP_PLAN_H
-#define PROMOTION_SWEEP_PLAN_H
+#ifndef PROMOTION_RETENTION_SWEEP_PLAN_H
+#define PROMOTION_RETENTION_SWEEP_PLAN_H
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/keep.h"
+#include "promotion/retention/keep.h"
 #include "store/catalog/name.h"
 #include "store/catalog/retention/retention_rules.h"
 
@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 /* Finds the tags that retention rules remove. It reads all tags, which takes seconds for a million
- * of them, so do not run it on a thread that others wait for. tags.sweep (promotion/sweep.h)
- * decides again. */
+ * of them, so do not run it on a thread that others wait for. tags.sweep
+ * (promotion/retention/sweep.h) decides again. */
 
 struct catalog_txn;
 struct sweep;

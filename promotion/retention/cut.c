@@ -1,4 +1,4 @@
-#include "promotion/cut.h"
+#include "promotion/retention/cut.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
