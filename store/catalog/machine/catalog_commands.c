@@ -31,7 +31,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_BLOB_HOLDERS, "blob.holders", apply_blob_holders},
     {COMMAND_BLOB_RELEASE, "blob.release", apply_blob_release},
     {COMMAND_BLOB_COPIES, "blob.copies", apply_blob_copies},
-    {COMMAND_MANIFEST_PUT, "manifest.put", apply_manifest_put, .body_level = level_of_guarantees},
+    {COMMAND_MANIFEST_PUT, "manifest.put", apply_manifest_put, .body_level = level_of_verified},
     {COMMAND_MANIFEST_DELETE, "manifest.delete", apply_manifest_delete,
      .body_level = level_of_clients},
     {COMMAND_TAG_DELETE, "tag.delete", apply_tag_delete},

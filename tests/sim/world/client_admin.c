@@ -98,7 +98,7 @@ static void build_level(struct operation *operation)
     command_member_announce(&operation->command, &operation->id, ACTOR,
                             world_current()->hosts[operation->argument].node_id,
                             stages_are_contested() || bucket_is_there() || files_go_in_log()
-                                ? LEVEL_GUARANTEES
+                                ? LEVEL_VERIFIED
                                 : LEVEL_OPERATIONS,
                             bytes_of_string("sim"));
 }
