@@ -4,6 +4,8 @@ import gzip
 import importlib.util
 
 import caisson
+import large_page as large
+import releases
 import rivals
 from distribution import table
 
@@ -14,9 +16,7 @@ def bench_page(options, say):
     if importlib.util.find_spec("selenium") is None:
         raise rivals.Missing("this Python has no selenium; Debian's has: /usr/bin/python3 scripts/bench page")
     rivals.need("chromedriver", "chromium-driver")
-    import browser  # These three need what few machines have.
-    import releases
-    import test_page_large as large
+    import browser  # It needs what few machines have.
     with contextlib.closing(caisson.Cluster()) as cluster:
         shop = releases.Releases(cluster)
         shop.waiting = shop.tell()

@@ -10,7 +10,7 @@ import time
 import pytest
 
 import caisson
-from test_observability import parse_metrics
+from metrics_format import parse_metrics
 
 MONITORING = caisson.ROOT / "scripts" / "packaging" / "monitoring"
 RULES = MONITORING / "caisson.rules.yml"

@@ -1,10 +1,13 @@
-"""Common parts of the tests of remotes: a registry on loopback, a remote for it, and pulls through the remote."""
+"""Common parts of the tests of remotes: a registry on loopback, a remote or a mirror for it, and pulls."""
+import datetime
 import itertools
 import re
 import sys
+import time
 
 import caisson
 from caisson import digest_of, wait_until
+from pipelines import put_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Mood, Upstream  # noqa: E402, F401  pylint: disable=wrong-import-position,unused-import
@@ -58,14 +61,12 @@ def pages(cluster, path, auth=True, key="tags"):
     return found
 
 
-def new_pipeline(cluster, remote, **stage):
+def remote_pipeline(cluster, remote, **stage):
     """Creates a pipeline from hub/library/* to base-N/*; returns the target's prefix."""
     base = f"base-{remote.name}"
-    answer = cluster.call(1, f"/api/v1/pipelines/{base}", "PUT", {"stages": [
+    return put_pipeline(cluster, {"pipeline": base, "stages": [
         {"name": "upstream", "repos": f"{remote.name}/library/*", "write": "remote"},
         {"name": "approved", "repos": f"{base}/*", "write": "promotion-only", "from": "upstream", **stage}]})
-    assert answer.status == 200, answer
-    return base
 
 
 def promote(cluster, remote, base, tag, wait=50):
@@ -76,3 +77,42 @@ def promote(cluster, remote, base, tag, wait=50):
         assert answer.status != 503 or answer.error()[0] == "FETCHING", answer
         return answer.status != 503 and answer
     return wait_until(done, 60, "the promotion")
+
+
+class Mirror:
+    """A mirror for one test."""
+
+    def __init__(self, cluster, **settings):
+        self.cluster, self.name = cluster, f"m{next(numbers)}"
+        self.put(**settings)
+
+    def put(self, **settings):
+        answer = self.api("", "PUT", {"every": "5s", **settings})
+        assert answer.status == 200, answer
+        return answer.json()
+
+    def api(self, end="", method="GET", body=None, node=1):
+        return self.cluster.call(node, f"/api/v1/mirrors/{self.name}{end}", method, body)
+
+    def looks(self):
+        """Returns the last look at each repository, by name; None stands for the registry's list of repositories."""
+        return {look["repository"]: look for look in self.api("/status", node=2).json()["looks"]}
+
+    def settle(self, seconds=60):
+        """Waits until the cluster has the present content of the registry."""
+        begin = time.time()
+        assert self.api("/run", "POST").status == 204
+
+        def is_settled():
+            looks = self.looks()
+            return all(look["complete"] and at(look["complete"]) >= begin for look in looks.values()) and looks
+        return wait_until(is_settled, seconds, f"the mirror is complete: {self.looks()}")
+
+    def trouble(self, words, seconds=60):
+        """Waits until a look fails with these words."""
+        return wait_until(lambda: [one for one in self.looks().values() if words in (one["trouble"] or "")], seconds,
+                          f"{words}: {self.looks()}")
+
+
+def at(text):
+    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()

@@ -1,5 +1,6 @@
 """Runs `caisson` like a user of a cluster."""
 import os
+import re
 import subprocess
 
 import caisson
@@ -18,3 +19,17 @@ def run(cluster, *arguments, auth=None, code=0, node=2):
                           capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == code, (arguments, done)
     return done.stdout + done.stderr
+
+
+def listed(text):
+    return re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)  ", text, re.M)
+
+
+def offered(run):
+    return listed(run("help", "--all").stdout)
+
+
+def admin_env(cluster, node):
+    env = cluster.env()
+    return {**os.environ, "CAISSON_URL": cluster.url(node), "CAISSON_USER": env["CAISSON_ADMIN_USER"],
+            "CAISSON_PASSWORD": env["CAISSON_ADMIN_PASSWORD"]}

@@ -12,7 +12,7 @@ import threading
 import time
 
 import caisson
-import test_promotion
+import pipelines
 
 MIB = 1 << 20
 PIECE = os.urandom(MIB)
@@ -85,7 +85,7 @@ class Image:
         self.cluster, self.directory = cluster, pathlib.Path(directory)
         self.layers = [Layer(mib) for _ in range(layers)]
         self.mib = layers * mib
-        self.name = test_promotion.new_pipeline(cluster)
+        self.name = pipelines.new_pipeline(cluster)
 
     def push(self):
         repository = f"dev/{self.name}/web"
@@ -102,7 +102,7 @@ class Image:
         caisson.expect(self.cluster.put_manifest(2, repository, "1.0", manifest), 201)
 
     def promote(self):
-        answer = test_promotion.ask(self.cluster, 3, self.name, "dev", "test", "1.0")
+        answer = pipelines.ask(self.cluster, 3, self.name, "dev", "test", "1.0")
         assert answer.status in (200, 201) and answer.json()["state"] == "committed", answer
 
     def scrub(self):

@@ -155,3 +155,17 @@ class Releases:
         self.report(self.push("dev/shop/web", "1.5.0"), "e2e", "failure")
         self.ask("web", "1.5.0", "test")
         return waiting
+
+
+def page_as(shop, open_browser, user, **more):
+    """The page in a new browser, logged in."""
+    name = shop.cluster.admin if user == "admin" else login(user)
+    return open_browser(shop.cluster.url(1), **more).log_in(name)
+
+
+def new_waiting(shop, tag):
+    """Returns the id of a promotion into prod with one of two approvals."""
+    shop.bring("web", tag, "test")
+    waiting = shop.ask("web", tag, "prod")
+    shop.approve(waiting, "alice")
+    return waiting

@@ -3,28 +3,20 @@ belong to their creators, and secrets that never appear in logs."""
 import base64
 import itertools
 import json
-import socket
-import ssl
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 import caisson
+from accounts import new_user
+from connections import on_peer_port
 
 NODES = (1, 2, 3)
 BCRYPT_HASH = "$2y$05$abcdefghijklmnopqrstuuRZKRUSLHpdsaKOLNPQGHYnmRbTqDRxa"
 NO_DIGEST = "sha256:" + "0" * 64
 PEER_HEADERS = {"X-Caisson-Actor": "admin", "X-Caisson-Forwarded": "1", "X-Forwarded-User": "admin",
                 "X-Remote-User": "admin", "X-Caisson-Node": "1"}
-
-
-def new_user(cluster, name, actions, *repositories):
-    user = {"password": "a long password of " + name,
-            "bindings": [{"repositories": one, "actions": actions} for one in repositories]}
-    answer = cluster.call(1, f"/api/v1/users/{name}", "PUT", user)
-    assert answer.status in (200, 201), answer
-    return (name, user["password"])
 
 
 class Place:
@@ -331,19 +323,6 @@ def test_a_password_that_can_be_set_can_log_in(cluster):
 
 
 # --- ports between nodes --------------------------------------------------------------------------
-
-
-def on_peer_port(cluster, node, text):
-    context = ssl.create_default_context()
-    context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE
-    out = b""
-    with socket.create_connection(("127.0.0.1", cluster.base_port + 200 + node), 60) as sock:
-        with context.wrap_socket(sock) as tls:
-            tls.sendall(text)
-            while piece := tls.recv(65536):
-                out += piece
-    return out
 
 
 def test_the_peers_port_gives_a_stranger_nothing(cluster, place):

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 import caisson
-from test_directory import EXTRA, map_group, put
+from ldap_logins import EXTRA, map_group, put_directory
 from tokens import Issuer, Key
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -54,7 +54,7 @@ def _directory(cluster):
         people = [f"dn: {entry}\nobjectClass: inetOrgPerson\nsn: x\nuserPassword: {PASSWORD}\n" + ldif("uid", name)
                   for entry, name in zip(entries, PEOPLE)]
         server.change("\n".join([*people, slapd.group("world", *entries)]))
-        put(cluster, "corp", server, recheck=None)
+        put_directory(cluster, "corp", server, recheck=None)
         map_group(cluster, "world", "corp", f"cn=world,{slapd.GROUPS}", ["pull"], "lib/**")
         yield server
 

@@ -12,7 +12,7 @@ import pytest
 
 import caisson
 import clients
-from test_tls import make_certificate
+from tls_node import make_certificate
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import go_tool  # noqa: E402

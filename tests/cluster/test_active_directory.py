@@ -4,7 +4,7 @@ import sys
 import pytest
 
 import caisson
-from test_directory import EXTRA, log_in, map_group, put
+from ldap_logins import EXTRA, log_in, look_up, map_group, put_directory
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import ldap_server  # noqa: E402
@@ -23,7 +23,7 @@ def company(binary):
         pytest.skip(str(why))
     cluster = caisson.Cluster(nodes=1, extra=EXTRA)
     try:
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         for name in ("Developers", "Operators"):
             group = name.lower()
             map_group(cluster, group, "corp", f"cn={name},{samba.GROUPS}", ["pull", "push"], f"{group}/**")
@@ -50,25 +50,21 @@ def test_all_spellings_of_a_name(company):
         assert log_in(cluster, (name, samba.password("alice"))).status == 200, name
 
 
-def ask(cluster, name):
-    return cluster.call(1, "/api/v1/directories/corp/test", "POST", {"user": name}).json()
-
-
 def test_names_with_a_domain(company):
     cluster, server = company
     server.change(samba.person("jo", "Jo", "Doe").replace("jo@corp.example.com", "jo.doe@example.org"))
     for name in ("jo.doe@example.org", "jo@corp.example.com", "jo@CORP", "corp.example.com\\jo"):
-        assert ask(cluster, name)["user"] == "jo", name
+        assert look_up(cluster, name)["user"] == "jo", name
     for name in ("jo@example.org", "OTHER\\jo"):
-        assert "nobody" in ask(cluster, name)["problem"], name
+        assert "nobody" in look_up(cluster, name)["problem"], name
 
 
 def test_a_distribution_list_is_named(company):
     cluster, server = company
-    assert ask(cluster, "alice")["warnings"] == []
+    assert look_up(cluster, "alice")["warnings"] == []
     server.change(samba.group("News") + "groupType: 2\n")
     map_group(cluster, "news", "corp", f"cn=News,{samba.GROUPS}", ["pull"], "news/**")
-    assert "no security group" in ask(cluster, "alice")["warnings"][0]
+    assert "no security group" in look_up(cluster, "alice")["warnings"][0]
     assert cluster.call(1, "/api/v1/groups/news", "DELETE").status == 204
 
 
@@ -108,8 +104,8 @@ def test_a_hardened_domain(company):
     members += "changetype: modify\nreplace: member\n"
     server.change(members)
     try:
-        answer = ask(cluster, "carol")
+        answer = look_up(cluster, "carol")
         assert answer["account"] == "not known" and "may not read userAccountControl" in answer["warnings"][0], answer
     finally:  # What the message advises.
         server.change(members + rf"member: CN=Caisson\, Service,{samba.PEOPLE}" + "\n")
-    assert ask(cluster, "carol")["account"] == "disabled" and ask(cluster, "alice")["works"]
+    assert look_up(cluster, "carol")["account"] == "disabled" and look_up(cluster, "alice")["works"]

@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from test_promotion import new_pipeline, new_user, stages
+from pipelines import new_approver, new_pipeline, stages
 
 
 @pytest.fixture
@@ -42,7 +42,7 @@ def test_what_why_says_can_be_pasted(cluster, cli, tmp_path):
     promotion = json.loads(asked.stdout)
     done = cli(*advised(promotion["gates"], "e2e"))
     assert done.returncode == 0 and "success" in done.stdout, done
-    person = new_user(cluster, "ann" + name, f"prod/{name}/**")
+    person = new_approver(cluster, "ann" + name, f"prod/{name}/**")
     (tmp_path / "pw").write_text(person[1])
     done = cli(*advised(promotion["gates"], "4eyes"), "--user", person[0], "--password-file", tmp_path / "pw")
     assert done.returncode == 0 and "committed as revision 1" in done.stdout, done
@@ -85,7 +85,7 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
 
 def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):
     name = new_pipeline(cluster)
-    ann = new_user(cluster, "ann" + name, "**")
+    ann = new_approver(cluster, "ann" + name, "**")
     document = {**stages(name, [{"id": "soak", "type": "soak", "min": "1h"}]),
                 "changes": {"users": [ann[0]], "min": 1}}
     path = tmp_path / "pipeline.json"

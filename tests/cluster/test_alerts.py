@@ -15,7 +15,8 @@ import pytest
 
 import caisson
 from alerts import EXPRESSIONS, MONITORING, RULES, case, judge, names_in, program, promtool, with_instance
-from test_observability import parse_metrics
+from artifacts import damage
+from metrics_format import parse_metrics
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Mood, Upstream  # noqa: E402  pylint: disable=wrong-import-position
@@ -176,12 +177,6 @@ def wrong_logins(cluster):
     """Of many users, because after a few for one user the node no longer checks them."""
     for i in range(40):
         assert cluster.call(1, "/v2/", auth=(f"nobody{i}", "wrong")).status in (401, 429)
-
-
-def damage(cluster, node, digest):
-    name = digest.split(":")[1]
-    path = cluster.data_dir(node) / "blobs" / "sha256" / name[:2] / name
-    path.write_bytes(bytes(byte ^ 1 for byte in path.read_bytes()))
 
 
 @pytest.mark.long

@@ -7,8 +7,8 @@ import uuid
 import pytest
 
 import caisson
+from accounts import new_user
 from command import environment, run
-from test_access import new_user
 
 KEYS = ["time", "actor", "from", "action", "object", "before", "after"]
 

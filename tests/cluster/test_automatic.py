@@ -1,28 +1,13 @@
 """Stages that receive new images automatically: through every node, once each, and despite the
 death of the leader."""
-import json
-
 import pytest
 
-import caisson
+from artifacts import attach
 from caisson import wait_until
-from test_bypass import new_name, put_json
-from test_controls import client
-from test_promotion import ask
+from command import admin_env
+from pipelines import ask, new_pipeline
 
 API = "/api/v1"
-
-
-def new_pipeline(cluster, test=None, prod=None):
-    name = new_name()
-    answer = put_json(cluster, 1, f"{API}/pipelines/{name}", {"pipeline": name, "stages": [
-        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
-        {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev",
-         **(test or {})},
-        {"name": "prod", "repos": f"prod/{name}/*", "write": "promotion-only", "from": "test",
-         **(prod or {})}]})
-    assert answer.status == 200, answer
-    return name
 
 
 def digest_at(cluster, node, repository, tag):
@@ -35,23 +20,8 @@ def promotions(cluster, name, kind="automatic"):
     return [one for one in listed if one["kind"] == kind]
 
 
-def attach(cluster, node, repository, subject, size):
-    config = b"{}"
-    cluster.push_blob(node, repository, config)
-    referrer = json.dumps({
-        "schemaVersion": 2, "mediaType": caisson.MANIFEST, "artifactType": "application/x.signature",
-        "config": {"mediaType": "application/vnd.oci.empty.v1+json",
-                   "digest": caisson.digest_of(config), "size": len(config)},
-        "layers": [], "subject": {"mediaType": caisson.MANIFEST, "digest": subject, "size": size},
-    }).encode()
-    answer = cluster.put_manifest(node, repository, caisson.digest_of(referrer), referrer)
-    assert answer.status == 201, answer
-    return caisson.digest_of(referrer)
-
-
 def test_a_push_goes_as_far_as_it_may_and_its_signature_follows(cluster):
-    name = new_pipeline(cluster, {"auto": "newest"},
-                        {"auto": "newest", "tags": {"version": "semver"}})
+    name = new_pipeline(cluster, test={"auto": "newest"}, prod={"auto": "newest", "tags": {"version": "semver"}})
     image = cluster.push_image(2, f"dev/{name}/web", "1.0.0", name)
     other = cluster.push_image(3, f"dev/{name}/web", "latest", name + "other")
     wait_until(lambda: digest_at(cluster, 1, f"prod/{name}/web", "1.0.0") == image, 20, "1.0.0")
@@ -70,7 +40,7 @@ def test_a_push_goes_as_far_as_it_may_and_its_signature_follows(cluster):
 
 @pytest.mark.long
 def test_each_push_is_taken_once_when_the_leader_dies(cluster):
-    name = new_pipeline(cluster, {"auto": "newest"})
+    name = new_pipeline(cluster, test={"auto": "newest"})
     pushed = {}
     for i in range(12):
         if i == 6:
@@ -88,14 +58,14 @@ def test_each_push_is_taken_once_when_the_leader_dies(cluster):
 
 
 def test_what_was_taken_back_does_not_come_again(cluster, run):
-    name = new_pipeline(cluster, {"auto": "newest"})
+    name = new_pipeline(cluster, test={"auto": "newest"})
     repository = f"test/{name}/web"
     good = cluster.push_image(1, f"dev/{name}/web", "latest", name + "good")
     wait_until(lambda: digest_at(cluster, 1, repository, "latest") == good, 20, "the good one")
     bad = cluster.push_image(1, f"dev/{name}/web", "latest", name + "bad")
     wait_until(lambda: digest_at(cluster, 1, repository, "latest") == bad, 20, "the bad one")
     back = run("rollback", "test", "--pipeline", name, "--to-revision", 1, "--wait", "20s",
-               env=client(cluster, 2))
+               env=admin_env(cluster, 2))
     assert back.returncode == 0, (back.stdout, back.stderr)
     cluster.push_image(3, f"dev/{name}/web", "latest", name + "worse")
     held = wait_until(lambda: [one for one in promotions(cluster, name)
@@ -103,7 +73,7 @@ def test_what_was_taken_back_does_not_come_again(cluster, run):
     assert digest_at(cluster, 1, repository, "latest") == good
     fix = next(gate["fix"] for gate in held["gates"] if gate.get("code") == "AUTOMATIC_HELD")
     assert ask(cluster, 1, name, "dev", "test", "latest").status == 200  # A request by a person works.
-    lifted = run(*fix.split("caisson ")[1].split(), env=client(cluster, 3))
+    lifted = run(*fix.split("caisson ")[1].split(), env=admin_env(cluster, 3))
     assert lifted.returncode == 0, lifted.stderr
     newest = cluster.push_image(1, f"dev/{name}/web", "latest", name + "newest")
     wait_until(lambda: digest_at(cluster, 1, repository, "latest") == newest, 20, "the newest")

@@ -12,19 +12,15 @@ import time
 import pytest
 
 import caisson
+from artifacts import attach, contents
 from command import environment
-from test_automatic import attach
-from test_export import state
+from restores import _restored  # noqa: F401 (a fixture)
+from restores import blob_file
+from versions import wait_announced
 
 numbers = itertools.count()
 API = "/api/v1"
 PASSWORD = "a password of the backup"
-
-
-def wait_announced(cluster):
-    """Backups need a feature level, which all members announce soon after their first start."""
-    caisson.wait_until(lambda: {member.get("level") for member in cluster.status()["members"]} ==
-                       {cluster.status()["level"]}, 30, "all members have announced their level")
 
 
 @pytest.fixture(name="cluster", scope="module")
@@ -66,58 +62,6 @@ def _at(run):
     return call
 
 
-class Restored(caisson.Cluster):
-    """A cluster restored from a backup, at free ports."""
-
-    def __init__(self, run, place, directory, *options):  # pylint: disable=super-init-not-called
-        self.run, self.directory, self.processes = run, directory, []
-        self.base_port = caisson.free_base_port(2)
-        self.urls = [f"http://127.0.0.1:{self.base_port + node}" for node in (1, 2)]
-        self.admin = None
-        self.done = run("backup", "restore", place, "--data-dir", directory, "--name", "restored-1",
-                        *self.addresses(1), *options)
-
-    def addresses(self, node):
-        return [word for offset, option in ((0, "--listen"), (100, "--raft-listen"), (200, "--data-listen"))
-                for word in (option, f"127.0.0.1:{self.base_port + offset + node}")]
-
-    def serve(self, directory=None, node=1, options=()):
-        directory = directory or self.directory
-        with open(f"{directory}.log", "wb") as log:
-            self.processes.append(subprocess.Popen(
-                [caisson.BINARY, "serve", "--data-dir", directory, *self.addresses(node)[:2], *options],
-                stdout=log, stderr=log))
-        caisson.wait_until(lambda: self.is_ready(node), 60, f"the restored node {node} is ready")
-
-    def join(self, directory):
-        """A second node."""
-        token = next(line.split()[-1] for line in self.done.stdout.splitlines() if line.startswith("Join token"))
-        done = self.run("cluster", "join", "--data-dir", directory, "--name", "restored-2", "--token", token, "--peer",
-                        f"127.0.0.1:{self.base_port + 201}", *self.addresses(2))
-        assert done.returncode == 0, done
-        self.serve(directory, 2)
-
-    def close(self):
-        for process in self.processes:
-            process.kill()
-            process.wait(20)
-        caisson.release_base_port(self.base_port)
-
-
-@pytest.fixture(name="restored")
-def _restored(run):
-    """restored(place, directory, ...): a cluster restored from a backup."""
-    made = []
-
-    def make(*arguments):
-        made.append(Restored(run, *arguments))
-        return made[-1]
-
-    yield make
-    for one in made:
-        one.close()
-
-
 def document(text):
     """Returns the JSON at the start of the text; rclone may print something after it."""
     return json.JSONDecoder().raw_decode(text)[0]
@@ -127,17 +71,13 @@ def copy(at, cluster, place, *options, **more):
     return document(at(cluster, "backup", "create", "--to", place, "-o", "json", *options, **more))
 
 
-def blob_file(place, digest):
-    return place / "blobs" / "sha256" / digest[7:9] / digest[7:]
-
-
 # --- a new cluster ---
 
 def test_everything_comes_back_at_other_addresses(cluster, repository, at, restored, tmp_path):
     place, name = tmp_path / "place", f"user-{os.getpid()}-{next(numbers)}"
     user = {"password": PASSWORD, "bindings": [{"repositories": "backup/**", "actions": ["pull"]}]}
     assert cluster.call(1, f"{API}/users/{name}", "PUT", user).status == 201
-    before = state(cluster, repository)
+    before = contents(cluster, repository)
     copy(at, cluster, place)
     assert cluster.call(2, f"/v2/{repository}/manifests/{before['1.0'][0]}", "DELETE").status == 202
     assert "is good" in at(cluster, "backup", "verify", place)
@@ -146,7 +86,7 @@ def test_everything_comes_back_at_other_addresses(cluster, repository, at, resto
     assert new.done.returncode == 0, new.done
     new.serve()
     new.admin = cluster.admin
-    assert state(new, repository) == before
+    assert contents(new, repository) == before
     config, layer, _ = cluster.image(repository)
     for content in (config, layer):
         answer = new.call(1, f"/v2/{repository}/blobs/{caisson.digest_of(content)}")
@@ -167,7 +107,7 @@ def test_everything_comes_back_at_other_addresses(cluster, repository, at, resto
     new.join(second)
     caisson.wait_until(lambda: blob_file(second, caisson.digest_of(layer)).exists(), 60,
                        "the second node copies the content")
-    assert state(new, repository).keys() == {"1.0", "2.0", "3.0"}
+    assert contents(new, repository).keys() == {"1.0", "2.0", "3.0"}
     log = (tmp_path / "data.log").read_text(errors="replace")
     for node in (1, 2, 3):
         for offset in (100, 200):
@@ -181,17 +121,17 @@ def test_old_tags_wait_for_a_person(fresh, at, restored, tmp_path):
     cluster.push_image(1, "dev/a", "2.0", "y")
     at(cluster, "tag", "expire", "dev/a:1.0", "--in", "40s")
     copy(at, cluster, tmp_path / "place")
-    caisson.wait_until(lambda: "1.0" not in state(cluster, "dev/a"), 100, "the tag ends in the old cluster")
+    caisson.wait_until(lambda: "1.0" not in contents(cluster, "dev/a"), 100, "the tag ends in the old cluster")
     new = restored(tmp_path / "place", tmp_path / "data")
     assert "retention rules remove no tags" in new.done.stdout
     new.serve()
     new.admin = cluster.admin
     caisson.let_pass(8)
-    assert state(new, "dev/a").keys() == {"1.0", "2.0"}
+    assert contents(new, "dev/a").keys() == {"1.0", "2.0"}
     settings = {"CAISSON_URL": new.urls[0]}
     assert "was restored" in at(cluster, "retention", "why", "dev/a:1.0", **settings)
     at(cluster, "retention", "run", **settings)
-    assert state(new, "dev/a").keys() == {"2.0"}
+    assert contents(new, "dev/a").keys() == {"2.0"}
 
 
 def test_a_forgotten_password_is_set_anew(cluster, at, restored, tmp_path):
@@ -285,7 +225,7 @@ def test_rclone_takes_it_anywhere(cluster, repository, at, restored, tmp_path):
     assert new.done.returncode == 0, new.done
     new.serve()
     new.admin = cluster.admin
-    assert state(new, repository) == state(cluster, repository)
+    assert contents(new, repository) == contents(cluster, repository)
 
 
 @pytest.mark.long
@@ -502,28 +442,28 @@ def test_a_damaged_state_makes_no_cluster(cluster, repository, at, restored, tmp
     assert again.done.returncode == 0, again.done
     again.serve()
     again.admin = cluster.admin
-    assert state(again, repository) == state(cluster, repository)
+    assert contents(again, repository) == contents(cluster, repository)
 
 
 # --- into a running cluster ---
 
 def test_images_come_back_into_a_running_cluster(cluster, repository, at, tmp_path):
-    place, before = tmp_path / "place", state(cluster, repository)
+    place, before = tmp_path / "place", contents(cluster, repository)
     copy(at, cluster, place)
     for digest, _ in before.values():
         assert cluster.call(1, f"/v2/{repository}/manifests/{digest}", "DELETE").status == 202
     at(cluster, "backup", "restore", place, "--repository", f"{repository}:1.0")
-    assert state(cluster, repository) == {"1.0": before["1.0"]}
+    assert contents(cluster, repository) == {"1.0": before["1.0"]}
     entries = cluster.call(1, f"{API}/audit/entries?action=images.restored").json()["entries"]
     assert entries[-1]["after"] == {"repositories": [repository]}
     # Images pushed since then stay, unless --overwrite is given.
     other = cluster.push_image(2, repository, "2.0", repository + "other")
     at(cluster, "backup", "restore", place, "--repository", repository, code=4)
-    assert state(cluster, repository)["2.0"][0] == other
+    assert contents(cluster, repository)["2.0"][0] == other
     at(cluster, "backup", "restore", place, "--repository", repository, "--overwrite")
-    assert state(cluster, repository) == before
+    assert contents(cluster, repository) == before
     at(cluster, "backup", "restore", place, "--repository", repository, "--into", "again")
-    assert state(cluster, f"again/{repository}") == before
+    assert contents(cluster, f"again/{repository}") == before
     for name in ("none/here", f"{repository}:none"):
         assert "has no tag in" in at(cluster, "backup", "restore", place, "--repository", name, code=1)
 
@@ -539,7 +479,7 @@ def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp
     restore = ("backup", "restore", tmp_path / "place", "--repository", repository, "--into", f"{name}/prod")
     at(cluster, *restore, code=1)
     assert "only tagged images" in at(cluster, *restore, "--as-release")
-    assert state(cluster, f"{name}/prod/{repository}") == state(cluster, repository)
+    assert contents(cluster, f"{name}/prod/{repository}") == contents(cluster, repository)
 
 
 # --- refusals ---

@@ -11,6 +11,7 @@ import time
 import pytest
 
 import caisson
+from artifacts import file_of
 
 SIZE = 300_000
 OCTETS = {"Content-Type": "application/octet-stream"}
@@ -52,11 +53,6 @@ def assert_everywhere(cluster, repository, data, nodes=(1, 2, 3)):
     for node in nodes:
         answer = read(cluster, node, repository, caisson.digest_of(data))
         assert answer.status == 200 and answer.body == data, (node, answer.status)
-
-
-def file_of(cluster, node, digest):
-    name = digest.split(":")[1]
-    return cluster.data_dir(node) / "blobs" / "sha256" / name[:2] / name
 
 
 def files(cluster, node):

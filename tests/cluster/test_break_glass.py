@@ -1,13 +1,13 @@
 """Overrides through every node: two people of the stage's group are needed, and there is no other way."""
 import caisson
-
-from test_promotion import API, ask, new_pipeline, new_user, put_json
+from api import put_json
+from pipelines import PROMOTIONS, ask, new_approver, new_pipeline
 
 
 def pipeline_with_glass(cluster):
     """A pipeline whose prod requires a soak of ten days and a report. Two people may override gates."""
     name = new_pipeline(cluster)
-    people = [new_user(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben", "cyd")]
+    people = [new_approver(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben", "cyd")]
     document = cluster.call(1, f"/api/v1/pipelines/{name}").json()
     document["groups"] = {"sre": [people[0][0], people[1][0]]}
     document["stages"][2].update({
@@ -20,7 +20,7 @@ def pipeline_with_glass(cluster):
     assert ask(cluster, 2, name, "dev", "test", "1.0").status == 200
     waiting = ask(cluster, 3, name, "test", "prod", "1.0", wait=0)
     assert waiting.status == 202, waiting
-    return people, f"{API}/{waiting.json()['id']}", name
+    return people, f"{PROMOTIONS}/{waiting.json()['id']}", name
 
 
 def test_two_people_pass_a_gate_and_the_record_says_so(cluster, run):

@@ -13,14 +13,13 @@ import pytest
 import alerts
 import buckets
 import caisson
+from artifacts import TEST_RESULT
 from buckets import must
+from cold_content import KIB, MIB, pull, record, state, wait_cold
 from scan_worker import ScanWorker
 from signer import Attacher, Signer
-from test_evidence import TEST_RESULT
 
 pytestmark = pytest.mark.long
-
-KIB, MIB = 1 << 10, 1 << 20
 
 
 def content(seed, size):
@@ -32,29 +31,8 @@ def file_of(cluster, node, digest):
     return cluster.data_dir(node) / "blobs" / "sha256" / digits[:2] / digits
 
 
-def state(cluster, node=1):
-    return cluster.status(node)["bucket"]
-
-
-def record(cluster, digest, node=1):
-    answer = cluster.call(node, f"/api/v1/blobs/{digest}")
-    caisson.expect(answer, 200)
-    return answer.json()
-
-
 def wait_written(cluster, node=1):
     caisson.wait_until(lambda: state(cluster, node)["waiting_bytes"] == 0, 30, "all content is in the bucket")
-
-
-def wait_cold(cluster, digest):
-    caisson.wait_until(lambda: not record(cluster, digest)["holders"], 30, f"no disk has {digest}")
-
-
-def pull(cluster, node, repository, digest):
-    answer = cluster.call(node, f"/v2/{repository}/blobs/{digest}")
-    caisson.expect(answer, 200)
-    assert caisson.digest_of(answer.body) == digest
-    return True
 
 
 def test_ten_times_the_caches_is_pushed_and_pulled_while_nodes_die(bucket, fresh_cluster):

@@ -2,9 +2,7 @@
 import concurrent.futures
 import contextlib
 import functools
-import http.client
 import json
-import random
 import subprocess
 import threading
 
@@ -12,93 +10,13 @@ import pytest
 
 import buckets
 import caisson
-from test_upstreams import make_certificate
+from api import NODES
+from cold_content import Blob, Site
+from connections import make_server_certificate
 
 pytestmark = pytest.mark.long
 
 MIB = 1024 * 1024
-NODES = (1, 2, 3)
-
-
-class Site:
-    """A cluster whose content is in a bucket."""
-
-    def __init__(self, cluster, bucket):
-        self.cluster, self.bucket, self.proxy = cluster, bucket, bucket.proxy
-        self.nodes = range(1, cluster.nodes + 1)
-        bucket.give_to(cluster, store="bucket")
-
-    def record(self, blob, node=1):
-        return self.cluster.call(node, f"/api/v1/blobs/{blob.digest}").json()
-
-    def files(self, blob):
-        return list(self.cluster.dir.glob(f"node-*/**/blobs/sha256/{blob.digest[7:9]}/{blob.digest[7:]}"))
-
-    def push(self, seed, size, repository="cold"):
-        """Returns a Blob that has an object."""
-        blob = Blob(self, repository, random.Random(seed).randbytes(size))
-        self.cluster.push_blob(1, repository, blob.data)
-        caisson.wait_until(lambda: all(self.has_object(blob, node) for node in self.nodes), 60, "it has an object")
-        blob.key, = self.bucket.objects(blob.digest)
-        return blob
-
-    def has_object(self, blob, node=1):
-        return (self.record(blob, node).get("object") or {}).get("state") == "stored"
-
-    def chill(self, blob):
-        """Takes it off all disks. Nodes notice that by a pull, which the bucket refuses meanwhile."""
-        def is_cold():
-            for file in self.files(blob):
-                file.unlink(missing_ok=True)
-            statuses = {blob.get(node, "0-0").status for node in self.nodes}
-            if statuses != {503}:
-                caisson.let_pass(1.2)  # A file that is read stays open for a moment.
-            return statuses == {503} and not any(self.record(blob, node)["holders"] for node in self.nodes)
-
-        with self.answering(blob, lambda _: buckets.error(403, "InvalidObjectState")):
-            caisson.wait_until(is_cold, 60, "no disk has it")
-        self.proxy.seen.clear()
-        return blob
-
-    def cold(self, seed, size):
-        return self.chill(self.push(seed, size))
-
-    @contextlib.contextmanager
-    def answering(self, blob, rule):
-        """The rule answers GETs of the blob's object and sums; with None, all requests."""
-        self.proxy.rule = lambda request: (
-            rule(request) if blob is None or (request.method == "GET" and blob.digest[7:] in request.key) else None)
-        try:
-            yield
-        finally:
-            self.proxy.rule = None
-
-
-class Blob:
-    def __init__(self, site, repository, data):
-        self.site, self.data, self.digest, self.key = site, data, caisson.digest_of(data), None
-        self.path = f"/v2/{repository}/blobs/{self.digest}"
-
-    def get(self, node=1, span=None):
-        return self.site.cluster.call(node, self.path, headers={"Range": f"bytes={span}"} if span else None)
-
-    def head(self, node=1):
-        return self.site.cluster.call(node, self.path, "HEAD").status
-
-    def pulls(self, node=1, first=None, last=None):
-        """Returns whether a pull succeeds. One that does must have the right bytes."""
-        try:
-            answer = self.get(node, None if first is None else f"{first}-{last}")
-        except (OSError, http.client.HTTPException):
-            return False
-        assert answer.status != 404, answer
-        if answer.status < 300:
-            is_right = answer.body == (self.data if first is None else self.data[first:last + 1])
-            assert is_right
-        return answer.status < 300
-
-    def gets(self):
-        return self.site.proxy.count("GET", self.digest[7:])
 
 
 def flipped(data, at):
@@ -347,9 +265,9 @@ def test_others_go_on_from_their_offset_when_the_downloading_node_dies(site):
 def test_https_with_the_bucket_in_the_host_name(garage, fresh_cluster, tmp_path):
     """libcurl takes every name below localhost for loopback, and asks no resolver."""
     host, trusted = f"{buckets.NAME}.localhost", tmp_path / "trusted.pem"
-    make_certificate(tmp_path, f"DNS:{host}")
+    make_server_certificate(tmp_path, f"DNS:{host}")
     (tmp_path / "crt.pem").rename(trusted)
-    make_certificate(tmp_path, f"DNS:{host}")
+    make_server_certificate(tmp_path, f"DNS:{host}")
     with buckets.Bucket(garage, (tmp_path / "crt.pem", tmp_path / "key.pem")) as bucket:
         node = fresh_cluster(nodes=1, extra=f"{bucket.node_keys}bucket_ca: {trusted}\nbucket_cache: 1\n")
         refused = buckets.run(node, "bucket", "create", *bucket.arguments, "--path-style", "no")

@@ -10,7 +10,7 @@ import buckets
 import caisson
 from buckets import must, run
 from caisson import wait_until
-from test_backup import _restored  # noqa: F401  pylint: disable=unused-import
+from restores import _restored  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
 

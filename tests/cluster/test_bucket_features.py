@@ -5,8 +5,8 @@ import buckets
 import caches
 import caisson
 from buckets import must
+from cold_content import KIB, pull, record, wait_cold
 from signer import SPDX, Attacher, Signer, spdx
-from test_bucket_cache import KIB, pull, record, wait_cold
 
 pytestmark = pytest.mark.long
 

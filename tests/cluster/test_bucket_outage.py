@@ -5,8 +5,9 @@ import threading
 import pytest
 
 import buckets
+from api import NODES
 from caisson import wait_until
-from test_bucket_cold import NODES, Site
+from cold_content import Site
 
 pytestmark = pytest.mark.long
 

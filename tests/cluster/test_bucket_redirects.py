@@ -10,10 +10,9 @@ import pytest
 
 import buckets
 import caisson
+import go_tool
+from client_programs import Containerd, Docker, must, tool
 from clients import Client, host, tar_of
-from test_client_logins import tool
-from test_client_others import Containerd, go_tool, must
-from test_mirrors import Docker
 
 pytestmark = pytest.mark.long
 

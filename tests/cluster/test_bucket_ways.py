@@ -9,8 +9,9 @@ import caisson
 import docker_registry
 from buckets import must, run
 from caisson import digest_of, wait_until
-from test_backup import _restored, blob_file  # noqa: F401  pylint: disable=unused-import
-from test_import import Client
+from importing import Client
+from restores import _restored  # noqa: F401 (a fixture)
+from restores import blob_file
 
 pytestmark = pytest.mark.long
 SIZE = 200_000

@@ -13,6 +13,7 @@ import buckets
 import caisson
 from buckets import must
 from caisson import wait_until
+from cold_content import state
 
 pytestmark = pytest.mark.long
 
@@ -30,10 +31,6 @@ def start(fresh_cluster, bucket, nodes=1, extra="", store="both"):
     cluster = fresh_cluster(nodes=nodes, extra=bucket.node_keys + COLLECTING + extra)
     bucket.give_to(cluster, "--keep-deleted", "0", store=store)
     return cluster
-
-
-def state(cluster, node=1):
-    return cluster.status(node)["bucket"]
 
 
 def wait_settled(cluster, node=1):

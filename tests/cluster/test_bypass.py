@@ -2,51 +2,22 @@
 403 DENIED, a message that names the pipeline and the right command, and changes nothing. Then attempts to
 misuse approvals."""
 import json
-import uuid
 
 import pytest
 
 import caisson
+from accounts import new_user
+from api import put_json
+from pipelines import new_name, put_pipeline, two_stages
 
 API = "/api/v1/promotions"
 NODES = (1, 2, 3)
-
-
-def put_json(cluster, node, path, document, method="PUT", headers=None, auth=True):
-    return cluster.call(node, path, method, json.dumps(document).encode(),
-                        {"Content-Type": "application/json", **(headers or {})}, auth=auth)
-
-
-def document(name, gates=(), mode="promotion-only"):
-    return {"pipeline": name, "stages": [
-        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
-        {"name": "test", "repos": f"test/{name}/*", "write": mode, "from": "dev",
-         "gates": list(gates)}]}
-
-
-def new_name():
-    return "b" + uuid.uuid4().hex[:8]
-
-
-def new_pipeline(cluster, gates=()):
-    name = new_name()
-    answer = put_json(cluster, 1, f"/api/v1/pipelines/{name}", document(name, gates))
-    assert answer.status == 200, answer
-    return name
 
 
 def ask(cluster, node, name, tag, auth=True, **more):
     body = {"pipeline": name, "to": "test", "items": [{"repo": f"dev/{name}/web", "tag": tag}],
             **more.pop("body", {})}
     return put_json(cluster, node, API, body, "POST", more.pop("headers", None), auth)
-
-
-def new_user(cluster, name, actions, *repositories):
-    user = {"password": "a long password of " + name,
-            "bindings": [{"repositories": one, "actions": actions} for one in repositories]}
-    answer = put_json(cluster, 1, f"/api/v1/users/{name}", user)
-    assert answer.status in (200, 201), answer
-    return (name, user["password"])
 
 
 def manifest_with(config, layer, **more):
@@ -68,7 +39,7 @@ class Gated:
         self.dev, self.test = f"dev/{self.name}/web", f"test/{self.name}/web"
         self.early = [cluster.call(node, f"/v2/{self.test}/blobs/uploads/", "POST", b"")
                       .headers["Location"] for node in NODES]
-        answer = put_json(cluster, 1, f"/api/v1/pipelines/{self.name}", document(self.name))
+        answer = put_json(cluster, 1, f"/api/v1/pipelines/{self.name}", two_stages(self.name))
         assert answer.status == 200, answer
         self.config, self.layer, self.manifest = cluster.image(self.name)
         self.digest = cluster.push_image(2, self.dev, "1.0", self.name)
@@ -176,7 +147,7 @@ def test_a_change_of_policy_takes_no_repository_of_another_pipeline(cluster, gat
     pusher = new_user(cluster, "p" + gated.name, ["pull", "push", "approve"], "**")
     for node in NODES:
         answer = put_json(cluster, node, f"/api/v1/pipelines/{gated.name}",
-                          document(gated.name, mode="open"), auth=pusher)
+                          two_stages(gated.name, write="open"), auth=pusher)
         assert answer.status == 403, answer
     gated.refused(cluster.put_manifest(1, gated.test, "2.0", gated.manifest))
 
@@ -203,7 +174,7 @@ def test_a_leader_that_missed_the_rule_cannot_write_around_it(cluster):
     cluster.pause(stale)
     try:
         caisson.wait_until(lambda: put_json(cluster, awake[0], f"/api/v1/pipelines/{name}",
-                                            document(name)).status == 200, 30, "another leader")
+                                            two_stages(name)).status == 200, 30, "another leader")
     finally:
         cluster.resume(stale)
     answer = cluster.put_manifest(stale, repository, "1.0", manifest)
@@ -215,14 +186,14 @@ def test_a_leader_that_missed_the_rule_cannot_write_around_it(cluster):
 
 def test_a_guarded_policy_is_not_remapped_by_one_person(cluster):
     name = new_name()
-    guarded = {**document(name), "changes": {"users": ["ann", "ben"], "min": 2}}
+    guarded = {**two_stages(name), "changes": {"users": ["ann", "ben"], "min": 2}}
     assert put_json(cluster, 1, f"/api/v1/pipelines/{name}", guarded).status == 200
     config, layer, manifest = cluster.image(name)
     for blob in (config, layer):
         cluster.push_blob(1, f"dev/{name}/web", blob)
-    moved = document(name)
+    moved = two_stages(name)
     moved["stages"][1]["repos"] = f"elsewhere/{name}/*"
-    for change in (moved, document(name, mode="open"), {**document(name), "changes": {
+    for change in (moved, two_stages(name, write="open"), {**two_stages(name), "changes": {
             "users": ["admin"], "min": 1}}):
         for node in NODES:
             put_json(cluster, node, f"/api/v1/pipelines/{name}", change)
@@ -255,7 +226,7 @@ class Waiting:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.name = new_pipeline(cluster, FOUR_EYES)
+        self.name = put_pipeline(cluster, two_stages(new_name(), FOUR_EYES))
         rights = [f"{stage}/{self.name}/**" for stage in ("dev", "test")]
         self.asker, self.ann, self.ben = (
             new_user(cluster, person + self.name, ["pull", "push", "approve"], *rights)
@@ -371,7 +342,7 @@ def test_the_right_to_approve_is_looked_up_when_it_counts(waiting, cluster):
 
 
 def test_a_key_is_for_one_request(cluster):
-    name = new_pipeline(cluster, FOUR_EYES)
+    name = put_pipeline(cluster, two_stages(new_name(), FOUR_EYES))
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     key = {"Idempotency-Key": name}
     first = ask(cluster, 1, name, "1.0", headers=key)

@@ -1,8 +1,9 @@
 """Candidates: the same images are the same candidate in every stage; and the gates for checklists and base images."""
 import threading
 
-from test_bypass import new_name, put_json
-from test_controls import client
+from api import put_json
+from command import admin_env
+from pipelines import new_name
 
 API = "/api/v1"
 
@@ -24,7 +25,7 @@ def test_a_release_set_is_followed_through_its_stages(cluster, run):
     candidate = put_json(cluster, 2, f"{API}/candidates", body, "POST")
     assert candidate.status == 201, candidate
     candidate = candidate.json()["id"]
-    done = run("promote", *images, "--to", "test", "--wait", "20s", env=client(cluster, 3))
+    done = run("promote", *images, "--to", "test", "--wait", "20s", env=admin_env(cluster, 3))
     assert done.returncode == 0, (done.stdout, done.stderr)
     listed = cluster.call(2, f"{API}/candidates?pipeline={name}").json()["candidates"]
     assert [(one["id"], one["name"]) for one in listed] == [(candidate, "first")], listed
@@ -32,14 +33,14 @@ def test_a_release_set_is_followed_through_its_stages(cluster, run):
 
     common = ("promote", "--candidate", candidate, "--pipeline", name, "--to", "prod")
     for answer in ((), ("--answer", "ticket=soon")):
-        refused = run(*common, *answer, env=client(cluster, 1))
+        refused = run(*common, *answer, env=admin_env(cluster, 1))
         assert refused.returncode == 2, refused.stdout
         assert "which change is it?" in refused.stdout and "--answer ticket=CHG-#" in refused.stdout
-    done = run(*common, "--answer", "ticket=CHG-1042", "--wait", "20s", env=client(cluster, 1))
+    done = run(*common, "--answer", "ticket=CHG-1042", "--wait", "20s", env=admin_env(cluster, 1))
     assert done.returncode == 0, (done.stdout, done.stderr)
-    shown = run("candidate", "show", candidate, "--pipeline", name, env=client(cluster, 3))
+    shown = run("candidate", "show", candidate, "--pipeline", name, env=admin_env(cluster, 3))
     assert f"prod/{name}/web" in shown.stdout and "1.0" in shown.stdout, shown.stdout
-    assert "dev, test, prod" in run("candidates", "--pipeline", name, env=client(cluster, 2)).stdout
+    assert "dev, test, prod" in run("candidates", "--pipeline", name, env=admin_env(cluster, 2)).stdout
 
 
 def test_bad_candidates_are_told_what_is_wrong(cluster):

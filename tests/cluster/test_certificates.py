@@ -12,7 +12,7 @@ import pytest
 import caisson
 from caisson import Answer
 from clients import Layout, need
-from test_tls import make_certificate
+from tls_node import make_certificate
 
 WEB, OTHER = "spiffe://example.org/ns/shop/sa/web", "spiffe://example.org/ns/shop/sa/other"
 

@@ -7,8 +7,8 @@ import sys
 import pytest
 
 import caisson
-from test_chart import CHART, EVERYTHING, TEXT, call, config_of, must, parse, pod_of, render, tools
-from test_chart import _tools  # noqa: F401 # A fixture.
+from helm_chart import CHART, EVERYTHING, TEXT, call, config_of, must, parse, pod_of, render, tools
+from helm_chart import _tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
 BUCKET = {"url": "s3://images/prod", "endpoint": "https://127.0.0.1:9", "region": "1", "existingSecret": "1"}

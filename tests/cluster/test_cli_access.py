@@ -8,8 +8,9 @@ import pytest
 
 import caisson
 import command
+from api import put_json
+from pipelines import new_approver, stages
 from terminal import Terminal
-from test_promotion import new_user, put_json, stages
 from tokens import Issuer, Key
 
 
@@ -110,7 +111,7 @@ def test_passwords_are_asked_for(node, name, tmp_path):
 
 
 def test_removing_people_names_the_gates_that_need_them(node, name):
-    ann, bob = (new_user(node, who + name, f"prod/{name}/**")[0] for who in ("ann", "bob"))
+    ann, bob = (new_approver(node, who + name, f"prod/{name}/**")[0] for who in ("ann", "bob"))
     run(node, "robot", "create", "ci" + name, "--person", ann)
     run(node, "group", "create", name, "--member", ann, "--member", bob)
     document = stages(name, [{"id": "eyes", "type": "approvals", "rules": [{"users": [f"group:{name}"], "min": 2}]},
@@ -138,7 +139,7 @@ def test_removing_people_names_the_gates_that_need_them(node, name):
 
 
 def test_approvers_count_as_different_people(node, name):
-    ann, bob = (new_user(node, who + name, "prod/**")[0] for who in ("ann", "bob"))
+    ann, bob = (new_approver(node, who + name, "prod/**")[0] for who in ("ann", "bob"))
     distinct = {"type": "approvals", "distinct": True, "rules": [{"users": [ann]}, {"users": [ann, bob]}]}
     either = {"id": "either", "type": "any", "gates": [{"id": who, "type": "approvals", "rules": [{"users": [who]}]}
                                                        for who in (ann, bob)]}
@@ -168,7 +169,7 @@ def test_groups_and_robots(node, name):
 
 
 def test_keys_by_name_place_or_prefix(node, name):
-    own = new_user(node, name, "a/**")
+    own = new_approver(node, name, "a/**")
     for place in ("laptop", "lab"):
         run(node, "key", "create", place, "--for", "1h", auth=own)
     assert "exists already" in run(node, "key", "create", "lab", auth=own, code=4)
@@ -196,7 +197,7 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
     assert (directory["url"], directory["base"]) == (f"{first}, {second}", "dc=example")
     assert "{" not in run(node, "audit", "list", "--object", name)
 
-    new_user(node, name, "a/**")
+    new_approver(node, name, "a/**")
     run(node, "user", "link", name, "--directory", name)
     assert "makes the account anew" in run(node, "user", "delete", name)
     run(node, "directory", "delete", name)

@@ -8,10 +8,10 @@ import pytest
 
 import caisson
 import command
+from accounts import new_user
+from openapi import check
+from pipelines import ask, new_pipeline
 from terminal import Terminal
-from test_access import new_user
-from test_openapi import check
-from test_promotion import ask, new_pipeline
 
 INDEX = "application/vnd.oci.image.index.v1+json"
 

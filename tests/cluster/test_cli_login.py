@@ -4,10 +4,10 @@ import json
 import shutil
 
 import caisson
+from accounts import key_names
+from client_programs import _person  # noqa: F401 (a fixture)
 from clients import host
 from terminal import Terminal
-from test_keys import names
-from test_login import _person  # noqa: F401 (a fixture)
 
 NOWHERE = "http://127.0.0.1:1"
 
@@ -45,7 +45,7 @@ def test_commands_go_to_the_server_of_the_last_login(cluster, person):
     assert other.returncode == 1 and f"caisson login {cluster.url(3)}" in other.stderr
 
     assert person.must(caisson.BINARY, "logout") == f"logged out of {host(cluster, 2)}\n"
-    assert names(cluster, person.login) == [f"{person.login[0]}@one"]
+    assert key_names(cluster, person.login) == [f"{person.login[0]}@one"]
     assert "last" not in json.loads((person.home / ".local/state/caisson/login.json").read_text())
 
 

@@ -11,7 +11,7 @@ import pytest
 import caisson
 from command import environment
 from terminal import Terminal
-from test_backup import wait_announced
+from versions import wait_announced
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position

@@ -3,9 +3,9 @@ import json
 import textwrap
 
 import command
+from api import put_json
+from pipelines import Guarded, new_pipeline
 from terminal import Terminal
-from test_policy_changes import Guarded
-from test_promotion import new_pipeline, put_json
 
 
 def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster):

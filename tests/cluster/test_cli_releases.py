@@ -7,8 +7,9 @@ import uuid
 
 import pytest
 
+from api import put_json
+from pipelines import new_approver
 from terminal import Terminal
-from test_promotion import new_user, put_json
 
 
 class Shop:
@@ -60,7 +61,7 @@ def new_shop(cluster, run):
 def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
                            {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
-    ann = new_user(cluster, "ann" + shop.name, f"*{shop.name}/**")
+    ann = new_approver(cluster, "ann" + shop.name, f"*{shop.name}/**")
     digest, image = shop.push("web", "1.0"), f"{shop.dev}/web:1.0"
     assert "no open promotion" in shop("approve", image, code=1, user=ann).stderr
     asked = shop("promotion", "create", image, "--tag", "stable", "-q", code=3).stdout.strip()
@@ -121,7 +122,7 @@ def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):
     assert all(one in several for one in ids), several
     assert "several promotions" in shop("why", os.path.commonprefix(ids), code=64).stderr
     # A prefix counts only among those that the caller may see.
-    edgar = new_user(cluster, "edgar" + shop.name, f"{edge}/**")
+    edgar = new_approver(cluster, "edgar" + shop.name, f"{edge}/**")
     assert "there is no promotion" in shop("why", ids[0][:14], code=1, user=edgar).stderr
     for one in ids:
         assert shop("promotion", "cancel", one[:14], "-q").stdout == one + "\n"

@@ -4,7 +4,7 @@ import re
 import pytest
 
 import caisson
-from test_command_line import offered
+from command import offered
 
 SOURCES = ("cli", "node", "promotion", "store")
 # What the state machine answers or stores must stay the same at the feature levels that were released.

@@ -10,9 +10,11 @@ import tempfile
 import pytest
 
 import caisson
+import conda_tool
+import go_tool
+from accounts import new_user
+from client_programs import Containerd, call, must, tool
 from clients import Client, Layout, host, need
-from test_access import new_user
-from test_client_others import Containerd, call, conda_tool, go_tool, must
 
 pytestmark = pytest.mark.long
 NODES = (1, 2, 3)
@@ -40,13 +42,6 @@ def _place(binary):  # pylint: disable=unused-argument
                    f"docker://{host(cluster, 1)}/public/app:v1")
         yield cluster, path, {"password": person, "key": ("client-robot", made.json()["key"])}
     shutil.rmtree(path, ignore_errors=True)
-
-
-def tool(install, module):
-    try:
-        return install(*module)
-    except (go_tool.CannotRun, conda_tool.CannotRun) as why:
-        pytest.skip(str(why))
 
 
 def with_client(name):

@@ -3,44 +3,20 @@ import json
 import os
 import pathlib
 import re
-import shutil
-import subprocess
 import sys
-import tempfile
 
 import pytest
 
 import caisson
-from clients import (BUSYBOX, PAIRS, Client, ImageLayout, Layout, fresh_repository, host, need,
-                     pulled_digest, tar_of)
+from client_programs import Containerd, must
+from client_programs import _short_place  # noqa: F401 (a fixture)
+from clients import BUSYBOX, PAIRS, Client, ImageLayout, Layout, fresh_repository, host, need, pulled_digest, tar_of
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import conda_tool  # noqa: E402
 import go_tool  # noqa: E402
 
 pytestmark = pytest.mark.long
-
-
-@pytest.fixture
-def place():
-    path = pathlib.Path(tempfile.mkdtemp(prefix="c", suffix="c"))  # Paths of sockets must be short.
-    yield path
-    shutil.rmtree(path, ignore_errors=True)
-
-
-def call(*command, home, timeout=600, text_in=None):
-    environment = {**os.environ, "HOME": str(home), "XDG_CONFIG_HOME": str(home),
-                   "XDG_CACHE_HOME": str(home), "XDG_DATA_HOME": str(home)}
-    for name in ("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"):
-        environment.pop(name, None)
-    return subprocess.run([str(part) for part in command], capture_output=True, text=True,
-                          timeout=timeout, env=environment, input=text_in, check=False)
-
-
-def must(*command, **options):
-    done = call(*command, **options)
-    assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-    return done.stdout
 
 
 def skopeo_client(cluster, place):
@@ -53,51 +29,6 @@ def skopeo_client(cluster, place):
 
 
 # --- containerd -----------------------------------------------------------------------------------
-
-class Containerd:
-    """A daemon with its own root, state and socket, which does not touch those of the machine."""
-
-    def __init__(self, place, login):
-        if os.geteuid() != 0:
-            pytest.skip("containerd wants root")
-        self.ctr_program, daemon = need("ctr"), need("containerd")
-        self.place, self.user = place, ":".join(login)
-        config = place / "containerd.toml"
-        config.write_text(f'version = 2\nroot = "{place}/root"\nstate = "{place}/state"\n'
-                          'disabled_plugins = ["io.containerd.grpc.v1.cri", '
-                          '"io.containerd.internal.v1.opt"]\n'
-                          f'[grpc]\n  address = "{place}/s"\n'
-                          f'[ttrpc]\n  address = "{place}/t"\n')
-        self.log = (place / "containerd.log").open("w")
-        self.daemon = subprocess.Popen([daemon, "--config", str(config)], stdout=self.log,
-                                       stderr=subprocess.STDOUT)
-        try:
-            caisson.wait_until(lambda: self.try_ctr("version").returncode == 0, 20,
-                               "containerd answers")
-        except AssertionError:
-            self.close()
-            raise
-
-    def try_ctr(self, *arguments):
-        return call(self.ctr_program, "--address", self.place / "s", *arguments, home=self.place)
-
-    def ctr(self, *arguments):
-        done = self.try_ctr(*arguments)
-        assert done.returncode == 0, f"ctr {arguments}: {done.stdout}{done.stderr}"
-        return done.stdout
-
-    def pull(self, name):
-        return self.ctr("images", "pull", "--plain-http", "--user", self.user, "--snapshotter",
-                        "native", name)
-
-    def forget(self, name):
-        """Removes the image, so that the next pull has to fetch every byte."""
-        self.ctr("images", "rm", "--sync", name)
-
-    def close(self):
-        self.daemon.terminate()
-        self.daemon.wait(60)
-        self.log.close()
 
 
 @pytest.fixture

@@ -5,13 +5,7 @@ import subprocess
 
 import pytest
 
-
-def listed(text):
-    return re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)  ", text, re.M)
-
-
-def offered(run):
-    return listed(run("help", "--all").stdout)
+from command import listed, offered
 
 
 def fits(text):

@@ -4,10 +4,10 @@ import uuid
 
 import pytest
 
+from artifacts import push_chart
 from caches import APP, NODES, Remote
 from caisson import CONFIG, LAYER, MANIFEST, Cluster, digest_of, wait_until
 from command import run
-from test_repositories import push_chart
 
 COMMIT = "c0ffee" * 6 + "c0de"
 

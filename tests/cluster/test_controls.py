@@ -1,21 +1,15 @@
 """Controls of promotions other than gates: status checks, freezes and quarantines, on every node."""
 import json
-import os
 import shlex
 
 import pytest
 
+from api import put_json
 from caisson import wait_until
-
-from test_promotion import ask, new_pipeline, new_user, put_json
+from command import admin_env
+from pipelines import ask, new_approver, new_pipeline
 
 API = "/api/v1"
-
-
-def client(cluster, node):
-    env = cluster.env()
-    return {**os.environ, "CAISSON_URL": cluster.url(node), "CAISSON_USER": env["CAISSON_ADMIN_USER"],
-            "CAISSON_PASSWORD": env["CAISSON_ADMIN_PASSWORD"]}
 
 
 def gate(answer, code):
@@ -42,7 +36,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     assert "status-check" in missing["fix"], missing
 
     done = run("status-check", digest, "--context", "e2e", "--state", "failure",
-               "--url", "https://ci.example/1", env=client(cluster, 3))
+               "--url", "https://ci.example/1", env=admin_env(cluster, 3))
     assert done.returncode == 0, done.stderr
     blocked = cluster.call(1, f"{API}/promotions/{waiting.json()['id']}")
     assert "https://ci.example/1" in gate(blocked, "STATUS_FAILED")["detail"], blocked
@@ -51,7 +45,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     assert good.status == 201 and int(good.headers["X-Raft-Index"]) > 0, good
     done = cluster.call(3, f"{API}/promotions/{waiting.json()['id']}?wait=20")
     assert done.json()["state"] == "committed", done
-    listed = run("status-check", digest, env=client(cluster, 1))
+    listed = run("status-check", digest, env=admin_env(cluster, 1))
     assert "e2e" in listed.stdout and "success" in listed.stdout, listed.stdout
 
 
@@ -104,14 +98,14 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
     assert whole in stopped.error()[1] and whole in promotion["summary"], stopped
-    shown = run("why", promotion["id"], env=client(cluster, 2)).stdout
+    shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
     assert shown.count(reason) == 1 and remedy in shown, shown
 
-    done = run("quarantine", "lift", image, env=client(cluster, 2))
+    done = run("quarantine", "lift", image, env=admin_env(cluster, 2))
     assert done.returncode == 0 and done.stdout.count("is lifted") == 2, done
     assert cluster.call(3, f"{API}/promotions/{promotion['id']}?wait=20").json()["state"] == "committed"
-    done = run("quarantine", "lift", image, env=client(cluster, 2))
+    done = run("quarantine", "lift", image, env=admin_env(cluster, 2))
     assert done.returncode == 1 and "not quarantined" in done.stderr, done
 
 
@@ -135,15 +129,15 @@ def test_why_names_every_image_that_misses_a_check(cluster, run, is_part):
     assert "e2e has not reported" in [one["short"] for one in gates], gates
 
     def commands():
-        shown = run("why", promotion, env=client(cluster, 3)).stdout
+        shown = run("why", promotion, env=admin_env(cluster, 3)).stdout
         return [shlex.split(line.split("has to run: caisson ")[1])
                 for line in shown.splitlines() if "-> " in line]
 
     assert [command[2] for command in commands()] == list(digests.values())
-    assert run(*commands()[1], env=client(cluster, 1)).returncode == 0
+    assert run(*commands()[1], env=admin_env(cluster, 1)).returncode == 0
     assert [command[2] for command in commands()] == [digests["api"], digests["web"]]
     for command in commands():
-        assert run(*command, env=client(cluster, 1)).returncode == 0
+        assert run(*command, env=admin_env(cluster, 1)).returncode == 0
     done = cluster.call(3, f"{API}/promotions/{promotion}?wait=20")
     assert done.json()["state"] == "committed", done
 
@@ -153,8 +147,8 @@ def test_reports_are_for_those_who_may_use_the_content(cluster):
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     report = {"digest": digest_at(cluster, f"dev/{name}/web", "1.0"), "context": "e2e",
               "state": "success"}
-    reader = new_user(cluster, "reader" + name, f"dev/{name}/**")
-    stranger = new_user(cluster, "stranger" + name, f"dev/other-{name}/**")
+    reader = new_approver(cluster, "reader" + name, f"dev/{name}/**")
+    stranger = new_approver(cluster, "stranger" + name, f"dev/other-{name}/**")
     path = f"{API}/statuses?digest={report['digest']}"
     for node in (1, 2, 3):
         assert put_json(cluster, node, f"{API}/statuses", report, "POST",
@@ -168,22 +162,22 @@ def test_reports_are_for_those_who_may_use_the_content(cluster):
 def test_a_freeze_stops_at_every_node_until_it_is_lifted(cluster, run):
     name = new_pipeline(cluster)
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
-    assert run("freeze", "test", "--pipeline", name, env=client(cluster, 1)).returncode == 64
-    mistyped = run("freeze", "tset", "--pipeline", name, "--reason", "x", env=client(cluster, 1))
+    assert run("freeze", "test", "--pipeline", name, env=admin_env(cluster, 1)).returncode == 64
+    mistyped = run("freeze", "tset", "--pipeline", name, "--reason", "x", env=admin_env(cluster, 1))
     assert mistyped.returncode != 0 and "test" in mistyped.stderr, mistyped
     frozen = run("freeze", "test", "--pipeline", name, "--reason", "incident 7", "--for", "1h",
-                 env=client(cluster, 2))
+                 env=admin_env(cluster, 2))
     assert frozen.returncode == 0, frozen.stderr
     hold = frozen.stdout.split()[1]
     waiting = ask(cluster, 3, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 423 and waiting.error()[0] == "FROZEN", waiting
     assert "incident 7" in gate(waiting, "FROZEN")["detail"], waiting
-    assert hold in run("holds", env=client(cluster, 3)).stdout
-    lifted = run("freeze", "lift", hold, env=client(cluster, 1))
+    assert hold in run("holds", env=admin_env(cluster, 3)).stdout
+    lifted = run("freeze", "lift", hold, env=admin_env(cluster, 1))
     assert lifted.returncode == 0, lifted.stderr
     done = cluster.call(2, waiting.headers["Location"] + "?wait=20")
     assert done.json()["state"] == "committed", done
-    assert run("freeze", "lift", hold, env=client(cluster, 1)).returncode == 1
+    assert run("freeze", "lift", hold, env=admin_env(cluster, 1)).returncode == 1
     kinds = [entry["kind"] for entry in cluster.call(
         1, f"{API}/audit/entries?n=1000&pipeline={name}").json()["entries"]]
     assert "freeze.opened" in kinds and "freeze.closed" in kinds, kinds
@@ -224,7 +218,7 @@ def test_what_is_quarantined_is_not_served_by_any_node(cluster, run):
     layer = cluster.call(1, f"/v2/{repository}/manifests/1.0").json()["layers"][0]["digest"]
     other = cluster.push_image(1, repository, "2.0", name + "other")
     done = run("quarantine", layer, "--block-pull", "--reason", "CVE-2026-1111",
-               env=client(cluster, 2))
+               env=admin_env(cluster, 2))
     assert done.returncode == 0, done.stderr
     hold = done.stdout.split()[1]
     for node in (1, 2, 3):
@@ -239,7 +233,7 @@ def test_what_is_quarantined_is_not_served_by_any_node(cluster, run):
         assert cluster.call(node, f"/v2/{repository}/manifests/{other}").status == 200
     stopped = ask(cluster, 3, name, "dev", "test", "1.0", wait=0)
     assert stopped.status == 412 and "CVE-2026-1111" in str(stopped.json()), stopped
-    assert run("quarantine", "lift", hold, env=client(cluster, 3)).returncode == 0
+    assert run("quarantine", "lift", hold, env=admin_env(cluster, 3)).returncode == 0
     for node in (1, 2, 3):
         wait_until(lambda node=node: cluster.call(
             node, f"/v2/{repository}/manifests/1.0").status == 200, 10, "its end")

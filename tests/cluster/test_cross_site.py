@@ -1,33 +1,19 @@
 """Requests from pages of other web sites change nothing, whoever is logged in. The test sends the headers that
 browsers set and that pages cannot change."""
-import re
 import uuid
 
 import pytest
 
 import caisson
+from openapi import UPLOAD, changing
 
 EVIL = "https://evil.example"
 CROSS = [{"Sec-Fetch-Site": "cross-site", "Origin": EVIL}, {"Sec-Fetch-Site": "same-site"},
          {"Origin": EVIL}, {"Origin": "null"}]
-UPLOAD = "/v2/cross/site/blobs/uploads/"
-NONE = "sha256:" + "0" * 64
-REGISTRY = [("POST", UPLOAD), ("PATCH", UPLOAD + "x"), ("PUT", UPLOAD + "x"), ("DELETE", UPLOAD + "x"),
-            ("PUT", "/v2/cross/site/manifests/x"), ("DELETE", "/v2/cross/site/manifests/x"),
-            ("DELETE", "/v2/cross/site/blobs/" + NONE), ("POST", "/v2/nowhere")]
 
 
 def is_cross_site(answer):
     return answer.status == 403 and answer.error()[0] == "CROSS_SITE"
-
-
-def changing(cluster):
-    """Returns (method, path) of every route that can change something."""
-    document = cluster.call(1, "/api/v1/openapi.json").json()
-    for path, methods in document["paths"].items():
-        for method in methods.keys() - {"parameters", "get", "head"}:
-            yield method.upper(), re.sub(r"\{\w+\}", "x", path)
-    yield from REGISTRY
 
 
 def check_routes(cluster, headers=None, auth=None):

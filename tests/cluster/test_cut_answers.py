@@ -13,9 +13,8 @@ import pytest
 
 import caisson
 from caisson import Cluster
+from client_programs import Containerd, Docker
 from clients import Client, tar_of
-from test_client_others import Containerd
-from test_mirrors import Docker
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position

@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import caisson
+from artifacts import file_of
 
 MIB = 1 << 20
 SIZES = {"tiny": 40, "small": 300_000, "chunks": 5 * MIB + 123, "large": 100 * MIB}
@@ -21,11 +22,6 @@ SIZES = {"tiny": 40, "small": 300_000, "chunks": 5 * MIB + 123, "large": 100 * M
 def content(seed, size):
     """Its first byte is not "{", by which kind_of() recognizes manifests."""
     return b"\0" + random.Random(f"damage {seed} {time.monotonic_ns()}").randbytes(size - 1)
-
-
-def file_of(cluster, node, digest):
-    name = digest.split(":")[1]
-    return cluster.data_dir(node) / "blobs" / "sha256" / name[:2] / name
 
 
 def read(cluster, node, digest, repository="damage/all", kind="blobs"):

@@ -15,12 +15,12 @@ import pytest
 import alerts
 import caisson
 import command
-import test_versions
+import versions
 from caisson import wait_until
-from test_backup import Restored
-from test_promotion import ask, new_user
-from test_stage_receipts import Shop
-from test_webhook import new_pipeline
+from gatekeeper import webhook_pipeline
+from pipelines import ask, new_approver
+from receipts import Shop
+from restores import Restored
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from receiver import Answer, Receiver  # noqa: E402  pylint: disable=wrong-import-position
@@ -143,7 +143,7 @@ def test_files_of_secrets_are_read_for_each_attempt(node, new_hook):
 
 def test_the_secret_of_a_gate_is_not_sent_in_a_header(node, new_hook):
     hook = new_hook(secret="ci-hook")
-    new_pipeline(node, hook.receiver.url)
+    webhook_pipeline(node, hook.receiver.url)
     refused = node.call(1, hook.path, "PUT", {"url": hook.receiver.url, "secret": "ci-hook", "secret_header": "X-Key"})
     assert refused.status == 400 and "a gate signs" in refused.error()[1]
 
@@ -176,7 +176,7 @@ def test_a_test_is_sent_at_once_and_changes_nothing(new_hook, form):
 def test_only_allowed_addresses_are_called_and_only_for_administrators(node, new_hook, cluster):
     hook = new_hook(url=node.url(1) + "/healthz")
     assert "a port of this cluster" in hook.test()["error"]
-    assert node.call(1, hook.path + "/test", "POST", auth=new_user(node, hook.name, "**")).status == 403
+    assert node.call(1, hook.path + "/test", "POST", auth=new_approver(node, hook.name, "**")).status == 403
     assert node.call(1, f"{API}/none/test", "POST").status == 404
     unlisted = new_hook(cluster=cluster, paused=True)
     try:
@@ -249,7 +249,7 @@ def test_receivers_that_hang_delay_nobody(node, new_hook):
         hook.receiver.wait(1)
     sound.wait_tags("1", "2")
     with Receiver(Answer(200, b'{"decision": "approve"}')) as gate:
-        assert ask(node, 1, new_pipeline(node, gate.url), "dev", "test", "1.0").json()["state"] == "committed"
+        assert ask(node, 1, webhook_pipeline(node, gate.url), "dev", "test", "1.0").json()["state"] == "committed"
     assert all(hook.tags() == ["1"] for hook in hanging)
     hanging[0].change(url=sound.receiver.url + "/moved")
     sound.receiver.wait(lambda requests: [request.path for request in requests].count("/moved") == 2)
@@ -363,19 +363,19 @@ def test_a_restored_cluster_sends_nothing_by_itself(node, new_hook, run, tmp_pat
 
 @pytest.mark.long
 def test_webhooks_wait_for_the_last_old_member(fresh_cluster, new_hook):
-    with test_versions.binary(test_versions.NEXT, CAISSON_TEST_LEVEL="6"):
+    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="6"):
         cluster = fresh_cluster(extra=LOOPBACK)
-    wait_until(lambda: test_versions.own_level(cluster) == 6, 20, "all announce the earlier level")
+    wait_until(lambda: versions.own_level(cluster) == 6, 20, "all announce the earlier level")
     for node in (1, 2):
-        test_versions.run_version(cluster, node, caisson.BINARY)
+        versions.run_version(cluster, node, caisson.BINARY)
     refused = cluster.call(1, f"{API}/early", "PUT", {"url": "http://127.0.0.1:1/"})
     assert refused.status == 400 and "upgrade" in refused.error()[1], refused
-    test_versions.write_at_all(cluster, "mixed")
-    test_versions.run_version(cluster, 3, caisson.BINARY)
-    wait_until(lambda: (test_versions.own_level(cluster) or 0) >= 7, 20, "the level moves")
+    versions.write_at_all(cluster, "mixed")
+    versions.run_version(cluster, 3, caisson.BINARY)
+    wait_until(lambda: (versions.own_level(cluster) or 0) >= 7, 20, "the level moves")
     hook = new_hook(cluster=cluster)
     for node in (1, 2, 3):  # The next upgrade.
-        test_versions.run_version(cluster, node, test_versions.NEXT)
+        versions.run_version(cluster, node, versions.NEXT)
         push_somewhere(hook, str(node), (1, 2, 3))
     hook.wait_tags("1", "2", "3")
     assert len(cluster.state_hashes()) == 1

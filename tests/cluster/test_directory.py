@@ -1,28 +1,22 @@
 """Users of a company's directory: they log in with their password there, and have the rights of their groups."""
 import concurrent.futures
-import contextlib
 import itertools
 import json
-import socket
 import sys
-import threading
 import time
 
 import pytest
 
 import caisson
+from accounts import ask_by_token, new_user, token_of
+from api import NODES
 from caisson import wait_until
-from test_access import new_user
-from test_tokens import ask as ask_by_token
-from test_tokens import token_of
+from connections import silent
+from ldap_logins import ALICE, EXTRA, add_developer, failures, log_in, map_group, put_directory, trial
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import ldap_server  # noqa: E402
 import slapd  # noqa: E402
-
-NODES = (1, 2, 3)
-EXTRA = "access_networks: [127.0.0.0/8]\n"
-ALICE = ("alice", "alice-secret")
 
 
 @pytest.fixture(scope="module")
@@ -36,34 +30,12 @@ def company(binary):
         pytest.skip(str(why))
     cluster = caisson.Cluster(extra=EXTRA)
     try:
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         map_group(cluster, "developers", "corp", "CN=Developers, OU=groups," + slapd.BASE, ["pull", "push"], "dev/**")
         yield cluster, server
     finally:
         cluster.close()
         server.close()
-
-
-def settings(server, **more):
-    body = {"url": server.url, "user": server.reader[0], "password": server.reader[1], "ca": server.ca.read_text(),
-            "recheck": "1s", **more}
-    return {key: value for key, value in body.items() if value is not None}
-
-
-def put(cluster, name, server, **more):
-    answer = cluster.call(1, f"/api/v1/directories/{name}", "PUT", settings(server, **more))
-    assert answer.status == 200, answer
-    assert server.reader[1] not in answer.body.decode()
-
-
-def map_group(cluster, group, source, name, actions, pattern):
-    body = {"outside": [f"{source}:{name}"], "bindings": [{"repositories": pattern, "actions": actions}]}
-    answer = cluster.call(1, f"/api/v1/groups/{group}", "PUT", body)
-    assert answer.status == 200, answer
-
-
-def log_in(cluster, login, node=1):
-    return cluster.call(node, "/v2/", auth=login)
 
 
 def test_a_login_gives_the_rights_of_nested_groups_at_all_nodes(company):
@@ -111,20 +83,6 @@ def test_a_name_that_somebody_has_is_never_taken_over(company):
     assert cluster.call(1, "/api/v1/users").status == 200
 
 
-def add_developer(server, uid):
-    """Returns their login."""
-    server.change(slapd.person(uid, uid.title(), "Dent") + "\n" + "\n".join(
-        (f"dn: cn=developers,{slapd.GROUPS}", "changetype: modify", "add: member",
-         f"member: uid={uid},{slapd.PEOPLE}")))
-    return uid, f"{uid}-secret"
-
-
-def failures(server, uid=None, entry=None):
-    """Returns the number of wrong passwords that the directory has counted since the last right one."""
-    lines = server.search("(objectClass=*)", "pwdFailureTime", entry=entry or f"uid={uid},{slapd.PEOPLE}")
-    return len(lines) - 1  # Without the line with the name.
-
-
 def guess_at_once(cluster, uid, nodes, each=8):
     """Tries this many wrong passwords at each of the nodes; returns the statuses."""
     logins = [(node, (uid, f"wrong {node} {number}")) for number in range(each) for node in nodes]
@@ -169,7 +127,7 @@ def test_without_a_majority_people_come_in_and_nobody_is_locked(fresh_cluster):
     """Each isolated node may still reach the directory."""
     with slapd.Slapd(policy=True) as server:
         cluster = fresh_cluster(nodes=3, extra=EXTRA)
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         map_group(cluster, "developers", "corp", f"cn=developers,{slapd.GROUPS}", ["pull", "push"], "dev/**")
         people = [add_developer(server, name) for name in ("jane", "kurt")]
         assert [log_in(cluster, login, 1).status for login in people] == [200] * 2
@@ -271,36 +229,6 @@ def test_access_test_shows_each_step(company, run):
     assert done.returncode == 1 and not json.loads(done.stdout)["works"]
 
 
-@contextlib.contextmanager
-def silent():
-    """A server that accepts connections, and never answers."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        kept = []
-
-        def accept():
-            with contextlib.suppress(OSError):
-                while True:
-                    kept.append(listener.accept()[0])
-
-        thread = threading.Thread(target=accept, daemon=True)
-        thread.start()
-        yield f"127.0.0.1:{listener.getsockname()[1]}"
-        listener.shutdown(socket.SHUT_RDWR)
-        thread.join()
-        for one in kept:
-            one.close()
-
-
-def trial(cluster, server, **more):
-    """Returns the test result of a directory with other settings."""
-    put(cluster, "other", server, **more)
-    began = time.monotonic()
-    answer = cluster.call(1, "/api/v1/directories/other/test", "POST", {"user": "alice"}).json()
-    assert time.monotonic() - began < 10 * caisson.BUSY
-    assert cluster.call(1, "/api/v1/directories/other", "DELETE").status == 204
-    return answer
-
-
 def test_servers_that_fail(company):
     """Alice is found, or not. She could not log in here if she has an account from the other directory."""
     cluster, server = company
@@ -318,7 +246,7 @@ def test_servers_that_fail(company):
 def test_a_user_who_is_linked_has_both_passwords(fresh_cluster):
     with slapd.Slapd() as server:
         cluster = fresh_cluster(nodes=1, extra=EXTRA)
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         bob, outside = ("bob", "a long local password"), ("bob", "bob-secret")
         body = {"password": bob[1], "bindings": [{"repositories": "**", "actions": ["pull"]}]}
         assert cluster.call(1, "/api/v1/users/bob", "PUT", body).status == 201
@@ -332,7 +260,7 @@ def test_an_old_password_that_repeats_locks_nobody(fresh_cluster):
     hidden = ("pwdChangedTime", "pwdFailureTime", "modifyTimestamp")
     with slapd.Slapd(policy=True, hidden=hidden) as server:
         cluster = fresh_cluster(nodes=3, extra=EXTRA)
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         map_group(cluster, "developers", "corp", f"cn=developers,{slapd.GROUPS}", ["pull", "push"], "dev/**")
         assert [log_in(cluster, ("alice", "of last year"), node).status for node in NODES] == [401] * 3
         assert failures(server, "alice") == 1
@@ -343,7 +271,7 @@ def test_who_searches_is_not_locked_out_either(fresh_cluster):
     """The password of the account for searches has changed, and people log in at all nodes at once."""
     with slapd.Slapd(policy=True, people=24) as server:
         cluster = fresh_cluster(nodes=3, extra=EXTRA)
-        put(cluster, "corp", server, password="of last year")
+        put_directory(cluster, "corp", server, password="of last year")
         people = [(f"user{number:05}", f"user{number:05}-secret") for number in range(24)]
         with concurrent.futures.ThreadPoolExecutor(len(people)) as pool:
             for _ in range(2):
@@ -356,7 +284,7 @@ def test_who_searches_is_not_locked_out_either(fresh_cluster):
 def test_a_silent_directory_is_no_wrong_password(fresh_cluster):
     with slapd.Slapd() as server:
         cluster = fresh_cluster(nodes=1, extra=EXTRA)
-        put(cluster, "corp", server)
+        put_directory(cluster, "corp", server)
         map_group(cluster, "developers", "corp", f"cn=developers,{slapd.GROUPS}", ["pull", "push"], "dev/**")
         assert log_in(cluster, ALICE).status == 200
         server.stop()

@@ -13,11 +13,11 @@ import urllib.parse
 import pytest
 
 import caisson
-import test_promotion as promotion
+import pipelines
+from accounts import ask_by_token, may_push, token_of
+from api import NODES
 from caisson import wait_until
-from test_directory import ALICE, EXTRA, NODES, log_in, map_group, put, trial
-from test_tokens import ask as ask_by_token
-from test_tokens import token_of
+from ldap_logins import ALICE, EXTRA, log_in, map_group, put_directory, trial
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import ldap_server  # noqa: E402
@@ -44,7 +44,7 @@ def company(binary):
     with directory() as server:
         cluster = caisson.Cluster(extra=EXTRA)
         try:
-            put(cluster, "corp", server)
+            put_directory(cluster, "corp", server)
             map_developers(cluster)
             yield cluster, server
         finally:
@@ -62,10 +62,6 @@ def entry(uid):
 def member(change, group, uid):
     """Returns LDIF that adds a user to a group, or removes them."""
     return f"dn: cn={group},{slapd.GROUPS}\nchangetype: modify\n{change}: member\nmember: {entry(uid)}\n"
-
-
-def may_push(cluster, node, login, repository):
-    return cluster.call(node, f"/v2/{repository}/blobs/uploads/", "POST", b"", auth=login).status == 202
 
 
 # --- faulty servers ---
@@ -134,7 +130,7 @@ def test_a_server_that_falls_silent_after_starttls_holds_up_nobody_else(company)
         return answer.status, time.monotonic() - began
 
     with serving(fall_silent) as address, concurrent.futures.ThreadPoolExecutor(8) as pool:
-        put(cluster, "quiet", server, url=f"ldap://{address}")
+        put_directory(cluster, "quiet", server, url=f"ldap://{address}")
         try:
             answers = [pool.submit(ask, number) for number in range(8)]
             while not all(answer.done() for answer in answers):
@@ -178,7 +174,7 @@ def test_an_answer_that_stops_in_the_middle(fresh_cluster):
     with directory() as server, serving(pass_on) as address:
         target = urllib.parse.urlsplit(server.plain_url)
         cluster = fresh_cluster(nodes=1, extra=EXTRA)
-        put(cluster, "corp", server, url=f"ldap://{address}", tls=False, ca=None)
+        put_directory(cluster, "corp", server, url=f"ldap://{address}", tls=False, ca=None)
         map_developers(cluster)
         assert log_in(cluster, ALICE).status == 200
         pid = cluster.pid(1)
@@ -245,12 +241,12 @@ def test_one_decision_through_three_nodes(company):
     map_group(cluster, "approvers", "corp", f"cn=approvers,{slapd.GROUPS}", ["pull", "approve"], "prod/**")
     hal = ("hal", "hal-secret")
     assert [log_in(cluster, login).status for login in (ALICE, hal)] == [200, 200]
-    name = promotion.new_pipeline(cluster, [{"id": "2eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    name = pipelines.new_pipeline(cluster, [{"id": "2eyes", "type": "approvals", "rules": [{"min": 1}]}])
     cluster.push_image(2, f"dev/{name}/web", "1.0", name, auth=ALICE)
-    assert promotion.ask(cluster, 2, name, "dev", "test", "1.0").json()["state"] == "committed"
-    waiting = promotion.ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
+    assert pipelines.ask(cluster, 2, name, "dev", "test", "1.0").json()["state"] == "committed"
+    waiting = pipelines.ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
     assert waiting.status == 202, waiting
-    path = f"{promotion.API}/{waiting.json()['id']}"
+    path = f"{pipelines.PROMOTIONS}/{waiting.json()['id']}"
     decision = {"decision": "approve"}
     assert cluster.call(3, path + "/approvals", "POST", decision, auth=ALICE).status in (403, 404)
     approved = cluster.call(3, path + "/approvals", "POST", decision, auth=hal)
@@ -299,7 +295,8 @@ def test_the_directory_is_down_for_three_nodes(company):
             assert log_in(cluster, local, node).status == 200
             assert cluster.call(node, "/api/v1/users").status == 200
             assert may_push(cluster, node, ALICE, "dev/web")
-            refused = cluster.call(node, promotion.API + "/none/approvals", "POST", {"decision": "approve"}, auth=ALICE)
+            refused = cluster.call(node, pipelines.PROMOTIONS + "/none/approvals", "POST", {"decision": "approve"},
+                                   auth=ALICE)
             assert refused.status == 503 and "does not answer" in refused.error()[1], refused
             refused = log_in(cluster, ("carol", "carol-secret"), node)
             assert refused.status == 503 and "the directory corp" in refused.error()[1], refused
@@ -341,7 +338,7 @@ def test_many_people_without_a_change_write_nothing(fresh_cluster):
     with directory(people=MANY) as server:
         add_everybody(server)
         cluster = fresh_cluster(nodes=1, extra=EXTRA)
-        put(cluster, "corp", server, url=server.plain_url, tls=False, ca=None)
+        put_directory(cluster, "corp", server, url=server.plain_url, tls=False, ca=None)
         map_group(cluster, "everybody", "corp", f"cn=everybody,{slapd.GROUPS}", ["pull"], "dev/**")
         people = [(f"user{number:05}", f"user{number:05}-secret") for number in range(MANY)]
         with concurrent.futures.ThreadPoolExecutor(8) as pool:

@@ -4,9 +4,9 @@ import sys
 import pytest
 
 import caisson
+from accounts import may_push
 from caisson import wait_until
-from test_directory import EXTRA, log_in, map_group, put
-from test_directory_cases import may_push
+from ldap_logins import EXTRA, log_in, look_up, map_group, put_directory
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import dirsrv  # noqa: E402
@@ -25,20 +25,16 @@ def company(binary, request):
     with server:
         cluster = caisson.Cluster(nodes=1, extra=EXTRA)
         try:
-            put(cluster, "corp", server)
+            put_directory(cluster, "corp", server)
             map_group(cluster, "developers", "corp", server.group("developers"), ["pull", "push"], "dev/**")
             yield cluster, server
         finally:
             cluster.close()
 
 
-def ask(cluster, name):
-    return cluster.call(1, "/api/v1/directories/corp/test", "POST", {"user": name}).json()
-
-
 def test_a_login_gives_the_rights_of_nested_groups(company):
     cluster, server = company
-    answer = ask(cluster, "alice")
+    answer = look_up(cluster, "alice")
     steps = " ".join(step["result"] for step in answer["steps"])
     assert answer["works"] and answer["account"] == "active", answer
     assert "389 Directory Server" in steps and f"in {server.n_groups} groups, 1 of which" in steps, answer
@@ -58,7 +54,7 @@ def test_an_account_that_an_administrator_closes(company, name, attribute, value
     assert may_push(cluster, 1, login, "dev/web")
     server.change(f"dn: {server.entry(name)}\nchangetype: modify\nreplace: {attribute}\n{attribute}: {value}\n")
     wait_until(lambda: log_in(cluster, login).status == 401, 20, "the account is closed here, too")
-    assert state in ask(cluster, name)["account"]
+    assert state in look_up(cluster, name)["account"]
 
 
 def test_who_is_removed_and_made_anew_is_somebody_else(company):
@@ -76,8 +72,8 @@ def test_a_hidden_lock_is_not_taken_for_none(company):
     cluster, server = company
     server.hide("nsAccountLock")
     try:
-        answer = ask(cluster, "alice")
+        answer = look_up(cluster, "alice")
         assert not answer["works"] and "may not read nsAccountLock" in answer["problem"], answer
     finally:
         server.hide()
-    assert ask(cluster, "alice")["warnings"] == []
+    assert look_up(cluster, "alice")["warnings"] == []

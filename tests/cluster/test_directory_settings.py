@@ -5,7 +5,7 @@ import pytest
 
 import caisson
 from caisson import wait_until
-from test_directory import EXTRA, add_developer, failures, log_in, map_group, put
+from ldap_logins import EXTRA, add_developer, failures, log_in, look_up, map_group, put_directory
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import ldap_server  # noqa: E402
@@ -52,17 +52,13 @@ def running(binary):
 @pytest.fixture
 def company(running):
     cluster, server = running
-    put(cluster, "corp", server)
+    put_directory(cluster, "corp", server)
     map_team(cluster, "developers")
     return running
 
 
 def map_team(cluster, name):
     map_group(cluster, "team", "corp", f"cn={name},{slapd.GROUPS}", ["pull"], "**")
-
-
-def ask(cluster, name):
-    return cluster.call(1, "/api/v1/directories/corp/test", "POST", {"user": name}).json()
 
 
 def as_admin(cluster):
@@ -72,13 +68,13 @@ def as_admin(cluster):
 def test_login_attribute_and_user_filter(company):
     cluster, server = company
     add_developer(server, "ida")
-    put(cluster, "corp", server, login_attribute="mail", user_filter="(& (sn=Dent)\n (mail=*))")
+    put_directory(cluster, "corp", server, login_attribute="mail", user_filter="(& (sn=Dent)\n (mail=*))")
     assert log_in(cluster, ("Ida@example.com", "ida-secret")).status == 200
-    assert ask(cluster, "ida@example.com")["user"] == "ida@example.com"
+    assert look_up(cluster, "ida@example.com")["user"] == "ida@example.com"
     for name in ("ida", "ida@*", "alice@example.com"):
-        assert "as mail and matches" in ask(cluster, name)["problem"]
-    put(cluster, "corp", server, login_attribute="mial")
-    assert "who has mial" in ask(cluster, "ida")["warnings"][0]
+        assert "as mail and matches" in look_up(cluster, name)["problem"]
+    put_directory(cluster, "corp", server, login_attribute="mial")
+    assert "who has mial" in look_up(cluster, "ida")["warnings"][0]
 
 
 def test_all_spellings_share_one_count_of_wrong_passwords(company):
@@ -87,7 +83,7 @@ def test_all_spellings_share_one_count_of_wrong_passwords(company):
     names = [f"kai{number}@example.com" for number in range(5)]
     server.change(f"dn: uid=kai,{slapd.PEOPLE}\nchangetype: modify\nreplace: mail\n" +
                   "".join(f"mail: {name}\n" for name in names))
-    put(cluster, "corp", server, login_attribute="mail")
+    put_directory(cluster, "corp", server, login_attribute="mail")
     for name in names:
         assert log_in(cluster, (name, f"wrong for {name}")).status in (401, 429)
     assert 0 < failures(server, "kai") < 5
@@ -101,10 +97,10 @@ def test_kinds_of_groups(company, name, lines):
     cluster, server = company
     server.change(f"dn: cn={name},{slapd.GROUPS}\ncn: {name}\n{lines}\n")
     map_team(cluster, name)
-    put(cluster, "corp", server, login_attribute="mail")
-    answer = ask(cluster, "bob@example.com")
+    put_directory(cluster, "corp", server, login_attribute="mail")
+    answer = look_up(cluster, "bob@example.com")
     assert answer["works"] and len(answer["groups"]) == 1 and not answer["warnings"], answer
-    assert "none of your groups" in ask(cluster, "carol@example.com")["problem"]
+    assert "none of your groups" in look_up(cluster, "carol@example.com")["problem"]
 
 
 def test_more_groups_than_the_server_returns(company):
@@ -117,9 +113,9 @@ def test_more_groups_than_the_server_returns(company):
 
 def test_groups_that_cannot_work_are_named(company, run):
     cluster, server = company
-    put(cluster, "corp", server, base=slapd.PEOPLE)
-    assert 'set "group_base"' in ask(cluster, "alice")["warnings"][0]
-    put(cluster, "corp", server, base=slapd.PEOPLE, group_base=slapd.GROUPS)
+    put_directory(cluster, "corp", server, base=slapd.PEOPLE)
+    assert 'set "group_base"' in look_up(cluster, "alice")["warnings"][0]
+    put_directory(cluster, "corp", server, base=slapd.PEOPLE, group_base=slapd.GROUPS)
     assert run("access", "test", "corp", "alice", env=as_admin(cluster)).returncode == 0
     map_team(cluster, "devs")
     for command in (("access", "test", "corp", "alice"), ("doctor",)):
@@ -136,7 +132,7 @@ def test_the_test_refuses_whom_a_login_refuses(company):
              401, "ended")):
         login = add_developer(server, name)
         server.change(f"dn: uid={name},{slapd.PEOPLE}\nchangetype: modify\n{lines}\n")
-        answer = ask(cluster, name)
+        answer = look_up(cluster, name)
         assert not answer["works"] and word in answer["problem"] and log_in(cluster, login).status == status, answer
     assert b"as sam was refused" in cluster.call(1, "/api/v1/access/failures").body
 
@@ -150,7 +146,7 @@ def test_what_cannot_be_read_gives_no_access_and_deletes_nothing(company):
         wait_until(lambda: log_in(cluster, key).status == 401, 20, "the key has stopped working")
         refused = log_in(cluster, login)
         assert refused.status == 403 and "may not read pwdAccountLockedTime" in refused.error()[1], refused
-        warnings = ask(cluster, "nobody")["warnings"]
+        warnings = look_up(cluster, "nobody")["warnings"]
         assert "pwdAccountLockedTime" in warnings[0] and "may not read its member" in warnings[1], warnings
     finally:
         server.hide()

@@ -7,9 +7,9 @@ import pytest
 
 import caisson
 import tokens
-from test_documents import GOOD, PLACES
-from test_openapi import with_nulls
-from test_promotion import ask, new_user, put_json, stages
+from api import put_json
+from openapi import GOOD, PLACES, with_nulls
+from pipelines import ask, new_approver, stages
 
 API = "/api/v1"
 PULL = [{"repositories": "lib/**", "actions": ["pull"]}]
@@ -48,7 +48,7 @@ def node(binary):
     try:
         made.digest = made.push_image(1, "dev/a", "1", "a")
         made.push_image(1, "dev/shop/web", "1", "web")
-        made.somebody = new_user(made, "somebody", "prod/**")
+        made.somebody = new_approver(made, "somebody", "prod/**")
         gate = {"id": "two", "type": "approvals", "rules": [{"min": 2}]}
         for path, body in (("pipelines/shop", stages("shop", [gate])),
                            ("groups/web", {"members": ["somebody"]}), ("robots/ci", ROBOT),

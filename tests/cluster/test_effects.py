@@ -1,5 +1,4 @@
 """Login and rights count when the effect happens, and for the real effect."""
-import base64
 import concurrent.futures
 import json
 import uuid
@@ -8,25 +7,14 @@ import pytest
 
 import caisson
 import command
-from test_access import new_user
-from test_keys import KEYS, new_key
-from test_requests_under_way import Client
-from test_sessions import begin
+from accounts import KEYS, begin_session, grant, new_key, new_user
+from api import basic, change
+from connections import Client
 
 
 @pytest.fixture(name="name")
 def _name():
     return "e" + uuid.uuid4().hex[:8]
-
-
-def change(cluster, method, path, body=None, node=1, **more):
-    answer = cluster.call(node, path, method, body, **more)
-    assert answer.status < 300, answer
-    return answer
-
-
-def basic(login):
-    return {"Authorization": "Basic " + base64.b64encode(":".join(login).encode()).decode()}
 
 
 def bearer(cluster, login, repository):
@@ -50,11 +38,6 @@ def finish(client, body):
     with client:
         client.send(body)
         return client.answer()
-
-
-def grant(cluster, subject, kind, actions, repositories):
-    change(cluster, "POST", f"/api/v1/access/subjects/{subject}",
-           {kind: [{"actions": actions, "repositories": repositories}]})
 
 
 # --- ways to log in, each with a way to end: (headers, end) ---------------------------------------
@@ -85,7 +68,7 @@ def token_of_revoked_key(cluster, login):
 
 
 def ended_session(cluster, login):
-    cookie, _ = begin(cluster, login)
+    cookie, _ = begin_session(cluster, login)
     return cookie, lambda: change(cluster, "DELETE", "/api/v1/session", headers=cookie, auth=None)
 
 

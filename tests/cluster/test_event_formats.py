@@ -4,7 +4,8 @@ import sys
 import pytest
 
 import caisson
-from test_promotion import API, ask, new_pipeline, new_user, put_json
+from api import put_json
+from pipelines import PROMOTIONS, ask, new_approver, new_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import event_readers as readers  # noqa: E402
@@ -68,7 +69,7 @@ def test_deployment_tools_find_the_image(hooked, listen):
 
 def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
     name = new_pipeline(hooked)
-    ann = new_user(hooked, "ann", f"prod/{name}/**")
+    ann = new_approver(hooked, "ann", f"prod/{name}/**")
     document = hooked.call(1, f"/api/v1/pipelines/{name}").json()
     document["groups"] = {"release-managers": ["ann"]}
     document["stages"][2]["gates"] = [{"id": "release", "type": "approvals", "rules": [{"group": "release-managers"}]}]
@@ -91,7 +92,7 @@ def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
         for room in rooms.values():
             first(room, 2)
         decision = {"decision": "reject", "comment": LOUD}
-        put_json(hooked, node, f"{API}/{promotion}/approvals", decision, "POST", auth=ann)
+        put_json(hooked, node, f"{PROMOTIONS}/{promotion}/approvals", decision, "POST", auth=ann)
         messages = [[read(request) for request in first(rooms[kind], 3)] for kind in CHATS for read in CHATS[kind]]
     finally:
         hooked.restart(old)

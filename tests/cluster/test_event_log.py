@@ -9,8 +9,8 @@ import pytest
 
 import caisson
 import command
-from test_access import new_user
-from test_effects import basic, change, grant
+from accounts import grant, new_user
+from api import basic, change
 
 LOG = "/api/v1/event-log"
 INDEX = "application/vnd.oci.image.index.v1+json"

@@ -9,11 +9,11 @@ import uuid
 import pytest
 
 import caisson
+from artifacts import TEST_RESULT
 from signer import IN_TOTO, SIMPLE_SIGNING, Attacher, Signer
 
 API = "/api/v1/promotions"
 VULNERABILITIES = "https://cosign.sigstore.dev/attestation/vuln/v1"
-TEST_RESULT = "https://in-toto.io/attestation/test-result/v0.1"
 
 
 @pytest.fixture(scope="module")

@@ -3,10 +3,11 @@ late attachments can follow the image."""
 import json
 
 import caisson
+from api import put_json
+from artifacts import attach
 from caisson import wait_until
-from test_automatic import attach
-from test_controls import client
-from test_promotion import API, ask, new_pipeline, put_json
+from command import admin_env
+from pipelines import PROMOTIONS, ask, new_pipeline
 
 LAYER = "application/vnd.dev.cosign.simplesigning.v1+json"
 
@@ -46,7 +47,7 @@ def test_signatures_of_both_stages_are_merged(cluster):
     put = cluster.put_manifest(3, dev, tag, signature(cluster, dev, payload, "ben"))
     assert put.status == 201, put
     body = {"pipeline": name, "to": "test", "wait": 30, "items": [{"repo": dev, "tag": "1.0"}]}
-    done = put_json(cluster, 3, API, body, "POST")
+    done = put_json(cluster, 3, PROMOTIONS, body, "POST")
     assert done.status == 200 and done.json()["state"] == "committed", done
     for repository in (dev, test):
         for node in (1, 2, 3):
@@ -60,13 +61,13 @@ def test_what_comes_late_follows_when_it_is_asked_for(cluster, run):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     dev, test = f"dev/{name}/web", f"test/{name}/web"
     image = cluster.push_image(1, dev, "1.0", name)
-    early = run("promote", f"{dev}:1.0", "--to", "test", "--evidence", env=client(cluster, 2))
+    early = run("promote", f"{dev}:1.0", "--to", "test", "--evidence", env=admin_env(cluster, 2))
     assert early.returncode != 0 and "promote the image" in early.stderr, early.stderr
     assert ask(cluster, 2, name, "dev", "test", "1.0").status == 200
     late = attach(cluster, 3, dev, image, len(cluster.image(name)[2]))
     before = cluster.call(1, f"/v2/{test}/tags/list").json()
     done = run("promote", f"{dev}:1.0", "--to", "test", "--evidence", "--wait", "20s",
-               env=client(cluster, 1))
+               env=admin_env(cluster, 1))
     assert done.returncode == 0, (done.stdout, done.stderr)
     for node in (1, 2, 3):
         wait_until(lambda node=node: [one["digest"] for one in cluster.call(
@@ -77,6 +78,6 @@ def test_what_comes_late_follows_when_it_is_asked_for(cluster, run):
         return cluster.call(1, f"/api/v1/environments/test?pipeline={name}").json()["revision"]
 
     reached = revision()
-    again = run("promote", f"{dev}:1.0", "--to", "test", "--evidence", env=client(cluster, 2))
+    again = run("promote", f"{dev}:1.0", "--to", "test", "--evidence", env=admin_env(cluster, 2))
     assert again.returncode == 0 and "nothing to promote" in again.stdout, (again.stdout, again.stderr)
     assert revision() == reached

@@ -14,13 +14,14 @@ import tempfile
 import pytest
 
 import caisson
+import go_tool
+from artifacts import attach, contents
+from caisson import INDEX
+from client_programs import must, tool
 from clients import Client, ImageLayout, Layout, host, tar_of
 from command import environment
-from test_automatic import attach
-from test_client_logins import go_tool, must, tool
 
 numbers = itertools.count()
-INDEX = "application/vnd.oci.image.index.v1+json"
 
 
 @pytest.fixture(name="other", scope="module")
@@ -50,21 +51,6 @@ def _image(cluster):
     return repository
 
 
-def state(cluster, repository):
-    """Returns all tags with their digests, and the referrers of each image."""
-    tags = cluster.call(1, f"/v2/{repository}/tags/list")
-    if tags.status == 404:
-        return {}
-    found = {}
-    for tag in tags.json()["tags"]:
-        answer = cluster.call(1, f"/v2/{repository}/manifests/{tag}",
-                              headers={"Accept": f"{INDEX}, {caisson.MANIFEST}"})
-        digest = answer.headers["Docker-Content-Digest"]
-        referrers = cluster.call(1, f"/v2/{repository}/referrers/{digest}").json()["manifests"]
-        found[tag] = digest, sorted(one["digest"] for one in referrers)
-    return found
-
-
 @pytest.fixture(name="at")
 def _at(run):
     """at(cluster, "export", ...): runs the command line there, and checks the exit code."""
@@ -80,13 +66,13 @@ def test_all_that_belongs_to_an_image_arrives(cluster, other, image, at, tmp_pat
     at(cluster, "export", image, "--to", bundle)
     key.write_text(at(cluster, "signing-key"))
     at(other, "import", bundle, "--trust", key)
-    there = state(other, image)
-    assert there == state(cluster, image)
+    there = contents(other, image)
+    assert there == contents(cluster, image)
     assert len(there) == 3 and len(there["1.0"][1]) == 1, there
     # The same as a directory, with another name.
     at(cluster, "export", f"{image}:1.0", "--to", f"{tmp_path}/layout/")
     at(other, "import", f"{tmp_path}/layout", "--trust", key, "--into", "again")
-    assert state(other, f"again/{image}")["1.0"] == there["1.0"]
+    assert contents(other, f"again/{image}")["1.0"] == there["1.0"]
 
 
 def test_the_next_file_has_only_what_is_new(cluster, other, image, at, tmp_path):
@@ -104,14 +90,14 @@ def test_the_next_file_has_only_what_is_new(cluster, other, image, at, tmp_path)
     assert "was left out" in at(other, "import", second, "--trust", key, code=1)
     at(other, "import", first, "--trust", key)
     at(other, "import", second, "--trust", key)
-    assert state(other, image) == state(cluster, image)
+    assert contents(other, image) == contents(cluster, image)
 
 
 def test_an_image_leaves_by_its_digest(cluster, other, image, at, tmp_path):
-    digest, attached = state(cluster, image)["1.0"]
+    digest, attached = contents(cluster, image)["1.0"]
     at(cluster, "export", f"{image}@{digest}", "--to", tmp_path / "bundle.tar")
     at(other, "import", tmp_path / "bundle.tar", "--trust", key_file(cluster, at, tmp_path))
-    assert [tag[-4:] for tag in state(other, image)] == [".sig"]
+    assert [tag[-4:] for tag in contents(other, image)] == [".sig"]
     assert other.call(1, f"/v2/{image}/manifests/{digest}", headers={"Accept": INDEX}).status == 200
     assert [one["digest"] for one in other.call(1, f"/v2/{image}/referrers/{digest}").json()["manifests"]] == attached
 
@@ -123,7 +109,8 @@ def test_one_platform_leaves_with_its_signature(cluster, other, image, at, tmp_p
     assert cluster.image(image + "amd64")[1] not in bundle.read_bytes()
     assert "lacks linux/amd64" in at(other, "import", bundle, "--trust", key)
     arm = caisson.digest_of(cluster.image(image + "arm64")[2])
-    assert state(other, image)["1.0"][0] == arm and list(state(other, image))[1:] == [arm.replace(":", "-") + ".sig"]
+    assert contents(other,
+                    image)["1.0"][0] == arm and list(contents(other, image))[1:] == [arm.replace(":", "-") + ".sig"]
     for tag in "tmp", "1.0":
         said = at(cluster, "export", f"{image}:{tag}", "--platform", "linux/amd64", "--platform", "linux/arm46",
                   "--to", bundle, "-o", "json")
@@ -138,7 +125,7 @@ def test_nobody_takes_a_platform_out_on_the_way(cluster, other, image, at, tmp_p
     at(cluster, "export", f"{image}:1.0", *platforms, "--to", bundle)
     bundle.write_bytes(rewrite(bundle, lambda name, old: None if name.endswith(arm[7:]) else old))
     assert f"{arm} is missing" in at(other, "import", bundle, "--trust", key_file(cluster, at, tmp_path), code=1)
-    assert state(other, image) == {}
+    assert contents(other, image) == {}
 
 
 def test_a_pattern_passes_over_what_lacks_the_tag(cluster, at, tmp_path):
@@ -198,7 +185,7 @@ def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, w
         data = bundle.read_bytes()
     bundle.write_bytes(data)
     assert words in at(other, "import", bundle, "--trust", key, code=2 if what == "another key" else 1)
-    assert state(other, image) == {}
+    assert contents(other, image) == {}
 
 
 def test_keys_of_other_clusters_can_be_known(cluster, other, image, at, tmp_path):
@@ -209,7 +196,7 @@ def test_keys_of_other_clusters_can_be_known(cluster, other, image, at, tmp_path
     at(other, "signing-key", "add", "hq", key)
     assert "hq" in at(other, "signing-key", "list")
     at(other, "import", bundle)
-    assert state(other, image)["1.0"] == state(cluster, image)["1.0"]
+    assert contents(other, image)["1.0"] == contents(cluster, image)["1.0"]
     at(other, "signing-key", "remove", "hq")
     assert "--trust" in at(other, "import", bundle, code=2)
     assert "is known" in at(other, "signing-key", "remove", "hq", code=1)
@@ -225,7 +212,7 @@ def test_an_export_goes_on_where_it_stopped(cluster, other, image, at, tmp_path)
     again = tmp_path / "again.tar"
     assert not part.exists() and again.stat().st_ino == inode and again.read_bytes()[:4000] == began
     at(other, "import", again, "--into", "resumed", "--trust", key_file(cluster, at, tmp_path))
-    assert state(other, f"resumed/{image}") == state(cluster, image)
+    assert contents(other, f"resumed/{image}") == contents(cluster, image)
 
 
 def key_file(cluster, at, place):
@@ -276,15 +263,15 @@ def test_skopeo_reads_it_and_is_read(cluster, other, image, at, tmp_path):
     at(cluster, "export", image, "--to", bundle)
     skopeo.run("copy", "--all", "--preserve-digests", f"oci-archive:{bundle}:{image}:1.0", f"oci:{tmp_path}/theirs:1.0")
     at(other, "import", tmp_path / "theirs", "--into", f"{image}/skopeo")
-    digest = state(cluster, image)["1.0"][0]
-    assert state(other, f"{image}/skopeo")["1.0"][0] == digest
+    digest = contents(cluster, image)["1.0"][0]
+    assert contents(other, f"{image}/skopeo")["1.0"][0] == digest
     skopeo.log_in(cluster, 2)
     archive = tmp_path / "theirs.tar"
     skopeo.run("copy", "--all", "--preserve-digests", "--src-tls-verify=false",
                f"docker://{host(cluster, 2)}/{image}:1.0", f"oci-archive:{archive}:{image}/archive:1.0")
     assert "no cluster signed it" in at(other, "import", archive, "--trust", key_file(cluster, at, tmp_path), code=2)
     at(other, "import", archive)
-    assert state(other, f"{image}/archive")["1.0"][0] == digest
+    assert contents(other, f"{image}/archive")["1.0"][0] == digest
 
 
 @pytest.fixture(name="real")
@@ -323,10 +310,10 @@ def test_crane_reads_it_and_is_read(cluster, other, real, at, tmp_path):
     must(crane, "auth", "login", "--username", other.admin[0], "--password-stdin", host(other, 1), home=home,
          text_in=other.admin[1])
     must(crane, "push", "--insecure", tmp_path / "layout", f"{host(other, 1)}/{real}:1.0", home=home)
-    assert state(other, real) == state(cluster, real)
+    assert contents(other, real) == contents(cluster, real)
     must(crane, "pull", "--insecure", "--format", "oci", f"{host(other, 1)}/{real}:1.0", tmp_path / "theirs", home=home)
     at(cluster, "import", tmp_path / "theirs", "--into", f"{real}/again")
-    assert list(state(cluster, f"{real}/again").values()) == list(state(cluster, real).values())
+    assert list(contents(cluster, f"{real}/again").values()) == list(contents(cluster, real).values())
 
 
 def test_docker_archives_come_in_with_new_digests(other, at, tmp_path):

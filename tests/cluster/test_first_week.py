@@ -10,7 +10,7 @@ import caisson
 import command
 from caches import pages
 from caisson import digest_of, wait_until
-from test_import import Client, check_content
+from importing import Client, check_content
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from docker_registry import PROGRAM, DockerRegistry  # noqa: E402  pylint: disable=wrong-import-position

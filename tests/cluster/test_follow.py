@@ -4,7 +4,8 @@ import http.client
 import json
 import urllib.parse
 
-from test_promotion import API, ask, new_pipeline, new_user, put_json
+from api import next_event, put_json
+from pipelines import PROMOTIONS, ask, new_approver, new_pipeline
 
 
 def follow(cluster, node, path, auth=None):
@@ -16,25 +17,12 @@ def follow(cluster, node, path, auth=None):
     return connection, connection.getresponse()
 
 
-def next_event(answer):
-    """Returns (kind, data) of the next event; skips comments."""
-    kind = data = None
-    while True:
-        line = answer.readline().decode().rstrip("\n")
-        if line.startswith("event: "):
-            kind = line[7:]
-        elif line.startswith("data: "):
-            data = line[6:]
-        elif line == "" and kind is not None:
-            return kind, data
-
-
 def test_events_tell_each_change_at_every_node(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 2}]}])
-    people = [new_user(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben")]
+    people = [new_approver(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben")]
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(cluster, 2, name, "dev", "test", "1.0").status == 200
-    path = f"{API}/{ask(cluster, 1, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
+    path = f"{PROMOTIONS}/{ask(cluster, 1, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
     follows = [follow(cluster, node, path) for node in (1, 2, 3)]
     try:
         for _, answer in follows:
@@ -56,7 +44,7 @@ def test_events_tell_each_change_at_every_node(cluster):
     finally:
         for connection, _ in follows:
             connection.close()
-    assert cluster.call(1, f"{API}/01KAEXAMP1E0000000000000AB?watch=1").status == 404
+    assert cluster.call(1, f"{PROMOTIONS}/01KAEXAMP1E0000000000000AB?watch=1").status == 404
     closed, answer = follow(cluster, 2, path)
     assert next_event(answer)[0] == "promotion" and next_event(answer) == ("end", "closed")
     closed.close()
@@ -65,10 +53,10 @@ def test_events_tell_each_change_at_every_node(cluster):
 
 def test_it_ends_with_the_right_to_see_it(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 2}]}])
-    person = new_user(cluster, "eve" + name, f"prod/{name}/**")
+    person = new_approver(cluster, "eve" + name, f"prod/{name}/**")
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(cluster, 2, name, "dev", "test", "1.0").status == 200
-    path = f"{API}/{ask(cluster, 1, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
+    path = f"{PROMOTIONS}/{ask(cluster, 1, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
     connection, answer = follow(cluster, 3, path, person)
     try:
         assert next_event(answer)[0] == "promotion"

@@ -6,8 +6,8 @@ import sys
 import pytest
 
 import caisson
-from test_login import Person
-from test_sign_on import ACCESS, Place, read_until, started
+from client_programs import Person
+from sign_on import ACCESS, Place, read_until, start_login
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import glewlwyd  # noqa: E402
@@ -66,7 +66,7 @@ def test_a_trial_needs_no_person(place):
 def test_a_terminal_logs_in_on_another_device(place, tmp_path):
     place.issuer.add_person("bob", ["backend"])
     person = Person(tmp_path, None)
-    with started(place, person, "--device") as process:
+    with start_login(place, person, "--device") as process:
         try:
             place.issuer.login(read_until(process, r"Or open (http\S+)\n"), "bob")
             out, wrong = process.communicate(timeout=60)

@@ -7,8 +7,8 @@ import re
 import sys
 
 import caisson
-from test_cross_site import changing
-from test_versions import NEXT, run_version
+from openapi import changing
+from versions import NEXT, run_version
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import round_robin  # noqa: E402

@@ -11,7 +11,8 @@ import urllib.parse
 
 import pytest
 
-from test_promotion import ask, new_pipeline, put_json
+from api import put_json
+from pipelines import ask, new_pipeline
 
 API = "/api/v1"
 

@@ -2,9 +2,10 @@
 import json
 
 import command
+from api import API, expect_json
 from caisson import CONFIG, LAYER, MANIFEST, digest_of, expect, wait_until
-from test_promotion import new_pipeline, new_user
-from test_retention import API, Place, expect_json
+from pipelines import new_approver, new_pipeline
+from retention_rules import Retained
 
 INDEX = "application/vnd.oci.image.index.v1+json"
 CREATED = "org.opencontainers.image.created"
@@ -37,7 +38,7 @@ def year(number):
 
 
 def test_the_time_is_the_sources_or_else_the_images(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         copy(cluster, place.web, "source", year(2015), pushed=year(2024))
         put(cluster, place.web, "index", {"mediaType": INDEX, "manifests": [
             copy(cluster, place.web, None, year(2023))]}, "unknown")
@@ -57,7 +58,7 @@ def test_the_time_is_the_sources_or_else_the_images(cluster):
 
 def test_the_order_survives_exports_releases_and_renamings(cluster, tmp_path):
     pipeline, tags = new_pipeline(cluster), ["1.2.0", "1.4.0", "1.1.0", "1.3.0"]
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push(*reversed(tags))
         command.run(cluster, "export", place.web, "--to", str(tmp_path / "web.tar"))
         for name, more in ((f"{place.name}/copy", []), (f"prod/{pipeline}/web", ["--as-release"])):
@@ -86,8 +87,8 @@ def test_a_restore_keeps_the_order_and_a_tag_that_was_asked_for(fresh_cluster, t
 
 
 def test_exports_and_scanners_do_not_use_images(cluster, tmp_path):
-    with Place(cluster) as place:
-        scanner = new_user(cluster, f"trivy-{place.name}", f"{place.name}/**")
+    with Retained(cluster) as place:
+        scanner = new_approver(cluster, f"trivy-{place.name}", f"{place.name}/**")
         place.push("exported", "scanned", "used")
         place.put({"newest": 0, "pulled": "90d"})
 

@@ -14,7 +14,8 @@ import pytest
 import caisson
 import command
 from caches import pages
-from caisson import INDEX, digest_of, wait_until
+from caisson import digest_of, wait_until
+from importing import Client, check_content, digest, import_json
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import zot  # noqa: E402  pylint: disable=wrong-import-position
@@ -37,31 +38,6 @@ def hub():
         yield made
 
 
-class Client:
-    """Pushes to a registry at a URL, like docker."""
-    # The cluster's small client needs only these.
-    image, push_blob = caisson.Cluster.image, caisson.Cluster.push_blob
-    push_image, put_manifest = caisson.Cluster.push_image, caisson.Cluster.put_manifest
-
-    def __init__(self, url):
-        self.url = url
-
-    def call(self, _node, path, method="GET", body=None, headers=None, auth=None, timeout=60):
-        del auth
-        return caisson.request(path if path.startswith("http") else self.url + path, method, body, headers, None,
-                               timeout)
-
-    def push(self, repository, tag, seed):
-        return self.push_image(1, repository, tag, seed)
-
-    def push_index(self, repository, tag, children):
-        index = json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [
-            {"mediaType": caisson.MANIFEST, "digest": digest, "size": size,
-             "platform": {"os": "linux", "architecture": name}} for name, digest, size in children]}).encode()
-        assert self.put_manifest(1, repository, tag, index, INDEX).status == 201
-        return digest_of(index)
-
-
 def sign(client, repository, seed):
     """Pushes a manifest whose subject is the image of this seed; returns its digest."""
     config, layer, manifest = client.image(f"signature of {seed}")
@@ -71,30 +47,6 @@ def sign(client, repository, seed):
                             "subject": descriptor(client.image(seed)[2], caisson.MANIFEST)}).encode()
     assert client.put_manifest(1, repository, digest_of(signature), signature).status == 201
     return digest_of(signature)
-
-
-def run(cluster, *arguments, code=0):
-    """Returns the output of `caisson import ... -o json`."""
-    done = subprocess.run([caisson.BINARY, "import", *map(str, arguments), "-o", "json"],
-                          env=command.environment(cluster), capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == code, (arguments, done)
-    return json.loads(done.stdout) if done.stdout else done.stderr
-
-
-def digest(cluster, repository, reference, node=3):
-    answer = cluster.call(node, f"/v2/{repository}/manifests/{reference}", "HEAD")
-    return answer.headers["Docker-Content-Digest"] if answer.status == 200 else None
-
-
-def check_content(cluster, repository, reference):
-    """Checks that all content of the image can be pulled."""
-    answer = cluster.call(1, f"/v2/{repository}/manifests/{reference}")
-    assert answer.status == 200 and digest_of(answer.body) == answer.headers["Docker-Content-Digest"], answer
-    manifest = answer.json()
-    for child in manifest.get("manifests", ()):
-        check_content(cluster, repository, child["digest"])
-    for blob in [*manifest.get("layers", ()), *([manifest["config"]] if "config" in manifest else ())]:
-        assert digest_of(cluster.call(2, f"/v2/{repository}/blobs/{blob['digest']}").body) == blob["digest"]
 
 
 # --- real sources ---------------------------------------------------------------------------------
@@ -115,7 +67,7 @@ def test_docker_registry_over_http_and_from_its_disk(cluster, into):
         signature = "sha256-" + pushed["shop/web", "1.0"].removeprefix("sha256:") + ".sig"
         pushed["shop/web", signature] = client.push("shop/web", signature, "signature")
 
-        first = run(cluster, registry.url, "--into", into, "--map", "shop/**=team/**")
+        first = import_json(cluster, registry.url, "--into", into, "--map", "shop/**=team/**")
         assert (first["copied"], first["failed"]) == (8, 0), first
         for (repository, tag), wanted in pushed.items():
             here = f"{into}/{repository.replace('shop/', 'team/')}"
@@ -123,12 +75,12 @@ def test_docker_registry_over_http_and_from_its_disk(cluster, into):
             check_content(cluster, here, tag)
         assert all(row["source_digest"] == row["digest"] for row in first["tags"])
 
-        again = run(cluster, registry.url, "--into", into, "--map", "shop/**=team/**")
+        again = import_json(cluster, registry.url, "--into", into, "--map", "shop/**=team/**")
         assert (again["copied"], again["same"], again["bytes"]) == (0, 8, 0), again
 
         # From the disk, under other names: the cluster has the content already, so nothing is sent again.
         for directory in (registry.directory / "data", registry.directory / "data/docker/registry/v2"):
-            disk = run(cluster, directory, "--into", f"{into}/{len(str(directory))}")
+            disk = import_json(cluster, directory, "--into", f"{into}/{len(str(directory))}")
             assert (disk["copied"], disk["failed"], disk["bytes"]) == (8, 0, 0), disk
             assert {row["digest"] for row in disk["tags"]} == {row["digest"] for row in first["tags"]}
 
@@ -179,11 +131,11 @@ def test_people_push_meanwhile(cluster, old, into):
         try:
             wait_until(lambda: pushed or pushing.done(), 10, "the first push")
             while len(pushed) < 20 and not pushing.done():
-                run(cluster, old.url, "--into", into)
+                import_json(cluster, old.url, "--into", into)
         finally:
             is_over.set()
         pushing.result()
-    last = run(cluster, old.url, "--into", into)
+    last = import_json(cluster, old.url, "--into", into)
     there = images(old)
     assert images(cluster, into + "/") == there
     assert {(row["source_repository"], row["tag"]): row["digest"] for row in last["tags"]} == {
@@ -231,10 +183,10 @@ def test_a_list_whose_tags_are_deleted_meanwhile(cluster, into):
         client = Client(registry.url)
         for tag in "abcd":
             client.push("app", tag, tag)
-        assert run(cluster, registry.url, "--into", into)["copied"] == 4
+        assert import_json(cluster, registry.url, "--into", into)["copied"] == 4
         client.push("app", "e", "e")
         registry.mood.page, registry.short_lived, registry.needs_last = 2, {"b"}, True
-        last = run(cluster, registry.url, "--into", into)
+        last = import_json(cluster, registry.url, "--into", into)
         assert {row["tag"]: row["state"] for row in last["tags"]} == {
             "a": "same", "c": "same", "d": "same", "e": "copied"}
 
@@ -245,11 +197,11 @@ def test_a_registry_that_forgets_an_image_when_its_tag_moves(cluster, into):
         client = Client(registry.url)
         for tag in ("ours", "theirs"):
             client.push("app", tag, f"old {tag}")
-        assert run(cluster, registry.url, "--into", into)["copied"] == 2
+        assert import_json(cluster, registry.url, "--into", into)["copied"] == 2
         ours = cluster.push_image(1, f"{into}/app", "ours", "pushed here")
         client.push("app", "ours", "new there")
         theirs = client.push("app", "theirs", "new")
-        last = run(cluster, registry.url, "--into", into, code=4)
+        last = import_json(cluster, registry.url, "--into", into, code=4)
         assert {row["tag"]: row["state"] for row in last["tags"]} == {"ours": "kept", "theirs": "copied"}
         assert (digest(cluster, f"{into}/app", "ours"), digest(cluster, f"{into}/app", "theirs")) == (ours, theirs)
 
@@ -260,12 +212,12 @@ def test_another_caisson_with_what_is_attached(cluster, fresh_cluster, into):
     password = source.dir / "password"
     password.write_text(source.admin[1] + "\n")
     login = ("--source-user", "admin", "--source-password-file", password)
-    assert "login" in run(cluster, source.url(1), "--into", into, code=1)
+    assert "login" in import_json(cluster, source.url(1), "--into", into, code=1)
 
-    assert run(cluster, source.url(1), "--into", into, *login)["copied"] == 1
+    assert import_json(cluster, source.url(1), "--into", into, *login)["copied"] == 1
     assert digest(cluster, f"{into}/dev/app", "1.0") == root
     signature = sign(source, "dev/app", "image")  # Signed after the image was imported.
-    assert run(cluster, source.url(1), "--into", into, *login)["same"] == 1
+    assert import_json(cluster, source.url(1), "--into", into, *login)["same"] == 1
     referrers = cluster.call(2, f"/v2/{into}/dev/app/referrers/{root}").json()["manifests"]
     assert [one["digest"] for one in referrers] == [signature]
     check_content(cluster, f"{into}/dev/app", signature)
@@ -275,16 +227,16 @@ def test_one_odd_answer_does_not_cost_the_signatures_of_others(cluster, hub, int
     images = [hub.push("app", str(n), [b"%d" % n]) for n in range(4)]
     signatures = [hub.push("app", layers=[b"signature %d" % n], subject=image) for n, image in enumerate(images)]
     hub.unlisted = {images[0]}
-    assert run(cluster, hub.url, "--into", into)["copied"] == 4
+    assert import_json(cluster, hub.url, "--into", into)["copied"] == 4
     for image, signature in list(zip(images, signatures))[1:]:
         listed = cluster.call(2, f"/v2/{into}/app/referrers/{image}").json()["manifests"]
         assert [one["digest"] for one in listed] == [signature], image
 
     hub.mood.referrers = 403
-    shut = run(cluster, hub.url, "--into", into, code=1)
+    shut = import_json(cluster, hub.url, "--into", into, code=1)
     assert shut["failed"] == 4 and "403" in shut["tags"][0]["reason"], shut
     hub.mood.referrers, hub.unlisted = 404, set()  # It has no referrers API: its signatures have tags.
-    assert run(cluster, hub.url, "--into", into)["same"] == 4
+    assert import_json(cluster, hub.url, "--into", into)["same"] == 4
 
 
 # --- names --------------------------------------------------------------------------------------------------------
@@ -293,32 +245,32 @@ def test_one_odd_answer_does_not_cost_the_signatures_of_others(cluster, hub, int
 def test_two_names_that_would_become_one(cluster, hub, into):
     for name in ("a/app", "b/app", "c/other"):
         hub.push(name, "1", [name.encode()])
-    said = run(cluster, hub.url, "--into", into, "--map", "a/*=x/*", "--map", "b/*=x/*", code=4)
+    said = import_json(cluster, hub.url, "--into", into, "--map", "a/*=x/*", "--map", "b/*=x/*", code=4)
     assert f"would both become {into}/x/app" in said and "a/app" in said and "b/app" in said, said
-    said = run(cluster, hub.url, "--into", into, "--map", "b/*=y/*", "--map", "a=x", code=1)
+    said = import_json(cluster, hub.url, "--into", into, "--map", "b/*=y/*", "--map", "a=x", code=1)
     assert "--map 'a=x' matches no repository" in said, said
     assert digest(cluster, f"{into}/c/other", "1") is None
-    assert run(cluster, hub.url, "--into", into, "--only", "a/**", "--map", "a/*=x/*",
-               "--map", "b/*=x/*")["copied"] == 1
+    assert import_json(cluster, hub.url, "--into", into, "--only", "a/**", "--map", "a/*=x/*",
+                       "--map", "b/*=x/*")["copied"] == 1
     assert digest(cluster, f"{into}/x/app", "1") and digest(cluster, f"{into}/c/other", "1") is None
-    assert run(cluster, hub.url, "--into", into, "--dry-run") == {
+    assert import_json(cluster, hub.url, "--into", into, "--dry-run") == {
         name: f"{into}/{name}" for name in ("a/app", "b/app", "c/other")}
-    said = run(cluster, hub.url, "--map", "a/*", code=64)
+    said = import_json(cluster, hub.url, "--map", "a/*", code=64)
     assert "FROM=TO" in said
 
 
 def test_a_newer_image_here_stays(cluster, hub, into):
     old = hub.push("app", "1", [b"old"])
-    assert run(cluster, hub.url, "--into", into)["copied"] == 1
+    assert import_json(cluster, hub.url, "--into", into)["copied"] == 1
     newer = hub.push("app", "1", [b"newer there"])
-    assert run(cluster, hub.url, "--into", into)["copied"] == 1, "the source had what was here"
+    assert import_json(cluster, hub.url, "--into", into)["copied"] == 1, "the source had what was here"
     own = cluster.push_image(1, f"{into}/app", "1", "pushed here")
     hub.push("app", "2", [b"new there"])  # After an import that copied something, there is another round.
-    kept = run(cluster, hub.url, "--into", into, code=4)
+    kept = import_json(cluster, hub.url, "--into", into, code=4)
     assert (kept["kept"], kept["copied"]) == (1, 1), kept
     assert (kept["tags"][0]["digest"], kept["tags"][0]["source_digest"]) == (own, newer)
     assert digest(cluster, f"{into}/app", "1") == own != old
-    assert run(cluster, hub.url, "--into", into, "--overwrite")["copied"] == 1
+    assert import_json(cluster, hub.url, "--into", into, "--overwrite")["copied"] == 1
     assert digest(cluster, f"{into}/app", "1") == newer
 
 
@@ -337,18 +289,18 @@ def test_tokens_pages_limits_and_cuts(cluster, hub, into, tmp_path):
     limit = threading.Timer(0.3, lambda: setattr(hub.mood, "fail", None))
     hub.mood.fail, hub.mood.retry_after = {"manifest": 429}, 1
     limit.start()
-    got = run(cluster, hub.url + "/team", "--into", into, *login)
+    got = import_json(cluster, hub.url + "/team", "--into", into, *login)
     assert (got["copied"], got["failed"]) == (10, 0), got
 
     wanted = hub.push("team/large", "1", [large])
     hub.mood.cuts, hub.mood.has_cdn = 3, True
     hub.forget()
-    assert run(cluster, hub.url + "/team", "--into", into, *login)["failed"] == 0
+    assert import_json(cluster, hub.url + "/team", "--into", into, *login)["failed"] == 0
     assert digest(cluster, f"{into}/team/large", "1") == wanted
     check_content(cluster, f"{into}/team/large", "1")
     assert hub.sent() < 1.8 * len(large), "the rest was asked for, not all of it again"
     (tmp_path / "password").write_text("wrong\n")
-    assert "refuses" in run(cluster, hub.url, "--into", into, *login, code=1)
+    assert "refuses" in import_json(cluster, hub.url, "--into", into, *login, code=1)
 
 
 def test_an_import_that_was_ended_goes_on(cluster, hub, into):
@@ -361,7 +313,7 @@ def test_an_import_that_was_ended_goes_on(cluster, hub, into):
         process.kill()
     assert digest(cluster, f"{into}/a", "1") == first and digest(cluster, f"{into}/b", "1") is None
     hub.mood.rate = 0
-    got = run(cluster, hub.url, "--into", into)
+    got = import_json(cluster, hub.url, "--into", into)
     assert (got["same"], got["copied"], got["failed"]) == (1, 1, 0), got
     assert digest(cluster, f"{into}/b", "1") == second
     check_content(cluster, f"{into}/b", "1")
@@ -372,19 +324,19 @@ def test_damage_there_does_not_come_along(cluster, hub, into):
     blobs = hub.repositories["bad"].blobs
     layer = next(name for name, blob in blobs.items() if blob.startswith(b"a damaged"))
     blobs[layer] = blobs[layer].replace(b"a", b"b")
-    got = run(cluster, hub.url, "--into", into, code=1)
+    got = import_json(cluster, hub.url, "--into", into, code=1)
     assert (got["copied"], got["failed"]) == (1, 1), got
     assert digest(cluster, f"{into}/good", "1") == good and digest(cluster, f"{into}/bad", "1") is None
     assert "digest" in next(row["reason"] for row in got["tags"] if row["state"] == "failed").lower()
     blobs[layer] = blobs[layer].replace(b"b", b"a")
-    assert run(cluster, hub.url, "--into", into)["copied"] == 1
+    assert import_json(cluster, hub.url, "--into", into)["copied"] == 1
     assert digest(cluster, f"{into}/bad", "1") == bad
 
 
 def test_what_is_no_name_for_a_tag_is_reported(cluster, hub, into):
     hub.push("app", "../1", [b"odd"])
     good = hub.push("app", "1", [b"good"])
-    got = run(cluster, hub.url, "--into", into, code=1)
+    got = import_json(cluster, hub.url, "--into", into, code=1)
     assert (got["copied"], got["failed"]) == (1, 1), got
     assert "not a valid tag name" in next(row["reason"] for row in got["tags"] if row["state"] == "failed")
     assert digest(cluster, f"{into}/app", "1") == good
@@ -394,9 +346,9 @@ def test_a_registry_that_does_not_list_its_repositories(cluster, hub, into):
     """test_products.py has those with an API of their own."""
     hub.mood.catalog = 401
     hub.push("shop/web", "1")
-    shut = run(cluster, hub.url, "--into", into, code=1)
+    shut = import_json(cluster, hub.url, "--into", into, code=1)
     assert "does not list its repositories" in shut, shut
-    assert run(cluster, hub.url + "/shop/web", "--into", into)["copied"] == 1
+    assert import_json(cluster, hub.url + "/shop/web", "--into", into)["copied"] == 1
 
 
 # --- stages and access --------------------------------------------------------------------------------------------
@@ -413,14 +365,14 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     (tmp_path / "pipeline.yaml").write_text(PIPELINE.format(name=name))
     command.run(cluster, "pipeline", "apply", "-f", str(tmp_path / "pipeline.yaml"))
     one, two = hub.push("web", "1", [b"one"]), hub.push("web", "2", [b"two"])
-    refused = run(cluster, hub.url, "--into", f"{name}/prod", code=1)
+    refused = import_json(cluster, hub.url, "--into", f"{name}/prod", code=1)
     assert refused["failed"] == 2 and digest(cluster, f"{name}/prod/web", "1") is None
 
-    refused = run(cluster, hub.url, "--into", f"{name}/dev", "--as-release", code=1)
+    refused = import_json(cluster, hub.url, "--into", f"{name}/dev", "--as-release", code=1)
     assert refused["failed"] == 2 and "no promotion-only stage" in refused["problems"][0]["reason"], refused
 
     hub.push("web", f"sha256-{'0' * 64}.sig", [b"signs an image that is no more"])
-    got = run(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
+    got = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
     assert {row["repository"] for row in got["tags"]} == {f"{name}/prod/web"}
     assert (digest(cluster, f"{name}/prod/web", "1"), digest(cluster, f"{name}/prod/web", "2")) == (one, two)
     check_content(cluster, f"{name}/prod/web", "2")
@@ -433,11 +385,11 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
 
     # Like after a run that was interrupted before it removed its temporary repository.
     assert cluster.push_image(1, f"caisson-import/{name}/prod/web", "1", "left behind")
-    again = run(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
+    again = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
     assert (again["same"], again["copied"], again["bytes"]) == (2, 0, 0), again
     assert digest(cluster, f"caisson-import/{name}/prod/web", "1") is None
     hub.push("web", "3", [b"three"])
-    more = run(cluster, hub.url, "--into", f"{name}/prod", "--as-release", code=1)
+    more = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release", code=1)
     assert (more["same"], more["failed"]) == (2, 1), more
     assert "only promotions" in next(row["reason"] for row in more["tags"] if row["state"] == "failed")
     pushed = cluster.put_manifest(1, f"{name}/prod/web", "3", cluster.image("x")[2])
@@ -474,7 +426,7 @@ def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
     (tmp_path / "password").write_text(harbor.password)
     arguments = (harbor.url, "--access", "--into", "old", "--source-user", harbor.user, "--source-password-file",
                  tmp_path / "password")
-    rows = run(cluster, *arguments)
+    rows = import_json(cluster, *arguments)
     assert {(row["kind"], row["name"], *row.get("grants", ())) for row in rows} == {
         ("anonymous", "anonymous", f"pull:old/{name}/**"),
         ("user", f"{name}.anna", f"pull,add,retag,attach:old/{name}/**"),
@@ -484,7 +436,7 @@ def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
         ("quota", f"old/{name}/**")}
     assert cluster.call(1, f"/api/v1/access/subjects/{name}.anna").status == 404, "nothing was made yet"
 
-    made = {row["name"]: row for row in run(cluster, *arguments, "--yes")}
+    made = {row["name"]: row for row in import_json(cluster, *arguments, "--yes")}
     for who, key in ((f"{name}.anna", "password"), (f"{name}-ci", "key")):
         login = (who, made[who][key])
         assert cluster.push_image(1, f"old/{name}/app", who, who, auth=login)

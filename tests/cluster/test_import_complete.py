@@ -12,7 +12,7 @@ import pytest
 import caisson
 import command
 from caisson import digest_of
-from test_import import check_content, digest, run
+from importing import check_content, digest, import_json
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import MANIFEST, Upstream, descriptor  # noqa: E402  pylint: disable=wrong-import-position
@@ -74,10 +74,10 @@ def test_a_directory_brings_its_untagged_images(cluster, old, into, tmp_path):
     alone = old.push("no-tags", None, [b"alone"])
     disk = write_directory(old, tmp_path)
 
-    assert not run(cluster, disk, "--into", into, "--tagged-only")["untagged"]
+    assert not import_json(cluster, disk, "--into", into, "--tagged-only")["untagged"]
     assert digest(cluster, f"{into}/app", pinned) is None
     for state in ("copied", "same"):  # Platforms are no images of their own.
-        got = run(cluster, disk, "--into", into)
+        got = import_json(cluster, disk, "--into", into)
         assert states(got, "untagged", "digest") == {pinned: state, index: state, alone: state} and not got["left_out"]
     for repository, image in (("app", pinned), ("app", index), ("no-tags", alone)):
         check_content(cluster, f"{into}/{repository}", image)
@@ -85,14 +85,14 @@ def test_a_directory_brings_its_untagged_images(cluster, old, into, tmp_path):
     old.push("other", None, [b"lost"])
     layer = digest_of(b"lost")
     shutil.rmtree(write_directory(old, tmp_path) / f"docker/registry/v2/blobs/sha256/{layer[7:9]}/{layer[7:]}")
-    assert left_out(run(cluster, disk, "--into", into, code=1))["other", None][0]
+    assert left_out(import_json(cluster, disk, "--into", into, code=1))["other", None][0]
 
 
 def test_a_directory_brings_attachments_that_no_tag_lists(cluster, old, into, tmp_path):
     image = old.push("app", "stable", [b"with an SBOM"])
     media_type, content = old.repository("app").manifests[image]
     sbom = old.add_manifest("app", {**json.loads(content), "subject": descriptor(content, media_type)}, None)
-    run(cluster, write_directory(old, tmp_path), "--into", into, "--only", "app:stable")
+    import_json(cluster, write_directory(old, tmp_path), "--into", into, "--only", "app:stable")
     assert [one["digest"] for one in cluster.call(1, f"/v2/{into}/app/referrers/{image}").json()["manifests"]] == [sbom]
 
 
@@ -106,7 +106,7 @@ def test_the_times_of_a_directory_count_unless_a_copy_lost_them(cluster, old, in
     disk = write_directory(old, tmp_path / "disk")
     shutil.copytree(disk, tmp_path / "copy", copy_function=shutil.copyfile)
     for source, newest_first in (("disk", "acb"), ("copy", "bca")):
-        run(cluster, tmp_path / source, "--into", f"{into}/{source}")
+        import_json(cluster, tmp_path / source, "--into", f"{into}/{source}")
         listed = cluster.call(1, f"/api/v1/repositories/{into}/{source}/app/tags?order=newest").json()["tags"]
         assert "".join(row["tag"] for row in listed) == newest_first
 
@@ -114,13 +114,13 @@ def test_the_times_of_a_directory_count_unless_a_copy_lost_them(cluster, old, in
 def test_a_registry_that_cannot_list_untagged_images(cluster, old, into, tmp_path):
     pinned, signed, _ = (old.push("app", "latest", [layer]) for layer in (b"1", b"2", b"3"))
     old.push("app", signature_tag(signed), [b"signature"])
-    got = run(cluster, old.url, "--into", into)
+    got = import_json(cluster, old.url, "--into", into)
     is_failure, reason = left_out(got)[None, None]
     assert not is_failure and "untagged" in reason and "--pinned" in reason
     assert states(got, "untagged", "digest") == {signed: "copied"}
 
     (tmp_path / "pinned").write_text(f"old.example:5000/app:latest@{pinned}\napp@{NO_IMAGE}\n")
-    got = run(cluster, old.url, "--into", into, "--pinned", tmp_path / "pinned", code=1)
+    got = import_json(cluster, old.url, "--into", into, "--pinned", tmp_path / "pinned", code=1)
     assert states(got, "untagged", "source_digest") == {pinned: "copied", signed: "same", NO_IMAGE: "failed"}
     check_content(cluster, f"{into}/app", pinned)
 
@@ -133,10 +133,10 @@ stages: [{{name: dev, repos: {into}/dev/*, write: open}},
     old.push("web", None, [b"pinned"])
     index, _ = old.push_index("web", "1", {"linux/amd64": [b"1"], "linux/arm64": [b"2"]})
     arguments = (write_directory(old, tmp_path), "--into", f"{into}/prod", "--as-release")
-    got = run(cluster, *arguments, code=1)
+    got = import_json(cluster, *arguments, code=1)
     assert states(got) == {"1": "failed"} and [row["state"] for row in got["untagged"]] == ["failed"]
     assert "--tagged-only" in got["untagged"][0]["reason"] and digest(cluster, f"{into}/prod/web", "1") is None
-    run(cluster, *arguments, "--tagged-only")
+    import_json(cluster, *arguments, "--tagged-only")
     assert digest(cluster, f"{into}/prod/web", "1") == index
 
 
@@ -152,11 +152,11 @@ def test_one_image_comes_with_its_attachments(cluster, old, into, tmp_path):
     old.push("team/app/below", "1.4")
     wanted = dict.fromkeys(["1.4", *signatures[:2]], "copied")
 
-    assert states(run(cluster, f"{old.url}/team/app:1.4", "--into", into)) == wanted
+    assert states(import_json(cluster, f"{old.url}/team/app:1.4", "--into", into)) == wanted
     assert old.count("catalog") == 0
     disk = write_directory(old, tmp_path)
-    assert states(run(cluster, disk, "--only", "team/app:1.*", "--into", f"{into}/disk")) == wanted
-    got = run(cluster, f"{old.url}/team/app@{other}", "--into", into)
+    assert states(import_json(cluster, disk, "--only", "team/app:1.*", "--into", f"{into}/disk")) == wanted
+    got = import_json(cluster, f"{old.url}/team/app@{other}", "--into", into)
     assert (states(got), states(got, "untagged", "digest")) == ({signatures[2]: "copied"}, {other: "copied"})
     assert digest(cluster, f"{into}/team/app", "2.0") is None
 
@@ -195,7 +195,7 @@ def test_all_that_is_left_out_is_named_at_the_end(cluster, into):
         harbor.repository("shop/web").blobs[digest_of(b"at the source")] = b"at the source"
         harbor.push("shop/" + "x" * 200, "1")
 
-        got = run(cluster, harbor.url, "--into", into, code=1)
+        got = import_json(cluster, harbor.url, "--into", into, code=1)
         found = {tag or name: row for (name, tag), row in left_out(got).items() if tag or name != "shop/web"}
         for what, is_failure, reason in (
                 ("blocked", True, "3 vulnerabilities"), ("signed", True, "attachment"), ("ancient", True, "schema 1"),
@@ -213,7 +213,7 @@ def test_all_that_is_left_out_is_named_at_the_end(cluster, into):
 def test_a_tag_without_an_image_is_named(cluster, old, into):
     old.push("app", "1")
     old.repository("app").tags["2"] = NO_IMAGE
-    assert left_out(run(cluster, old.url, "--into", into))["app", "2"] == (
+    assert left_out(import_json(cluster, old.url, "--into", into))["app", "2"] == (
         False, "the source lists the tag, but has no image for it")
 
 

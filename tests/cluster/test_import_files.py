@@ -12,6 +12,7 @@ import pytest
 import caisson
 import command
 from clients import ImageLayout, fresh_repository, tar_of
+from importing import bring, get, referrers, tags
 
 FULL_NAME, REF_NAME = "io.containerd.image.name", "org.opencontainers.image.ref.name"
 COSIGN = "dev.cosignproject.cosign/"
@@ -68,25 +69,6 @@ class Saved(ImageLayout):
 @pytest.fixture(name="saved")
 def _saved(tmp_path):
     return Saved(tmp_path / "saved")
-
-
-def bring(cluster, *arguments, code=0):
-    return command.run(cluster, "import", *map(str, arguments), code=code)
-
-
-def get(cluster, repository, reference):
-    return cluster.call(1, f"/v2/{repository}/manifests/{reference}",
-                        headers={"Accept": f"{caisson.INDEX}, {caisson.MANIFEST}"})
-
-
-def tags(cluster, repository):
-    answer = cluster.call(1, f"/v2/{repository}/tags/list")
-    return {tag: get(cluster, repository, tag).headers["Docker-Content-Digest"]
-            for tag in (answer.json()["tags"] or [] if answer.status == 200 else [])}
-
-
-def referrers(cluster, repository, digest):
-    return [one["digest"] for one in cluster.call(1, f"/v2/{repository}/referrers/{digest}").json()["manifests"]]
 
 
 # --- platforms that the file lacks ---------------------------------------------------------------------------------

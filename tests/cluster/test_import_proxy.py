@@ -6,13 +6,13 @@ import uuid
 import caisson
 import command
 from caches import Upstream
+from connections import make_server_certificate
 from forward_proxy import ForwardProxy
-from test_upstreams import make_certificate
 
 
 def test_by_the_proxy_of_the_environment_with_a_private_ca(cluster, tmp_path):
     """The cluster is on this machine, and needs no proxy."""
-    make_certificate(tmp_path, "DNS:old.test")
+    make_server_certificate(tmp_path, "DNS:old.test")
     into = "moved-" + uuid.uuid4().hex[:8]
     with Upstream(tls=(tmp_path / "crt.pem", tmp_path / "key.pem")) as old, contextlib.closing(
             ForwardProxy({"old.test": ("127.0.0.1", int(old.url.rsplit(":", 1)[1]))})) as proxy:

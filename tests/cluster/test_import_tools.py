@@ -5,10 +5,12 @@ import subprocess
 import pytest
 
 import caisson
+import conda_tool
+import go_tool
+from client_programs import Containerd, must, tool
+from client_programs import _short_place  # noqa: F401 (a fixture)
 from clients import Layout, fresh_repository, host, need
-from test_client_logins import tool
-from test_client_others import Containerd, conda_tool, go_tool, must, place  # noqa: F401
-from test_import_files import bring, get, referrers, tags
+from importing import bring, get, referrers, tags
 
 pytestmark = pytest.mark.long
 
@@ -22,7 +24,7 @@ def _source(cluster, tmp_path):
     return layout
 
 
-def test_ctr_exports_the_platform_that_it_pulled(cluster, source, place):  # noqa: F811
+def test_ctr_exports_the_platform_that_it_pulled(cluster, source, place):
     name, file = f"{host(cluster, 1)}/{source.repository}", place / "saved.tar"
     names = [f"{name}:all", f"{name}@{source.one}"]
     with contextlib.closing(Containerd(place, cluster.admin)) as containerd:

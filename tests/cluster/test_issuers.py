@@ -6,10 +6,11 @@ import time
 
 import pytest
 
+import issuer as issuers
 from caisson import MANIFEST, digest_of
-from test_controls import client
-from test_promotion import new_pipeline
-from test_real_servers import CALLBACK, issuers, sign_in, started
+from command import admin_env
+from pipelines import new_pipeline
+from sign_on import CALLBACK, sign_in, started
 from tokens import Issuer, Key, encoded
 
 RULE = ("--claim", "repository_id=456", "--claim", "repository_owner_id=123")
@@ -146,7 +147,7 @@ def test_issuers_of_one_name_have_their_own_rules(trusting, issuer, tmp_path):
 
 def test_rules_that_let_strangers_in_are_refused(trusting, issuer, run):
     assert issuer.keys
-    env = client(trusting, 2)
+    env = admin_env(trusting, 2)
     for claims in (("repository=org/app",), ("repository_owner_id=123", "repository=org/*"), ("ref=refs/heads/main",)):
         options = [text for claim in claims for text in ("--claim", claim)]
         refused = run("trust", "add", "loose", "--issuer", "github", *options, env=env)
@@ -157,7 +158,7 @@ def test_rules_that_let_strangers_in_are_refused(trusting, issuer, run):
 
 
 def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
-    env = client(trusting, 3)
+    env = admin_env(trusting, 3)
     added = run("trust", "add", "web-tags", "--issuer", "github", *RULE, "--claim", "ref=refs/tags/*", env=env)
     assert added.returncode == 0, added
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims()) + "\n")
@@ -176,7 +177,7 @@ def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
 def test_an_issuer_that_is_not_what_it_says(trusting, issuer, run):
     """A wrong name, a wrong address or a missing answer is reported when it is set."""
     with_slash = Issuer([])
-    env = client(trusting, 1)
+    env = admin_env(trusting, 1)
     try:
         put = run("issuer", "put", "slash", "--url", with_slash.url + "/", "--client-id", "caisson", env=env)
         assert put.returncode == 1 and "calls itself" in put.stderr, put
@@ -231,7 +232,7 @@ def test_what_a_job_pushes_says_so(trusting, issuer, run):
         assert trusting.call(1, f"/api/v1/digests/{digest}").json()["origins"] == [wanted]
     by_hand = trusting.push_image(1, "dev/from", "hand", "by hand")
     assert trusting.call(2, f"/api/v1/digests/{by_hand}").json()["origins"] == []
-    told = run("digest", digests[0], env=client(trusting, 3))
+    told = run("digest", digests[0], env=admin_env(trusting, 3))
     assert "pushed by a job of github, from org/app, ref refs/heads/main" in told.stdout, told
     assert trusting.call(2, "/v2/dev/from/manifests/v1", "DELETE", auth=("x", key)).status == 202
     entries = trusting.call(2, "/api/v1/audit/entries?object=dev/from:v1&action=tag.removed").json()["entries"]
@@ -297,7 +298,7 @@ def test_a_real_issuer(trusting):
 
 
 def test_a_key_names_the_person_behind_the_job(trusting, issuer, run):
-    env = client(trusting, 1)
+    env = admin_env(trusting, 1)
     assert trusting.call(1, "/api/v1/users/issuers-ann", "PUT", {"password": "a long password"}).status == 201
     linked = run("user", "link", "issuers-ann", "--issuer", "github", "--id", "583231", env=env)
     assert linked.returncode == 0, linked

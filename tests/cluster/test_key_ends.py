@@ -5,7 +5,7 @@ import re
 import pytest
 
 import caisson
-from test_controls import client
+from command import admin_env
 
 
 @pytest.fixture(name="cluster", scope="module")
@@ -20,7 +20,7 @@ def robot_key(cluster, name, expires):
 
 
 def rows(cluster, run, noun):
-    done = run(noun, "list", env=client(cluster, 1))
+    done = run(noun, "list", env=admin_env(cluster, 1))
     assert done.returncode == 0, done
     return [" ".join(line.split()) for line in done.stdout.splitlines()]
 
@@ -38,7 +38,7 @@ def test_keys_that_end_soon(cluster, run):
         assert cluster.call(1, "/api/v1/access/keys", "POST", {"name": name, "expires": expires}).status == 201
     assert (marked("robot"), marked("key")) == (["sooner"], ["admin@laptop"])
     assert ending() == [("person", "1"), ("robot", "1")]
-    found = run("doctor", env=client(cluster, 1)).stdout
+    found = run("doctor", env=admin_env(cluster, 1)).stdout
     assert "robot rotate sooner" in " ".join(found.split()) and "admin@laptop" in found, found
     # Neither the key that is being replaced counts, nor a short one that has just replaced it.
     assert cluster.call(1, "/api/v1/robots/sooner/keys", "POST", {}).status == 201

@@ -1,20 +1,8 @@
 """Keys of people: a login for programs, on every node, that expires."""
 import datetime
 
-from test_access import new_user
-from test_robots import NODES, statuses
-
-KEYS = "/api/v1/access/keys"
-
-
-def new_key(cluster, login, name, **more):
-    made = cluster.call(2, KEYS, "POST", {"name": name, **more}, auth=login)
-    assert made.status == 201, made
-    return made.json()
-
-
-def names(cluster, login, query=""):
-    return [key["name"] for key in cluster.call(3, KEYS + query, auth=login).json()["keys"]]
+from accounts import KEYS, key_names, new_key, new_user, statuses
+from api import NODES
 
 
 def test_a_key_does_what_its_owner_may(cluster):
@@ -60,9 +48,9 @@ def test_who_sees_and_ends_them(cluster):
     ann, bob = (new_user(cluster, name, ["pull"], "keys/**") for name in ("keys-a", "keys-b"))
     made = [new_key(cluster, ann, "one"), new_key(cluster, ann, "two"), new_key(cluster, bob, "one")]
     logins = [(key["username"], key["password"]) for key in made]
-    assert names(cluster, ann) == ["keys-a@one", "keys-a@two"]
-    assert names(cluster, bob, "?user=keys-a") == ["keys-b@one"]
-    assert names(cluster, cluster.admin, "?user=keys-a") == ["keys-a@one", "keys-a@two"]
+    assert key_names(cluster, ann) == ["keys-a@one", "keys-a@two"]
+    assert key_names(cluster, bob, "?user=keys-a") == ["keys-b@one"]
+    assert key_names(cluster, cluster.admin, "?user=keys-a") == ["keys-a@one", "keys-a@two"]
     assert cluster.call(1, f"{KEYS}/keys-a@one", "DELETE", auth=bob).status == 404
     assert cluster.call(1, f"{KEYS}/keys-a@one", "DELETE", auth=ann).status == 204
     assert statuses(cluster, logins[0]) == [401] * 3

@@ -10,8 +10,8 @@ import pytest
 
 import caisson
 import command
+from api import put_json
 from caisson import digest_of, expect
-from test_promotion import put_json
 
 pytestmark = pytest.mark.long
 IS_FULL = os.environ.get("CAISSON_FULL_SIZE") == "1"

@@ -3,67 +3,16 @@ write is lost, and all nodes agree in the end. scripts/kill-run repeats this."""
 import os
 import signal
 import statistics
-import threading
 import time
 
 import pytest
 
 import caisson
+from restarts import Load, lost_writes
 
 KILLS = int(os.environ.get("CAISSON_KILLS", "6"))
 FAULTS = os.environ.get("CAISSON_FAULTS", "pause,restart,wipe").split(",")
 FAULT_ROUNDS = int(os.environ.get("CAISSON_FAULT_ROUNDS", "1"))
-WRITERS = 4
-
-
-class Load:
-    """Writers that push manifests under unique tags through every node, and record the results.
-    Each tag is acknowledged at most once."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.stop = threading.Event()
-        self.lock = threading.Lock()
-        self.acknowledged = {}  # tag -> digest
-        self.times = []         # (begin, acknowledged), monotonic, for each write
-        self.threads = [threading.Thread(target=self.write, args=[i], daemon=True)
-                        for i in range(WRITERS)]
-        for seed in range(3):
-            for blob in cluster.image(seed)[:2]:
-                cluster.push_blob(1, "kills/app", blob)
-        for thread in self.threads:
-            thread.start()
-
-    def write(self, writer):
-        number = 0
-        while not self.stop.is_set():
-            number += 1
-            manifest = self.cluster.image(number % 3)[2]
-            tag = f"w{writer}-{number}"
-            # Clients switch to another node if one does not answer.
-            node = (writer + number) % self.cluster.nodes + 1
-            begun = time.monotonic()
-            try:
-                answer = self.cluster.call(node, f"/v2/kills/app/manifests/{tag}", "PUT", manifest,
-                                           {"Content-Type": caisson.MANIFEST}, timeout=5)
-            except OSError:
-                time.sleep(0.01)
-                continue
-            if answer.status == 201:
-                with self.lock:
-                    self.acknowledged[tag] = caisson.digest_of(manifest)
-                    self.times.append((begun, time.monotonic()))
-
-    def next_after(self, moment):
-        """Returns when the first write that began after the moment was acknowledged: earlier
-        answers of the dead leader do not count."""
-        with self.lock:
-            return min((end for begun, end in self.times if begun > moment), default=None)
-
-    def end(self):
-        self.stop.set()
-        for thread in self.threads:
-            thread.join(40)
 
 
 def kill_leaders(cluster, kills):
@@ -156,19 +105,6 @@ def fault_wipe(cluster, load):
 def voters(cluster):
     roles = [member["role"] for member in cluster.status()["members"]]
     return len(roles) - roles.count("learner") if len(roles) == cluster.nodes else 0
-
-
-def lost_writes(cluster, acknowledged):
-    """Returns (node, tag) of every acknowledged write that a node lacks or has in another
-    version."""
-    lost = []
-    for node in range(1, cluster.nodes + 1):
-        for tag, digest in acknowledged.items():
-            answer = cluster.call(node, f"/v2/kills/app/manifests/{tag}", "HEAD",
-                                  headers={"Accept": caisson.MANIFEST})
-            if answer.status != 200 or answer.headers["Docker-Content-Digest"] != digest:
-                lost.append((node, tag))
-    return lost
 
 
 def test_no_acknowledged_write_is_lost_when_leaders_die(fresh_cluster):

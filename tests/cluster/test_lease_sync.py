@@ -9,8 +9,8 @@ import caches
 import caisson
 import command
 import receiver
+from accounts import new_user
 from caisson import digest_of, expect, wait_until
-from test_access import new_user
 
 INDEX = "application/vnd.oci.image.index.v1+json"
 HOST = "registry.example"

@@ -5,8 +5,10 @@ import re
 import pytest
 
 import caisson
-from test_controls import client
-from test_sign_on import ACCESS, Place, issuers, log_in, npm_tool
+import issuer as issuers
+import npm_tool
+from command import admin_env
+from sign_on import ACCESS, Place, log_in
 
 pytestmark = pytest.mark.long
 
@@ -75,12 +77,12 @@ def test_only_a_refusal_ends_access(place, run):
     caisson.wait_until(lambda: groups(place, session) is None, 120, "the end of the session")
     refused = cluster.call(1, "/v2/", auth=key)
     assert refused.status == 401 and "disabled" in refused.error()[1], refused
-    assert re.search(r"lea +nothing \(disabled\)", run("user", "list", env=client(cluster, 1)).stdout)
-    assert re.search(r"lea@laptop .* no\n", run("key", "list", env=client(cluster, 1)).stdout)
+    assert re.search(r"lea +nothing \(disabled\)", run("user", "list", env=admin_env(cluster, 1)).stdout)
+    assert re.search(r"lea@laptop .* no\n", run("key", "list", env=admin_env(cluster, 1)).stdout)
     assert groups(place, enter(place, "lea")) == ["sso-backend"], "a login restores the account"
-    assert re.search(r"lea@laptop .* yes\n", run("key", "list", env=client(cluster, 1)).stdout)
+    assert re.search(r"lea@laptop .* yes\n", run("key", "list", env=admin_env(cluster, 1)).stdout)
 
-    told = cluster.log(1) + "".join(run(*command, env=client(cluster, 1)).stdout
+    told = cluster.log(1) + "".join(run(*command, env=admin_env(cluster, 1)).stdout
                                     for command in (("audit", "-o", "json"), ("config", "export")))
     tokens = place.issuer.refresh_tokens()
     assert "link.changed" in told and len(tokens) > 2 and not any(token in told for token in tokens)

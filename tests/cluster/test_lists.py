@@ -8,29 +8,11 @@ import uuid
 import pytest
 
 import caisson
-from test_access import new_user
-from test_follow import next_event
-from test_promotion import ask, new_pipeline, put_json
+from accounts import new_user
+from api import API, get_json, next_event, pages, put_json
+from pipelines import ask, new_pipeline
 
-API = "/api/v1"
 REVISION = "org.opencontainers.image.revision"
-
-
-def get(cluster, node, path, auth=True, status=200):
-    answer = cluster.call(node, f"{API}/{path}", auth=auth)
-    assert answer.status == status, answer
-    return answer.json()
-
-
-def pages(cluster, path, key, auth=True):
-    """Returns all entries, with each page from the next node."""
-    entries, last, node = [], "", 0
-    while last is not None:
-        answer = get(cluster, 1 + node % 3, f"{path}&last={urllib.parse.quote(last)}", auth)
-        entries += answer[key]
-        last, node = answer["last"], node + 1
-        assert node < 100
-    return entries
 
 
 def push_built(cluster, node, repository, tag, settings, steps, commit):
@@ -74,7 +56,7 @@ def test_the_board_shows_what_is_where_and_what_wants_to_come_in(cluster, shop):
     name, promotion = shop
     approver = new_user(cluster, "ann" + name, ["pull", "approve"], f"*/{name}/*")
     for node in (1, 2, 3):
-        board = get(cluster, node, f"board?pipeline={name}", approver)
+        board = get_json(cluster, node, f"board?pipeline={name}", approver)
         assert [stage["name"] for stage in board["stages"]] == ["dev", "test", "prod"]
         assert [image["name"] for image in board["images"]] == ["api", "web"]
         assert [image["name"] for image in board["moving"]] == ["web"]
@@ -87,13 +69,13 @@ def test_the_board_shows_what_is_where_and_what_wants_to_come_in(cluster, shop):
         assert (coming["state"], coming["short"]) == ("awaiting_approval", "0 of 1 approval")
         assert board["images"][0]["cells"][1:] == [None, None]
         assert not dev["may_promote"] and not test["may_promote"]
-    dev = get(cluster, 1, f"board?pipeline={name}")["images"][1]["cells"][0]
+    dev = get_json(cluster, 1, f"board?pipeline={name}")["images"][1]["cells"][0]
     assert dev["may_promote"], "an administrator may everything"
     assert pages(cluster, f"board?pipeline={name}&n=1", "images", approver) == board["images"]
-    found = get(cluster, 1, f"board?pipeline={name}&q=API", approver)
+    found = get_json(cluster, 1, f"board?pipeline={name}&q=API", approver)
     assert [image["name"] for image in found["images"]] == ["api"] and found["moving"] == []
     held = put_json(cluster, 1, f"{API}/holds", {"pipeline": name, "stage": "prod", "reason": "x"}, "POST")
-    stages = get(cluster, 2, f"board?pipeline={name}")["stages"]
+    stages = get_json(cluster, 2, f"board?pipeline={name}")["stages"]
     assert [len(stage["freezes"]) for stage in stages] == [0, 0, 1]
     assert cluster.call(3, f"{API}/holds/{held.json()['id']}", "DELETE").status == 204
 
@@ -101,11 +83,11 @@ def test_the_board_shows_what_is_where_and_what_wants_to_come_in(cluster, shop):
 def test_the_board_has_only_what_one_may_see(cluster, shop):
     name, _ = shop
     reader = new_user(cluster, "ben" + name, ["pull"], f"dev/{name}/web")
-    board = get(cluster, 2, f"board?pipeline={name}", reader)
+    board = get_json(cluster, 2, f"board?pipeline={name}", reader)
     assert [image["name"] for image in board["images"]] == ["web"] and board["moving"] == []
     assert board["images"][0]["cells"][1:] == [None, None]
     stranger = new_user(cluster, "cat" + name, ["pull"], name + "/none")
-    nothing = get(cluster, 3, f"board?pipeline={name}", stranger)
+    nothing = get_json(cluster, 3, f"board?pipeline={name}", stranger)
     assert nothing["images"] == nothing["moving"] == []
 
 
@@ -120,30 +102,30 @@ def test_promotions_say_what_waits_for_whom(cluster, shop):
     ann = new_user(cluster, "ann" + name, ["pull", "approve"], f"*/{name}/*")
     ben = new_user(cluster, "ben" + name, ["pull"], f"*/{name}/*")
     listed = f"promotions?pipeline={name}&waits_for=me"
-    (mine,) = get(cluster, 1, listed, ann)["promotions"]
+    (mine,) = get_json(cluster, 1, listed, ann)["promotions"]
     assert mine["id"] == promotion
     assert mine["you"] == {"may": ["approve", "reject", "cancel"], "why_not": None, "approval_finishes": True}
-    assert get(cluster, 2, listed, ben)["promotions"] == []
-    seen = get(cluster, 3, f"promotions/{promotion}", ben)["you"]
+    assert get_json(cluster, 2, listed, ben)["promotions"] == []
+    seen = get_json(cluster, 3, f"promotions/{promotion}", ben)["you"]
     assert seen["may"] == [] and "approve" in seen["why_not"]
-    own = get(cluster, 3, f"promotions/{promotion}")["you"]
+    own = get_json(cluster, 3, f"promotions/{promotion}")["you"]
     assert "approve" not in own["may"] and "cancel" in own["may"] and "asked" in own["why_not"]
     gate = next(gate for gate in mine["gates"] if gate["id"] == "4eyes")
     assert (gate["short"], gate["have"], gate["want"]) == ("0 of 1 approval", 0, 1)
     agreed = put_json(cluster, 2, f"{API}/promotions/{promotion}/approvals",
                       {"decision": "approve", "comment": "fine"}, "POST", auth=ann)
     assert agreed.status in (200, 202), agreed
-    caisson.wait_until(lambda: get(cluster, 1, f"promotions/{promotion}")["state"] == "committed", 20,
+    caisson.wait_until(lambda: get_json(cluster, 1, f"promotions/{promotion}")["state"] == "committed", 20,
                        "the promotion")
-    assert get(cluster, 3, listed, ann)["promotions"] == []
-    (revision,) = get(cluster, 2, f"environments/prod/history?pipeline={name}")["revisions"]
+    assert get_json(cluster, 3, listed, ann)["promotions"] == []
+    (revision,) = get_json(cluster, 2, f"environments/prod/history?pipeline={name}")["revisions"]
     assert [(one["actor"], one["comment"]) for one in revision["approvals"]] == [(ann[0], "fine")]
     assert revision["overrides"] == []
 
 
 def test_promotions_in_either_order_by_repository_and_requester(cluster, shop):
     name, promotion = shop
-    whole = [one["id"] for one in get(cluster, 1, f"promotions?pipeline={name}")["promotions"]]
+    whole = [one["id"] for one in get_json(cluster, 1, f"promotions?pipeline={name}")["promotions"]]
     assert len(whole) == 2 and whole[1] == promotion
     newest = pages(cluster, f"promotions?pipeline={name}&order=newest&n=1", "promotions")
     assert [one["id"] for one in newest] == whole[::-1]
@@ -167,16 +149,16 @@ def test_tags_are_newest_first_with_what_they_name(cluster, name):
     cluster.push_image(2, live, "stable", name + "1")
     cluster.push_image(3, web, first.replace(":", "-") + ".sig", name + "signature")
     for node in (1, 2, 3):
-        tags = get(cluster, node, f"repositories/{web}/tags")["tags"]
+        tags = get_json(cluster, node, f"repositories/{web}/tags")["tags"]
         assert [tag["tag"] for tag in tags] == ["latest", "c", "a", "b"]
     assert (tags[0]["digest"], tags[0]["platforms"], tags[0]["by"]) == (first, [], "admin")
     assert sorted(tags[0]["also_in"]) == [f"{live}:stable", f"{web}:b"] and tags[0]["bytes"] > 1000
     assert pages(cluster, f"repositories/{web}/tags?n=1", "tags") == tags
     by_name = pages(cluster, f"repositories/{web}/tags?n=3&order=name", "tags")
     assert [tag["tag"] for tag in by_name] == ["a", "b", "c", "latest"]
-    assert [tag["tag"] for tag in get(cluster, 1, f"repositories/{web}/tags?q=TEST")["tags"]] == ["latest"]
+    assert [tag["tag"] for tag in get_json(cluster, 1, f"repositories/{web}/tags?q=TEST")["tags"]] == ["latest"]
     reader = new_user(cluster, "ann" + name, ["pull"], web)
-    assert get(cluster, 2, f"repositories/{web}/tags", reader)["tags"][0]["also_in"] == [f"{web}:b"]
+    assert get_json(cluster, 2, f"repositories/{web}/tags", reader)["tags"][0]["also_in"] == [f"{web}:b"]
     assert cluster.call(3, f"{API}/repositories/{live}/tags", auth=reader).status == 403
     assert cluster.call(1, f"{API}/repositories/{name}/none/tags").status == 404
 
@@ -202,7 +184,7 @@ def test_repositories_of_a_stage(cluster, shop):
     assert [one["name"] for one in found] == [f"dev/{name}/web", f"dev/{name}/api"]
     assert all((one["stage"], one["may_promote"]) == ("dev", True) for one in found)
     reader = new_user(cluster, "rea" + name, ["pull"], f"dev/{name}/web")
-    assert [one["may_promote"] for one in get(cluster, 2, stage, reader)["repositories"]] == [False]
+    assert [one["may_promote"] for one in get_json(cluster, 2, stage, reader)["repositories"]] == [False]
     assert cluster.call(1, f"{API}/{stage}x").status == 404
     assert cluster.call(1, f"{API}/repositories?stage=dev").status == 400
 
@@ -212,7 +194,7 @@ def test_an_image_and_what_differs_from_the_one_before(cluster, name):
     old = push_built(cluster, 1, web, "1", {"User": "root", "Env": ["A=1", "B=2"]}, ["base", "own old"], commits[0])
     new = push_built(cluster, 2, web, "2", {"User": "app", "Env": ["A=1", "C=3"]}, ["base", "own new"], commits[1])
     for node in (1, 2, 3):
-        image = get(cluster, node, f"repositories/{web}/images/2?compare=1")
+        image = get_json(cluster, node, f"repositories/{web}/images/2?compare=1")
         assert (image["digest"], image["tags"], image["commit"]) == (new, ["2"], commits[1])
         assert [layer["command"] for layer in image["layers"]] == ["RUN base", "RUN own new"]
         assert image["config"]["user"] == "app" and image["config"]["environment"] == {"A": "1", "C": "3"}
@@ -234,26 +216,26 @@ def test_an_image_and_what_differs_from_the_one_before(cluster, name):
 def test_search_finds_an_image_by_what_people_know(cluster, name):
     web, commit = f"{name}/web", uuid.uuid4().hex
     digest = push_built(cluster, 1, web, name + "-1.0", {}, ["base"], commit)
-    assert get(cluster, 2, f"search?q={name}/W")["repositories"] == [web]
-    (tag,) = get(cluster, 3, f"search?q={name}-1")["tags"]
+    assert get_json(cluster, 2, f"search?q={name}/W")["repositories"] == [web]
+    (tag,) = get_json(cluster, 3, f"search?q={name}-1")["tags"]
     assert (tag["repository"], tag["tag"], tag["digest"]) == (web, name + "-1.0", digest)
-    assert get(cluster, 1, f"search?q={web}:{name}")["tags"] == [tag]
+    assert get_json(cluster, 1, f"search?q={web}:{name}")["tags"] == [tag]
     for text in (digest, digest[:20], digest[7:20]):
-        (image,) = get(cluster, 2, f"search?q={text}")["images"]
+        (image,) = get_json(cluster, 2, f"search?q={text}")["images"]
         assert (image["repository"], image["digest"], image["tags"]) == (web, digest, [name + "-1.0"])
     # It is recorded after the push was answered.
-    caisson.wait_until(lambda: get(cluster, 3, f"search?q={commit[:12]}")["images"], 20, "the commit")
-    (image,) = get(cluster, 1, f"search?q={commit}")["images"]
+    caisson.wait_until(lambda: get_json(cluster, 3, f"search?q={commit[:12]}")["images"], 20, "the commit")
+    (image,) = get_json(cluster, 1, f"search?q={commit}")["images"]
     assert (image["digest"], image["commit"]) == (digest, commit)
     size = len(cluster.call(1, f"/v2/{web}/manifests/{digest}").body)
     index = json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "annotations": {"name": name}, "manifests": [
         {"mediaType": caisson.MANIFEST, "size": size, "digest": digest}]}).encode()
     assert cluster.put_manifest(2, web, "all", index, caisson.INDEX).status == 201
-    (image,) = get(cluster, 2, f"search?q={caisson.digest_of(index)}")["images"]
+    (image,) = get_json(cluster, 2, f"search?q={caisson.digest_of(index)}")["images"]
     assert (image["tags"], image["commit"]) == (["all"], commit)
     stranger = new_user(cluster, "cat" + name, ["pull"], name + "/none")
     for text in (name, digest, commit):
-        found = get(cluster, 2, f"search?q={text}", stranger)
+        found = get_json(cluster, 2, f"search?q={text}", stranger)
         assert not any(found[key] for key in ("repositories", "tags", "images", "vulnerabilities")), found
     assert cluster.call(1, f"{API}/search?q=x").status == 400
 
@@ -266,14 +248,14 @@ def test_everybody_sees_what_happened_to_their_images(cluster, name):
     for repository in ("web", "other"):
         assert cluster.call(2, f"/v2/{name}/{repository}/manifests/1.0", "DELETE").status == 202
     ann = new_user(cluster, "ann" + name, ["pull"], f"{name}/web")
-    seen = get(cluster, 3, "activity?action=tag.removed&n=1000", ann)["entries"]
+    seen = get_json(cluster, 3, "activity?action=tag.removed&n=1000", ann)["entries"]
     assert [entry["object"] for entry in seen if name in entry["object"]] == [f"{name}/web:1.0"]
     assert seen[0]["from"] is None and seen[0]["actor"] == "admin"
-    own = get(cluster, 1, f"activity?digest={digest}")["entries"]
+    own = get_json(cluster, 1, f"activity?digest={digest}")["entries"]
     assert own[0]["object"] == f"{name}/web:1.0" and own[0]["from"] == "127.0.0.1"
-    numbers = [entry["number"] for entry in get(cluster, 2, "activity?n=5")["entries"]]
+    numbers = [entry["number"] for entry in get_json(cluster, 2, "activity?n=5")["entries"]]
     assert numbers == sorted(numbers, reverse=True) and len(numbers) == 5
-    before = get(cluster, 3, f"audit/entries?order=newest&n=1&before={numbers[0]}")
+    before = get_json(cluster, 3, f"audit/entries?order=newest&n=1&before={numbers[0]}")
     assert before["entries"][0]["number"] == numbers[0] - 1 == before["last"]
 
 
@@ -308,10 +290,10 @@ def test_quotas_are_shown_to_who_pushes_there(cluster, name):
     reader = new_user(cluster, "ben" + name, ["pull"], f"{name}/web")
     try:
         cluster.push_image(1, f"{name}/web", "1.0", name)
-        (seen,) = get(cluster, 2, "quotas", pusher)["quotas"]
+        (seen,) = get_json(cluster, 2, "quotas", pusher)["quotas"]
         assert (seen["repositories"], seen["max_tags"], seen["tags"]) == (f"{name}/**", 2, 1)
-        assert get(cluster, 3, "quotas", reader)["quotas"] == []
-        assert get(cluster, 1, "quotas?used=51", pusher)["quotas"] == []
-        assert len(get(cluster, 1, "quotas?used=50", pusher)["quotas"]) == 1
+        assert get_json(cluster, 3, "quotas", reader)["quotas"] == []
+        assert get_json(cluster, 1, "quotas?used=51", pusher)["quotas"] == []
+        assert len(get_json(cluster, 1, "quotas?used=50", pusher)["quotas"]) == 1
     finally:
         assert cluster.call(2, f"{API}/quotas?repositories={name}/**", "DELETE").status == 204

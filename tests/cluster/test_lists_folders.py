@@ -2,38 +2,13 @@
 import contextlib
 import json
 import urllib.parse
-import uuid
 
 import pytest
 
 import caisson
-from test_access import new_user
-from test_lists import API, get, pages
-from test_promotion import put_json
-
-CHART = "application/vnd.cncf.helm.config.v1+json"
-DESCRIPTION = "org.opencontainers.image.description"
-
-
-def push_described(cluster, repository, tag, config_type, description, size=1):
-    """Returns the descriptor of a manifest with one layer of that size."""
-    def blob(media_type, content):
-        return {"mediaType": media_type, "size": len(content), "digest": cluster.push_blob(1, repository, content)}
-
-    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": blob(config_type, b"{}"),
-                           "layers": [blob(caisson.LAYER, b"x" * size)],
-                           "annotations": {DESCRIPTION: description}}).encode()
-    assert cluster.put_manifest(1, repository, tag, manifest).status == 201
-    return {"mediaType": caisson.MANIFEST, "size": len(manifest), "digest": caisson.digest_of(manifest)}
-
-
-def fill_folder(cluster):
-    """Returns the name of a new folder with five repositories, each newer and larger than the one before."""
-    top = "f" + uuid.uuid4().hex[:8]
-    for i, (name, config_type) in enumerate((("web", caisson.CONFIG), ("team/x/a", caisson.CONFIG), ("team/x/b", CHART),
-                                             ("api", "application/x.model"), ("web/docs", CHART))):
-        push_described(cluster, f"{top}/{name}", "1.0", config_type, f"All about {name}", 10_000 * (i + 1))
-    return top
+from accounts import new_user
+from api import API, get_json, pages, put_json
+from artifacts import fill_folder, push_described
 
 
 @contextlib.contextmanager
@@ -55,7 +30,7 @@ def rows(cluster, top, query, auth=True):
     """The names below top, one from each page; those of folders end with a slash."""
     names, last = [], ""
     while last is not None:
-        page = get(cluster, 1 + len(names) % 3, f"repositories?{query}&n=1&last={urllib.parse.quote(last)}", auth)
+        page = get_json(cluster, 1 + len(names) % 3, f"repositories?{query}&n=1&last={urllib.parse.quote(last)}", auth)
         (name,) = [one["name"] + "/" for one in page.get("folders", [])] + [one["name"] for one in page["repositories"]]
         names.append(name.removeprefix(top + "/"))
         last = page["last"]
@@ -71,24 +46,24 @@ def test_folders_come_first_in_every_order(cluster, top):
         assert rows(cluster, top, f"folder={top}&{query}") == wanted, query
     assert rows(cluster, top, f"q={top}&order=size&reverse=true") == "web team/x/a team/x/b api web/docs"
     assert rows(cluster, top, f"folder={top}/web/") == "web/docs"
-    assert get(cluster, 1, f"repositories?folder={top[:-1]}") == {"repositories": [], "last": None, "folders": []}
+    assert get_json(cluster, 1, f"repositories?folder={top[:-1]}") == {"repositories": [], "last": None, "folders": []}
     for wrong in ("folder=A", "folder=a//", "kind=x", "order=x", "reverse=1", "order=size&last=x"):
-        get(cluster, 1, f"repositories?{wrong}", status=400)
+        get_json(cluster, 1, f"repositories?{wrong}", status=400)
 
 
 def test_a_folder_sums_up_only_what_the_caller_may_pull(cluster, top):
     a, b = pages(cluster, f"repositories?folder={top}/team/x", "repositories")
-    assert get(cluster, 2, f"repositories?folder={top}")["folders"][0] == {
+    assert get_json(cluster, 2, f"repositories?folder={top}")["folders"][0] == {
         "name": f"{top}/team", "common": f"{top}/team/x", "repositories": 2, "tags": 2,
         "bytes": a["bytes"] + b["bytes"], "pushed": b["newest"]["since"], "pulls": 0, "pulled": None}
     reader = new_user(cluster, "ann" + top, ["pull"], f"{top}/team/x/a")
-    (seen,) = get(cluster, 3, f"repositories?folder=/&q={top}", reader)["folders"]
+    (seen,) = get_json(cluster, 3, f"repositories?folder=/&q={top}", reader)["folders"]
     assert (seen["name"], seen["common"], seen["repositories"], seen["bytes"]) == (top, f"{top}/team/x", 1, a["bytes"])
 
 
 def test_a_description_comes_from_the_newest_image_and_is_cut(cluster, top):
     def described():
-        (entry,) = get(cluster, 2, f"repositories?repositories={top}/web")["repositories"]
+        (entry,) = get_json(cluster, 2, f"repositories?repositories={top}/web")["repositories"]
         return entry["kind"], entry["description"]
 
     assert described() == ("image", "All about web")
@@ -102,18 +77,18 @@ def test_a_description_comes_from_the_newest_image_and_is_cut(cluster, top):
 def test_a_page_reads_only_so_many_annotations(cluster, top):
     for i in range(18):
         push_described(cluster, f"{top}/long{i}", "1", caisson.CONFIG, "x" * 120_000)
-    found = get(cluster, 1, f"repositories?q={top}")["repositories"]
+    found = get_json(cluster, 1, f"repositories?q={top}")["repositories"]
     assert [one["description"] for one in found[:19]] == ["All about api"] + [None] * 18
-    assert get(cluster, 1, f"repositories?q={top}/long0")["repositories"][0]["description"] == "x" * 200 + "..."
+    assert get_json(cluster, 1, f"repositories?q={top}/long0")["repositories"][0]["description"] == "x" * 200 + "..."
 
 
 def test_without_a_login_there_is_what_is_public_and_no_name(cluster, top):
     with public(cluster, f"{top}/team/**"):
         assert rows(cluster, top, f"folder={top}", None) == "team/"
-        found = get(cluster, 2, f"repositories?q={top}", None)["repositories"]
+        found = get_json(cluster, 2, f"repositories?q={top}", None)["repositories"]
         assert [(one["name"], one["newest"]["by"]) for one in found] == [(f"{top}/team/x/{x}", "") for x in "ab"]
         for path in ("repositories?pipeline=a&stage=b", f"repositories/{top}/web/tags", f"search?q={top}", "pipelines"):
-            get(cluster, 1, path, None, 401)
-    assert get(cluster, 1, f"repositories/{top}/team/x/a/tags")["tags"][0]["by"] == cluster.admin[0]
+            get_json(cluster, 1, path, None, 401)
+    assert get_json(cluster, 1, f"repositories/{top}/team/x/a/tags")["tags"][0]["by"] == cluster.admin[0]
     after = cluster.call(1, f"{API}/repositories?q={top}", auth=None)  # Other tests may have made something public.
     assert after.status == 401 or after.json()["repositories"] == []

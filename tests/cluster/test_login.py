@@ -4,61 +4,21 @@ import contextlib
 import fcntl
 import json
 import os
-import pathlib
-import shutil
 import subprocess
-import tempfile
 
 import pytest
 
 import caisson
+import conda_tool
+import go_tool
+from accounts import key_names
+from api import NODES
+from client_programs import _person  # noqa: F401 (a fixture)
+from client_programs import tool
 from clients import ImageLayout, Layout, host, need, tar_of
 from terminal import Terminal
-from test_access import new_user
-from test_client_logins import tool
-from test_client_others import conda_tool, go_tool
-from test_keys import names
-from test_robots import NODES
 
 PASSWORD_ASKED = "Password: "
-
-
-class Person:
-    """A user with their own home directory and programs."""
-
-    def __init__(self, path, login):
-        self.home, self.login = path, login
-        (path / "bin").mkdir()
-        (path / "run").mkdir(mode=0o700)
-        (path / "bin" / "docker-credential-caisson").symlink_to(caisson.BINARY)
-        (path / "policy.json").write_text('{"default":[{"type":"insecureAcceptAnything"}]}')
-        self.environment = {"HOME": str(path), "PATH": f"{path}/bin:{os.environ['PATH']}", "TMPDIR": str(path),
-                            "XDG_RUNTIME_DIR": f"{path}/run", "DOCKER_HOST": "unix:///nowhere"}
-        self.config = path / ".docker" / "config.json"
-
-    def call(self, *command, text=None, **environment):
-        return subprocess.run([str(part) for part in command], input=text, capture_output=True, text=True,
-                              timeout=600, env={**self.environment, **environment}, check=False)
-
-    def must(self, *command, **more):
-        done = self.call(*command, **more)
-        assert done.returncode == 0, (command, done.stdout, done.stderr)
-        return done.stdout
-
-    def log_in(self, server, *options):
-        return self.must(caisson.BINARY, "login", server, "--user", self.login[0], "--password-stdin", *options,
-                         text=self.login[1])
-
-    def helper(self, word, text=""):
-        return self.call("docker-credential-caisson", word, text=text)
-
-
-@pytest.fixture(name="person")
-def _person(cluster):
-    # podman needs a short path, and takes it for a name: that has no underscore at its ends or beside a dot.
-    home = pathlib.Path(tempfile.mkdtemp(prefix="c", suffix="c"))
-    yield Person(home, new_user(cluster, "login-" + home.name[2:], ["pull", "push"], "login/**"))
-    shutil.rmtree(home, ignore_errors=True)
 
 
 def test_login_and_logout(cluster, person):
@@ -75,7 +35,7 @@ def test_login_and_logout(cluster, person):
     login = json.loads(person.helper("get", server + "\n").stdout)
     assert login["ServerURL"] == server and login["Username"] == person.login[0]
     key = (login["Username"], login["Secret"])
-    assert key[1] != person.login[1] and names(cluster, person.login) == [f"{person.login[0]}@desk"]
+    assert key[1] != person.login[1] and key_names(cluster, person.login) == [f"{person.login[0]}@desk"]
     assert [cluster.call(node, "/v2/", auth=key).status for node in NODES] == [200] * 3
     assert json.loads(person.helper("list").stdout) == {server: person.login[0]}
     own = person.must(caisson.BINARY, "key", "list", "--server", cluster.url(1))
@@ -95,7 +55,7 @@ def test_stored_in_dockers_file(cluster, person):
     kept = json.loads(person.config.read_text())
     assert list(kept["auths"]) == [server] and person.config.stat().st_mode & 0o77 == 0
     person.must(caisson.BINARY, "logout", server)
-    assert names(cluster, person.login) == [] and json.loads(person.config.read_text())["auths"] == {}
+    assert key_names(cluster, person.login) == [] and json.loads(person.config.read_text())["auths"] == {}
 
 
 def test_logins_at_once_are_all_kept(cluster, person):

@@ -7,9 +7,9 @@ import time
 
 import pytest
 
+from accounts import new_user
 from caisson import BUSY, let_pass, wait_until
-from test_access import new_user
-from test_controls import client
+from command import admin_env
 
 NODES = (1, 2, 3)
 OFFICE, HOME = ({"X-Forwarded-For": address} for address in ("192.0.2.7", "198.51.100.7"))
@@ -92,7 +92,7 @@ def test_users_of_an_htpasswd_file(cluster, run, tmp_path):
     mine = new_user(cluster, "old-admin", ["pull"], "**")
     (tmp_path / "htpasswd").write_text(HTPASSWD, encoding="utf-8", newline="")
     command = ("user", "import", "--htpasswd", tmp_path / "htpasswd", "--grant", "pull:**")
-    done = run(*command, env=client(cluster, 2))
+    done = run(*command, env=admin_env(cluster, 2))
     assert done.returncode == 1 and done.stdout.startswith("2 users imported, 1 kept, 2 not taken"), done
     for line, text in ((4, "old-md5 was not taken: this is an MD5 hash"), (7, "old-admin already"),
                        (5, "old-sha was not taken: this is a SHA-1 hash")):
@@ -106,8 +106,8 @@ def test_users_of_an_htpasswd_file(cluster, run, tmp_path):
             assert cluster.call(node, "/v2/", auth=(login[0], login[1] + "x")).status == 401
             assert cluster.call(node, "/v2/", auth=login).status == 200, (login, node)
             assert cluster.call(node, "/v2/some/app/tags/list", auth=login).status == 404
-    assert run(*command, env=client(cluster, 2)).stdout.startswith("0 users imported, 3 kept")
-    counts = json.loads(run(*command, "-o", "json", env=client(cluster, 2)).stdout)
+    assert run(*command, env=admin_env(cluster, 2)).stdout.startswith("0 users imported, 3 kept")
+    counts = json.loads(run(*command, "-o", "json", env=admin_env(cluster, 2)).stdout)
     assert counts == {"imported": 0, "kept": 3, "not_taken": 2}
     changed = cluster.call(2, "/api/v1/users/old-ann", "PUT", {"password": "my new password"})
     assert changed.status == 200

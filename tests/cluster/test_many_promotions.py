@@ -10,11 +10,11 @@ import uuid
 import pytest
 
 import caisson
-
-from test_promotion import API, new_pipeline, put_json
+from api import put_json
+from pipelines import PROMOTIONS, new_pipeline
 
 pytestmark = pytest.mark.long
-PROMOTIONS = int(os.environ.get("CAISSON_PROMOTIONS", "60"))
+COUNT = int(os.environ.get("CAISSON_PROMOTIONS", "60"))
 RETRIES = 8
 KILLS = int(os.environ.get("CAISSON_PROMOTION_KILLS", "2"))
 ROUNDS = int(os.environ.get("CAISSON_RACES", "40"))
@@ -51,7 +51,7 @@ class Retries:
             {"repo": f"dev/{self.name}/web", "tag": "1.0", "tags": [tag]}]}
         node = (number + attempt) % self.cluster.nodes + 1
         try:
-            answer = self.cluster.call(node, API, "POST", json.dumps(body).encode(),
+            answer = self.cluster.call(node, PROMOTIONS, "POST", json.dumps(body).encode(),
                                        {"Content-Type": "application/json",
                                         "Idempotency-Key": f"{self.name}-{number}"}, timeout=20)
         except OSError:
@@ -65,13 +65,13 @@ class Retries:
         return True
 
     def work(self, worker):
-        for number in range(worker, PROMOTIONS, WORKERS):
+        for number in range(worker, COUNT, WORKERS):
             self.begun += 1
             for attempt in range(RETRIES):
                 self.ask(number, attempt)
 
     def wait_begun(self, share):
-        caisson.wait_until(lambda: self.begun >= PROMOTIONS * share or not self.is_alive(), 300,
+        caisson.wait_until(lambda: self.begun >= COUNT * share or not self.is_alive(), 300,
                            f"{share:.0%} of the promotions")
 
     def is_alive(self):
@@ -99,19 +99,19 @@ def test_each_request_is_one_promotion_however_often_it_is_sent(fresh_cluster):
     finally:
         retries.end()
     cluster.wait_ready()
-    for number in range(PROMOTIONS):
+    for number in range(COUNT):
         caisson.wait_until(lambda n=number: retries.ask(n, n), 60, f"an answer about {number}")
     assert {len(ids) for ids in retries.ids.values()} == {1}, retries.ids
     everyone = {next(iter(ids)) for ids in retries.ids.values()}
-    assert len(everyone) == PROMOTIONS
+    assert len(everyone) == COUNT
     for one in everyone:
-        done = cluster.call(2, f"{API}/{one}?wait=30").json()
+        done = cluster.call(2, f"{PROMOTIONS}/{one}?wait=30").json()
         assert done["state"] == "committed", done
     history = cluster.call(3, f"/api/v1/environments/test/history?pipeline={name}&n=1").json()
-    assert history["revisions"][0]["revision"] == PROMOTIONS
+    assert history["revisions"][0]["revision"] == COUNT
     for kind in ("promotion.requested", "promotion.committed"):
-        assert audit_count(cluster, name, kind) == PROMOTIONS
-    print(f"{PROMOTIONS} promotions, {RETRIES} requests each, {KILLS} leaders killed: one record each")
+        assert audit_count(cluster, name, kind) == COUNT
+    print(f"{COUNT} promotions, {RETRIES} requests each, {KILLS} leaders killed: one record each")
 
 
 def test_of_two_that_race_for_a_channel_one_wins_each_time(cluster):
@@ -125,7 +125,7 @@ def test_of_two_that_race_for_a_channel_one_wins_each_time(cluster):
             body = {"pipeline": name, "to": "test", "expect": {target: expected}, "items": [
                 {"repo": f"dev/{name}/web", "tag": tag, "channels": ["stable"]}]}
             start.wait(30)
-            found[tag] = put_json(cluster, node, API, body, "POST")
+            found[tag] = put_json(cluster, node, PROMOTIONS, body, "POST")
 
         nodes = (number % 3 + 1, (number + 1) % 3 + 1)
         rivals = [tag for tag in "abc" if digests[tag] != held][:2]
@@ -155,7 +155,7 @@ def test_a_set_of_a_hundred_images_is_one_entry(cluster):
     body = {"pipeline": name, "to": "prod", "wait": 30, "items": [
         {"repo": f"dev/{name}/app{number}", "tag": "1.0"} for number in range(SET)]}
     begun = time.monotonic()
-    done = put_json(cluster, 2, API, body, "POST")
+    done = put_json(cluster, 2, PROMOTIONS, body, "POST")
     seconds = time.monotonic() - begun
     assert done.status == 200 and done.json()["state"] == "committed", done
     index = done.json()["raft_index"]

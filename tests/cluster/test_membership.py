@@ -4,21 +4,12 @@ import base64
 import contextlib
 import http.client
 import shutil
-import socket
 import subprocess
-import threading
 
 import pytest
 
 import caisson
-
-
-def names(cluster, node=None):
-    return {m["name"]: m for m in cluster.status(node)["members"]}
-
-
-def remove(cluster, node, name, query=""):
-    return cluster.call(node, f"/api/v1/cluster/members/{name}{query}", "DELETE")
+from membership import Joining, names, remove
 
 
 def voters(cluster, node=None):
@@ -167,69 +158,6 @@ def test_a_foreign_directory_is_refused(fresh_cluster, binary):
     shutil.rmtree(second)
     (cluster.dir / "kept").rename(second)
     cluster.start()
-
-
-class LosesAnswers:
-    """A relay to a port that forwards the client's requests, but not the answer."""
-
-    def __init__(self, port):
-        self.port = port
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
-        self.has_asked = threading.Event()
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while True:
-                client, _ = self.listener.accept()
-                server = socket.create_connection(("127.0.0.1", self.port))
-                threading.Thread(target=self.ask, args=(client, server), daemon=True).start()
-                threading.Thread(target=self.answer, args=(client, server), daemon=True).start()
-
-    def ask(self, client, server):
-        with contextlib.suppress(OSError):
-            is_hello = True
-            while data := client.recv(65536):
-                if not is_hello and len(data) > 500:  # More than the end of a handshake.
-                    self.has_asked.set()
-                server.sendall(data)
-                is_hello = False
-
-    def answer(self, client, server):
-        with contextlib.suppress(OSError):
-            while data := server.recv(65536):
-                if not self.has_asked.is_set():
-                    client.sendall(data)
-
-
-class Joining:
-    """A token with this number of uses, and directories that join as node-4 with it."""
-
-    def __init__(self, cluster, binary, uses):
-        self.cluster, self.binary = cluster, binary
-        self.token = cluster.call(1, "/api/v1/join-tokens", "POST", {"uses": uses}).json()["token"]
-
-    def command(self, directory, peer):
-        return [self.binary, "cluster", "join", "--data-dir", directory, "--name", "node-4",
-                "--token", self.token, "--peer", peer, "--listen", "127.0.0.1:9", "--raft-listen",
-                "127.0.0.1:10", "--data-listen", "127.0.0.1:11"]
-
-    def run(self, directory):
-        """Runs the join through node 2; returns the finished process."""
-        return subprocess.run(self.command(directory, f"127.0.0.1:{self.cluster.base_port + 202}"),
-                              capture_output=True, text=True, timeout=120)
-
-    def stop_before_the_answer(self, directory):
-        """Returns the member that the cluster accepted, although its node never got the answer."""
-        relay = LosesAnswers(self.cluster.base_port + 201)
-        with subprocess.Popen(self.command(directory, relay.address)) as process:
-            try:
-                given = caisson.wait_until(lambda: names(self.cluster).get("node-4"), 20, "it was taken")
-            finally:
-                process.kill()
-        assert relay.has_asked.is_set() and not (directory / "node.json").exists()
-        return given
 
 
 def test_a_node_that_runs_is_not_replaced_by_mistake(fresh_cluster, binary, tmp_path):

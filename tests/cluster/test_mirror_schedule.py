@@ -1,8 +1,6 @@
 """Scheduled mirrors of other registries, and a second site that follows the first. All registries belong to the
 tests, on loopback: mocks (tests/lib/upstream.py) and other clusters."""
 import contextlib
-import datetime
-import itertools
 import json
 import os
 import random
@@ -13,51 +11,11 @@ import time
 import pytest
 
 import caisson
-from caches import APP, NODES, Mood, Remote
+from api import put_json
+from caches import APP, NODES, Mirror, Mood, Remote, at, numbers
 from caisson import Cluster, wait_until
 from command import run
-from test_promotion import ask, new_pipeline, new_user, put_json
-
-numbers = itertools.count(1)
-
-
-class Mirror:
-    """A mirror for one test."""
-
-    def __init__(self, cluster, **settings):
-        self.cluster, self.name = cluster, f"m{next(numbers)}"
-        self.put(**settings)
-
-    def put(self, **settings):
-        answer = self.api("", "PUT", {"every": "5s", **settings})
-        assert answer.status == 200, answer
-        return answer.json()
-
-    def api(self, end="", method="GET", body=None, node=1):
-        return self.cluster.call(node, f"/api/v1/mirrors/{self.name}{end}", method, body)
-
-    def looks(self):
-        """Returns the last look at each repository, by name; None stands for the registry's list of repositories."""
-        return {look["repository"]: look for look in self.api("/status", node=2).json()["looks"]}
-
-    def settle(self, seconds=60):
-        """Waits until the cluster has the present content of the registry."""
-        begin = time.time()
-        assert self.api("/run", "POST").status == 204
-
-        def is_settled():
-            looks = self.looks()
-            return all(look["complete"] and at(look["complete"]) >= begin for look in looks.values()) and looks
-        return wait_until(is_settled, seconds, f"the mirror is complete: {self.looks()}")
-
-    def trouble(self, words, seconds=60):
-        """Waits until a look fails with these words."""
-        return wait_until(lambda: [one for one in self.looks().values() if words in (one["trouble"] or "")], seconds,
-                          f"{words}: {self.looks()}")
-
-
-def at(text):
-    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+from pipelines import ask, new_approver, new_pipeline
 
 
 @pytest.fixture(scope="module")
@@ -449,7 +407,7 @@ def login(cluster, logins, name):
     """Creates a login at this cluster that may pull the releases of this name; returns its name among the remote
     credentials."""
     site = f"site{next(numbers)}"
-    (logins / site).write_text(":".join(new_user(cluster, "reader" + name, f"prod/{name}/**")))
+    (logins / site).write_text(":".join(new_approver(cluster, "reader" + name, f"prod/{name}/**")))
     (logins / site).chmod(0o600)
     return site
 
@@ -457,7 +415,7 @@ def login(cluster, logins, name):
 def test_a_second_site(nodes, logins):
     with contextlib.closing(Cluster(nodes=1)) as first:
         name = new_pipeline(first, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
-        ann = new_user(first, "ann" + name, f"prod/{name}/**")
+        ann = new_approver(first, "ann" + name, f"prod/{name}/**")
         site = login(first, logins, name)
         digest, promotion = release(first, name, "1.0", ann)
         mirror = Mirror(nodes, follow=first.url(1), credentials=site, repositories=["prod/**"])
@@ -528,13 +486,13 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
 def test_rights_to_receipts_when_a_part_of_a_site_is_followed(nodes, logins):
     with contextlib.closing(Cluster(nodes=1)) as first:
         name = new_pipeline(first, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
-        _, promotion = release(first, name, "1.0", new_user(first, "ann" + name, f"prod/{name}/**"))
+        _, promotion = release(first, name, "1.0", new_approver(first, "ann" + name, f"prod/{name}/**"))
         mirror = Mirror(nodes, follow=first.url(1) + "/prod", credentials=login(first, logins, name),
                         repositories=[f"{name}/**"])
         mirror.settle()
     receipt = f"/api/v1/promotions/{promotion}/receipt"
-    assert nodes.call(1, receipt, auth=new_user(nodes, f"bob{name}", f"{mirror.name}/{name}/**")).status == 200
-    assert nodes.call(1, receipt, auth=new_user(nodes, f"eve{name}", f"{mirror.name}/prod/**")).status == 403
+    assert nodes.call(1, receipt, auth=new_approver(nodes, f"bob{name}", f"{mirror.name}/{name}/**")).status == 200
+    assert nodes.call(1, receipt, auth=new_approver(nodes, f"eve{name}", f"{mirror.name}/prod/**")).status == 403
 
 
 def check_rights(nodes, site, name, promotion):
@@ -546,8 +504,8 @@ def check_rights(nodes, site, name, promotion):
     assert 400 <= nodes.call(3, f"/v2/{repository}/manifests/1.0", "DELETE").status < 500
     assert nodes.call(1, f"/v2/{repository}/manifests/1.0").status == 200
     assert nodes.call(1, f"/v2/{site}/dev/{name}/web/manifests/1.0").status in (403, 404)
-    mine = new_user(nodes, f"bob{name}", f"{site}/prod/**")
-    other = new_user(nodes, f"eve{name}", f"{site}/prod/{name}/other")
+    mine = new_approver(nodes, f"bob{name}", f"{site}/prod/**")
+    other = new_approver(nodes, f"eve{name}", f"{site}/prod/{name}/other")
     receipt = f"/api/v1/promotions/{promotion}/receipt"
     assert nodes.call(1, receipt, auth=mine).status == 200
     assert nodes.call(2, receipt, auth=other).status == 403

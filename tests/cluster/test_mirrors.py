@@ -2,10 +2,8 @@
 mirror-config` prints. Everything runs in a network with nothing but loopback, because engines contact the real
 registry if a mirror has no answer."""
 import contextlib
-import os
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 
@@ -14,8 +12,8 @@ import pytest
 import caisson
 from caches import APP, Remote, Upstream, pages
 from caisson import Cluster, digest_of
-from clients import Client, need, tar_of
-from test_client_others import Containerd
+from client_programs import Containerd, Docker
+from clients import Client, tar_of
 
 for folder in ("lib", "released"):
     sys.path.insert(0, str(caisson.ROOT / "tests" / folder))
@@ -112,34 +110,6 @@ def test_containerd_pulls_by_the_usual_name(office, run):
             assert digest in containerd.ctr("images", "list")
             containerd.forget(name)
             office.hub.mood.fail = 503
-
-
-class Docker:
-    """A daemon with its own directory, which changes no network settings."""
-
-    def __init__(self, place, settings):
-        if os.geteuid() != 0:
-            pytest.skip("dockerd wants root")
-        self.socket, self.program = f"unix://{place}/s", need("docker")
-        (place / "daemon.json").write_text(settings)
-        command = [need("dockerd"), "--config-file", place / "daemon.json", "--data-root", place / "data",
-                   "--exec-root", place / "exec", "--pidfile", place / "pid", "-H", self.socket, "--bridge=none",
-                   "--iptables=false", "--ip6tables=false", "--storage-driver=vfs"]
-        with (place / "log").open("w") as log:
-            self.daemon = subprocess.Popen(list(map(str, command)), stdout=log, stderr=log)
-        try:
-            caisson.wait_until(lambda: self.call("version").returncode == 0, 60, "dockerd answers")
-        except AssertionError:
-            self.close()
-            raise
-
-    def call(self, *arguments):
-        return subprocess.run([self.program, "-H", self.socket, *arguments], capture_output=True, text=True,
-                              timeout=120, check=False)
-
-    def close(self):
-        self.daemon.terminate()
-        self.daemon.wait(60)
 
 
 def test_docker_pulls_by_the_usual_name_and_in_an_outage(office, run):

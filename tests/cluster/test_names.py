@@ -11,9 +11,9 @@ import pytest
 
 import caisson
 import command
+from accounts import new_user
 from caisson import Cluster
-from test_access import new_user
-from test_promotion import new_pipeline
+from pipelines import new_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position

@@ -1,41 +1,11 @@
 """The answers of the nodes match docs/openapi.yaml (served as /api/v1/openapi.json)."""
 import json
 
-import jsonschema
-
-from test_promotion import ask, new_pipeline, put_json
+from api import put_json
+from openapi import check
+from pipelines import ask, new_pipeline
 
 API = "/api/v1"
-
-
-def with_nulls(schema):
-    """Translates OpenAPI's "nullable" to JSON Schema."""
-    if isinstance(schema, list):
-        return [with_nulls(one) for one in schema]
-    if not isinstance(schema, dict):
-        return schema
-    schema = {key: with_nulls(value) for key, value in schema.items()}
-    if schema.pop("nullable", False) is True:
-        return {"anyOf": [schema, {"type": "null"}]}
-    return schema
-
-
-def check(document, answer, pattern, method="get"):
-    """Checks that the answer's status is documented, and that its body matches the schema."""
-    responses = document["paths"][pattern][method]["responses"]
-    response = responses.get(str(answer.status), responses.get("default"))
-    assert response is not None, (pattern, method, answer)
-    while "$ref" in response:
-        kind, name = response["$ref"].removeprefix("#/components/").split("/")
-        response = document["components"][kind][name]
-    content = response.get("content", {})
-    if "application/json" not in content:
-        return
-    assert answer.headers["Content-Type"].startswith("application/json"), answer
-    # References are relative to the root, which is the schema, so it needs their targets.
-    schema = {"allOf": [content["application/json"]["schema"]],
-              "components": document["components"]}
-    jsonschema.Draft4Validator(with_nulls(schema)).validate(answer.json())
 
 
 def test_answers_fit_the_description(cluster):

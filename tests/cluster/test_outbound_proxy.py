@@ -9,18 +9,12 @@ import threading
 import pytest
 
 from caisson import Cluster
+from connections import make_server_certificate
 from forward_proxy import ForwardProxy
-from test_promotion import ask
-from test_webhook import SECRET, Gatekeeper, approve, gate_of, new_pipeline, wait_code
+from gatekeeper import SECRET, Gatekeeper, approve, gate_of, wait_code, webhook_pipeline
+from pipelines import ask
 
 LOGIN = "office\\caisson:a:p@ss%20word"
-
-
-def make_certificate(directory, name):
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                    "-nodes", "-keyout", directory / "key.pem", "-out", directory / "crt.pem", "-days",
-                    "2", "-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}"], check=True,
-                   capture_output=True)
 
 
 class Office:
@@ -33,7 +27,7 @@ class Office:
         (folder / "secrets").mkdir()
         (folder / "secrets" / "ci-hook").write_bytes(SECRET)
         (folder / "login").write_bytes(b"\xef\xbb\xbf" + LOGIN.encode() + b"\r\n")
-        make_certificate(folder, "secure.example")
+        make_server_certificate(folder, "DNS:secure.example")
         (folder / "ca.pem").write_bytes((folder / "crt.pem").read_bytes())
         self.cluster = Cluster(nodes=1, extra=f"""webhook_secrets: {folder}/secrets
 webhook_ca: {folder}/ca.pem
@@ -49,7 +43,7 @@ outbound_proxy_login: {folder}/login
 
     def asks(self, url, **more):
         """Requests a promotion whose gate calls this webhook, without retries."""
-        name = new_pipeline(self.cluster, url, **{"retries": 0, **more})
+        name = webhook_pipeline(self.cluster, url, **{"retries": 0, **more})
         return ask(self.cluster, 1, name, "dev", "test", "1.0", wait=0)
 
     def failure(self, url):
@@ -94,7 +88,7 @@ def test_a_tunnel_and_a_changed_ca(office, keeper):
     assert office.proxy.seen[0][:2] == ("CONNECT", "secure.example:443")
     good = (office.folder / "ca.pem").read_bytes()
     (office.folder / "other").mkdir()
-    make_certificate(office.folder / "other", "secure.example")
+    make_server_certificate(office.folder / "other", "DNS:secure.example")
     (office.folder / "ca.pem").write_bytes((office.folder / "other" / "crt.pem").read_bytes())
     try:
         assert "certificate" in office.failure("https://secure.example/gate")

@@ -8,7 +8,7 @@ import pytest
 
 import caisson
 from browser import DESK, PHONE, axe
-from releases import HOSTILE, commit_of, login
+from releases import HOSTILE, commit_of, login, page_as
 from signer import SPDX, Attacher, spdx
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -17,15 +17,9 @@ from scan_worker import ScanWorker  # noqa: E402
 pytestmark = pytest.mark.long
 
 
-def at(shop, open_browser, user, **more):
-    """The page in a new browser, logged in."""
-    name = shop.cluster.admin if user == "admin" else login(user)
-    return open_browser(shop.cluster.url(1), **more).log_in(name)
-
-
 def test_two_clicks_lead_to_each_answer(shop, open_browser):
     """The content of prod, the reason why the next version is not there, and the command to pull it."""
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.until(".board tbody tr", "1.4.1")
     page.until(".coming", "1.4.2 stable 1 of 2 approvals")
     page.until(".coming", "1.5.0 e2e failed")
@@ -38,7 +32,7 @@ def test_two_clicks_lead_to_each_answer(shop, open_browser):
 
 
 def test_what_an_approval_would_finish_stands_apart(shop, open_browser):
-    page = at(shop, open_browser, "bob")
+    page = page_as(shop, open_browser, "bob")
     page.until(".tasks.good", "web 1.4.2 to prod stable")
     page.until(".tasks.bad", "api 2.1.0 to prod stable")
     page.until(".board .now", "1.4.1 stable")
@@ -46,7 +40,7 @@ def test_what_an_approval_would_finish_stands_apart(shop, open_browser):
 
 
 def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.go("#/repository/test/shop/api", "td .mark.bad", "1 critical")
     page.until("td", "no verified report")  # 2.0.0
     assert page.texts(".path a") == ["Images", "test", "shop"]
@@ -71,7 +65,7 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
 
 
 def test_scans_that_wait_or_have_failed(shop, open_browser):
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/scans", ".empty", "caisson scanner create")
     with ScanWorker(shop.cluster, "scanned/*") as worker:
         broken = shop.cluster.push_image(1, "scanned/broken", "1", "broken")
@@ -165,7 +159,7 @@ def looks_at(address, is_admin):
 @pytest.mark.parametrize("user", ["admin", "bob"])
 def test_every_view_can_be_used_by_everybody(shop, open_browser, user):
     rules = axe()
-    page = at(shop, open_browser, user)
+    page = page_as(shop, open_browser, user)
     page.errors()  # Ignore the errors from before the login.
     wrong = []
     for address, css, text in views(shop, user == "admin"):
@@ -185,7 +179,7 @@ def test_what_is_read_only_and_what_is_removed(shop, open_browser):
     shop.do("PUT", "/caches", {"repositories": "proxy/**", "max_bytes": 10**9})
     shop.do("POST", "/drills", {"passed": True, "lost": 0, "stale": 0, "not_linearizable": 0,  # The minimum.
                                 "steps": [{"kind": "kill", "write_gap_ms": 9, "read_gap_ms": 9}]})
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/cluster", "main p", "old/** is read-only")
     page.until("section", "Writes lost")
     page.go("#/settings?tab=retention", "td", "the newest 5")
@@ -207,7 +201,7 @@ def test_what_people_push_and_report_is_text(shop, open_browser):
     labels = {HOSTILE: HOSTILE, "org.opencontainers.image.source": "javascript:alert(1)"}
     digest = shop.push("sandbox/hostile", "x", labels, ["debian:12", HOSTILE])
     barred = shop.do("POST", "/quarantines", {"digest": digest, "reason": HOSTILE + "\u202e"})
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.errors()
     page.go(f"#/image/sandbox/hostile@{digest}", "dd", "onerror")
     assert not page.script("return document.querySelectorAll('main img, main script').length")
@@ -225,7 +219,7 @@ def test_what_people_push_and_report_is_text(shop, open_browser):
 
 def test_a_pushed_page_is_a_download(shop, open_browser):
     """Content has the page's own address, but is never shown as a page."""
-    page = at(shop, open_browser, "alice")
+    page = page_as(shop, open_browser, "alice")
     digest = shop.cluster.push_blob(1, "sandbox/page", b"<script>document.title = 'owned'</script>", login("ci"))
     title = page.driver.title
     page.script("location.href = arguments[0]", f"{page.url}v2/sandbox/page/blobs/{digest}")
@@ -237,7 +231,7 @@ def test_a_pushed_page_is_a_download(shop, open_browser):
 # --- hidden content -------------------------------------------------------------------------------
 
 def test_who_may_see_one_repository_sees_that_one(shop, open_browser):
-    page = at(shop, open_browser, "dave")
+    page = page_as(shop, open_browser, "dave")
     page.go("#/board/shop", ".board td", "1.5.0")
     assert page.texts(".board tbody th") == ["web"]
     page.go("#/images?tab=all", "tbody th", "dev/shop/web")
@@ -249,14 +243,14 @@ def test_who_may_see_one_repository_sees_that_one(shop, open_browser):
 def test_who_may_not_approve_sees_why(shop, open_browser, user):
     """The requester and builder, a user without the right, and one who has already approved."""
     why = shop.do("GET", f"/promotions/{shop.waiting}", user=user)["you"]["why_not"]
-    page = at(shop, open_browser, user)
+    page = page_as(shop, open_browser, user)
     page.go(f"#/promotion/{shop.waiting}", "section", "Your decision")
     text = page.until("section", "Your decision").text
     assert why[1:] in text and "Approve for" not in text, text
 
 
 def test_a_filter_keeps_what_is_typed_while_the_list_changes(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.go("#/images?tab=all", "tbody th", "dev/shop/api")
     page.until("main [name=q]").send_keys("shop/we")
     page.until_gone("tbody th", "api")

@@ -5,7 +5,7 @@ import pytest
 
 import caisson
 from browser import axe
-from test_page import at
+from releases import page_as
 
 pytestmark = pytest.mark.long
 
@@ -30,7 +30,7 @@ def test_a_tag(shop, open_browser):
     name = "acts/tag"
     digest = shop.push(name, "1.0")
     shop.do("PUT", f"/repositories/{name}/tags", {"tag": "old", "digest": digest})
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go(f"#/repository/{name}?q=old", "th", "old")
     ask(page, "Expire", "none")
     agree(page, "Set expiry")
@@ -65,7 +65,7 @@ def test_a_tag(shop, open_browser):
 def test_an_image_and_a_repository(shop, open_browser):
     name = "acts/whole"
     digests = {tag: shop.push(name, tag) for tag in ("1.0", "2.0")}
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go(f"#/image/{name}:2.0", "h1", "2.0")
     ask(page, "Delete image", "acts/whole:2.0")
     agree(page, "Delete image")
@@ -101,7 +101,7 @@ def test_who_is_offered_what(shop):
 
 def test_a_quarantine_and_a_freeze(shop, open_browser):
     digest = shop.push("acts/held", "1.0")
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/image/acts/held:1.0", "h1", "1.0")
     ask(page, "Quarantine", "acts/held:1.0")
     page.fill("reason", "a backdoor", "dialog")
@@ -127,7 +127,7 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
 
 def test_the_trail_is_filtered_and_exported(shop, open_browser, tmp_path):
     users = shop.do("GET", "/activity?action=user.added")["entries"]
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.debug("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
     page.go(f"#/audit?object={shop.waiting}", "td a", "web 1.4.2 stable to prod")
     page.go("#/audit", "td", "promotion.")

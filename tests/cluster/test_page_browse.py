@@ -5,7 +5,7 @@ import uuid
 import pytest
 
 import caisson
-from test_lists_folders import fill_folder
+from artifacts import fill_folder
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from scan_worker import ScanWorker  # noqa: E402

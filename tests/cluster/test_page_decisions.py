@@ -3,8 +3,7 @@ rollback, and the effects of a freeze, a quarantine and an override on other use
 import copy
 
 import caisson
-from releases import login
-from test_page import at
+from releases import login, new_waiting, page_as
 
 # Answers to reads wait until the test releases them; decisions do not.
 HOLD_ANSWERS = """
@@ -16,17 +15,9 @@ HOLD_ANSWERS = """
 """
 
 
-def new_waiting(shop, tag):
-    """Returns the id of a promotion into prod with one of two approvals."""
-    shop.bring("web", tag, "test")
-    waiting = shop.ask("web", tag, "prod")
-    shop.approve(waiting, "alice")
-    return waiting
-
-
 def test_a_second_approval_is_seen_by_everybody_at_once(shop, open_browser):
     waiting = new_waiting(shop, "1.4.3")
-    bob, carol = (at(shop, open_browser, user) for user in ("bob", "carol"))
+    bob, carol = (page_as(shop, open_browser, user) for user in ("bob", "carol"))
     for page in (bob, carol):
         page.go(f"#/promotion/{waiting}", "button", "Approve for prod")
     carol.fill("comment", "half a sent")
@@ -40,7 +31,7 @@ def test_a_second_approval_is_seen_by_everybody_at_once(shop, open_browser):
 
 def test_an_approval_counts_for_the_plan_that_was_shown(shop, open_browser):
     waiting = new_waiting(shop, "1.4.4")
-    page = at(shop, open_browser, "bob")
+    page = page_as(shop, open_browser, "bob")
     page.go(f"#/promotion/{waiting}", "button", "Approve for prod")
     page.fill("comment", "I looked at it")
 
@@ -63,7 +54,7 @@ def test_an_approval_counts_for_the_plan_that_was_shown(shop, open_browser):
 
 def test_a_rejection_is_asked_for_twice(shop, open_browser):
     waiting = new_waiting(shop, "1.4.5")
-    page = at(shop, open_browser, "carol")
+    page = page_as(shop, open_browser, "carol")
     page.go(f"#/promotion/{waiting}", "button", "Reject")
     page.fill("comment", "not before the database is moved")
     page.press("button", "Reject")
@@ -76,7 +67,7 @@ def test_a_rejection_is_asked_for_twice(shop, open_browser):
 
 def test_a_version_is_asked_for_from_the_board(shop, open_browser):
     shop.report(shop.push("dev/shop/worker", "0.9.4"), "e2e")
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go("#/board/shop", ".ask", "Promote 0.9.4")
     page.press(".ask", "Promote 0.9.4")
     page.until("h1", "Promote worker 0.9.4 to test")
@@ -88,7 +79,7 @@ def test_a_version_is_asked_for_from_the_board(shop, open_browser):
 
 def test_a_version_is_asked_for_from_its_stage(shop, open_browser):
     shop.push("dev/shop/cron", "0.1.0")
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go("#/stage/shop/dev?q=cron", "a.ask", "Promote to test")
     page.press("a.ask", "Promote to test")
     page.until("h1", "Promote cron 0.1.0 to test")
@@ -101,7 +92,7 @@ def test_a_change_of_a_pipeline_is_read_and_approved(shop, open_browser):
     shop.do("PUT", "/pipelines/trial", rules)
     rules["stages"][1]["gates"] = [{"id": "size", "type": "size", "maxImage": "1GiB"}]
     shop.do("PUT", "/pipelines/trial", rules)
-    page = at(shop, open_browser, "alice")
+    page = page_as(shop, open_browser, "alice")
     page.go("#/board/trial", "main a", "waits for approval")
     page.press("main a", "waits for approval")
     page.until("ins", "- id: size")
@@ -124,7 +115,7 @@ def test_the_form_offers_channels_and_tells_which_stay(shop, open_browser):
     shop.bring("feed", "1.0.0", tags=["1.0", "1.0.0", "stable"])
     shop.bring("feed", "1.1.0", tags=["1.1.0", "canary"])
     shop.bring("feed", "1.2.0", "test")
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go("#/board/shop?q=feed", ".ask", "Promote 1.2.0")
     assert [" ".join(line.split()[:2]) for line in page.texts(".board td:last-child .now")] == [
         "1.1.0 canary", "1.0.0 stable"]
@@ -154,7 +145,7 @@ def test_an_image_with_only_a_channel_keeps_its_earlier_version(shop):
 def test_a_stage_goes_back(shop, open_browser):
     for tag in ("1.0.0", "1.1.0"):
         shop.bring("mail", tag, tags=[tag, "stable"])
-    page = at(shop, open_browser, "alice")
+    page = page_as(shop, open_browser, "alice")
     page.go("#/stage/shop/prod", "tbody tr", "Roll back to this")
     page.until(".now", "1.1.0 stable")
     page.press("a.ask", "Roll back to this")  # The newest revision but one.
@@ -171,7 +162,7 @@ def test_freezes_quarantines_and_overrides_show_within_seconds(shop, open_browse
     shop.report(digest, "e2e")
     shop.until_committed(shop.ask("db", "3.0.0", "test"))
     promotion = shop.ask("db", "3.0.0", "prod")
-    board, image, one = (at(shop, open_browser, "erin") for _ in range(3))
+    board, image, one = (page_as(shop, open_browser, "erin") for _ in range(3))
     board.go("#/board/shop", ".board td", "3.0.0")
     image.go(f"#/image/dev/shop/db@{digest}", "h1", "db 3.0.0")
     one.go(f"#/promotion/{promotion}", ".list li", "slow")

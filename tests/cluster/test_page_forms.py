@@ -3,9 +3,7 @@ its content."""
 import pytest
 
 import caisson
-from releases import login
-from test_page import at
-from test_page_decisions import new_waiting
+from releases import login, new_waiting, page_as
 
 pytestmark = pytest.mark.long
 TOO_LONG = "€" * 400  # Fewer characters than the fields accept, but more bytes than the registry does.
@@ -54,7 +52,7 @@ def secret(page, name):
 # --- people ---------------------------------------------------------------------------------------------------------
 
 def test_a_user(shop, open_browser):
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
     form = Form(page, opener="Add a user")
     page.press(f"{form.css} option", "pull and push")
@@ -70,7 +68,7 @@ def test_a_user(shop, open_browser):
 
 
 def test_a_group(shop, open_browser):
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
     form = Form(page, opener="Add a group")
     form.refuse("pattern such as dev/**", "Add the group", name="testers", members="dave, erin", repositories="Test!")
@@ -82,7 +80,7 @@ def test_a_group(shop, open_browser):
 
 
 def test_a_robot(shop, open_browser):
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
     form = Form(page, opener="Add a robot")
     form.refuse("name an existing user", "Add the robot", name="builder", person="nobody", repositories="dev/**")
@@ -98,7 +96,7 @@ def test_a_robot(shop, open_browser):
 
 def test_the_members_of_a_group(shop, open_browser):
     shop.do("PUT", "/groups/guests", {"members": ["dave"], "bindings": [{"repositories": "a/**", "actions": ["pull"]}]})
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/person/group:guests", "th", "dave")
     form = Form(page, opener="Add members")
     form.refuse("no nobody that could be a member", "Add them", members="erin, nobody")
@@ -116,7 +114,7 @@ def test_the_members_of_a_group(shop, open_browser):
 
 def test_a_new_key_of_a_robot(shop, open_browser):
     keys = [shop.do("PUT", "/robots/deployer", {"person": "alice"})["key"]]
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/people", "th", "deployer")
     page.press("th a", "deployer")
     form = Form(page, opener="Renew the key")
@@ -136,7 +134,7 @@ def test_a_new_key_of_a_robot(shop, open_browser):
 
 
 def test_a_key(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.go("#/account", "h1", "erin")
     form = Form(page, opener="Make a key")
     form.refuse("says where it is used", "Make the key", name="my laptop")
@@ -153,7 +151,7 @@ def test_a_key(shop, open_browser):
 
 def test_a_person(shop, open_browser):
     shop.do("PUT", "/users/heidi", {"password": login("heidi")[1], "bindings": []}, 201)
-    page = at(shop, open_browser, "admin")
+    page = page_as(shop, open_browser, "admin")
     page.go("#/person/heidi", "h1", "heidi")
     grant = Form(page, opener="Grant a right")
     grant.refuse("pattern such as dev/**", "Grant", repositories="dev shop")
@@ -181,7 +179,7 @@ def test_a_person(shop, open_browser):
 
 def test_an_override(shop, open_browser):
     waiting = new_waiting(shop, "2.0.1")
-    page = at(shop, open_browser, "bob")
+    page = page_as(shop, open_browser, "bob")
     page.go(f"#/promotion/{waiting}", "section", "Your decision")
     form = Form(page, opener="Bypass gates")
     form.refuse("Choose the gates", "Bypass", reason="incident 7")
@@ -197,7 +195,7 @@ def test_an_override(shop, open_browser):
 
 def test_a_rejection(shop, open_browser):
     waiting = new_waiting(shop, "2.0.2")
-    page = at(shop, open_browser, "carol")
+    page = page_as(shop, open_browser, "carol")
     page.go(f"#/promotion/{waiting}", "button", "Reject")
     form = Form(page, opener="Reject")
     form.refuse("at most", "Reject", comment=TOO_LONG)
@@ -212,7 +210,7 @@ def test_a_rejection(shop, open_browser):
 
 def test_a_cancellation(shop, open_browser):
     waiting = new_waiting(shop, "2.0.3")
-    page = at(shop, open_browser, "ci")
+    page = page_as(shop, open_browser, "ci")
     page.go(f"#/promotion/{waiting}")
     Form(page, opener="Cancel this promotion").take("End the promotion")
     page.until(".lead", "Cancelled")
@@ -220,7 +218,7 @@ def test_a_cancellation(shop, open_browser):
 
 def test_a_rollback(shop, open_browser):
     before, _ = (shop.bring("mail", tag, tags=["stable"]) for tag in ("1.0.0", "1.1.0"))
-    page = at(shop, open_browser, "alice")
+    page = page_as(shop, open_browser, "alice")
     page.go("#/stage/shop/prod", "tbody tr", "Roll back to this")
     page.press("a.ask", "Roll back to this")  # The newest revision but one.
     page.until("h1", "Roll back prod to revision")

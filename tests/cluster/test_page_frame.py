@@ -2,14 +2,13 @@
 import pytest
 
 from browser import OTHER_NAME, PHONE, axe
-from releases import login
-from test_page import at
+from releases import login, page_as
 
 pytestmark = pytest.mark.long
 
 
 def test_the_menu_marks_where_the_reader_is(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     assert "People" not in page.text("#top nav")
     for address, item in ((f"#/promotion/{shop.waiting}", "Releases"), ("#/stage/shop/prod", "Releases"),
                           ("#/pipeline/shop", "Releases"), ("#/repository/dev/shop/web", "Images"),

@@ -8,8 +8,7 @@ import time
 import pytest
 
 import caisson
-from releases import login
-from test_page import at
+from releases import login, page_as
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import round_robin  # noqa: E402
@@ -41,7 +40,7 @@ def test_it_goes_on_without_a_node_and_says_when_there_is_none(shop, open_browse
 
 def test_ten_tabs_at_once(shop, open_browser):
     """A browser has six connections to a node for all tabs together."""
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     first = page.driver.current_window_handle
     for _ in range(9):
         page.new_tab()
@@ -54,7 +53,7 @@ def test_ten_tabs_at_once(shop, open_browser):
 
 
 def test_a_tab_that_nobody_looks_at_does_nothing(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.go("#/board/shop", ".board td", "1.4.1")
     first = page.driver.current_window_handle
     page.script("window.times = [];"
@@ -82,7 +81,7 @@ def end_session(cluster, page):
 
 
 def test_a_login_that_ends_is_asked_for_in_place(shop, open_browser):
-    page = at(shop, open_browser, "carol")
+    page = page_as(shop, open_browser, "carol")
     page.go(f"#/promotion/{shop.waiting}", "form[name=decide]")
     page.fill("comment", "half a sentence")
     end_session(shop.cluster, page)
@@ -110,7 +109,7 @@ def test_a_new_password_and_a_removed_user_end_it(shop, open_browser):
 
 
 def test_logging_out_leaves_nothing(shop, open_browser):
-    page = at(shop, open_browser, "erin")
+    page = page_as(shop, open_browser, "erin")
     page.go("#/images?tab=all", "th", "dev/shop/web")
     page.press("#top button", "Log out")
     page.until("form[name=login]")
@@ -146,7 +145,7 @@ def site(pages):
 
 
 def test_other_sites_may_link_here_and_nothing_else(shop, open_browser):
-    page = at(shop, open_browser, "alice")
+    page = page_as(shop, open_browser, "alice")
     approvals = f"{page.url}api/v1/promotions/{shop.waiting}/approvals"
     body = """{"decision": "approve", "comment": "' value='"}"""
     with site({"/link": f"<a href='{page.url}#/cluster'>x</a>", "/frame": f"<iframe src='{page.url}'></iframe>",

@@ -5,8 +5,8 @@ import uuid
 import pytest
 
 import caisson
+from artifacts import push_artifact
 from browser import axe
-from test_readme import push_artifact
 
 pytestmark = pytest.mark.long
 

@@ -3,8 +3,8 @@ import pytest
 
 import command
 from browser import axe
+from pipelines import new_approver
 from receiver import Receiver
-from test_promotion import new_user
 
 pytestmark = pytest.mark.long
 
@@ -32,6 +32,6 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
         down.behave = 200
         assert "answered 200" in run("webhook test down")
 
-        page = open_browser(cluster.url(1)).log_in(new_user(cluster, "reader", "**"))
+        page = open_browser(cluster.url(1)).log_in(new_approver(cluster, "reader", "**"))
         page.go("#/settings?tab=webhook", ".empty", "There is no quota")
         assert page.texts(".tabs a") == ["Quotas", "Backups"] and not page.texts("main button")

@@ -3,13 +3,14 @@ import json
 import re
 
 import command
-from test_promotion import new_pipeline, new_user, put_json
+from api import put_json
+from pipelines import Guarded, new_approver, new_pipeline
 
 
 def test_a_change_waits_for_two_people(cluster, run, tmp_path):
     name = new_pipeline(cluster)
     path = f"/api/v1/pipelines/{name}"
-    people = [new_user(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben", "cyd")]
+    people = [new_approver(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben", "cyd")]
     document = cluster.call(1, path).json()
     document.update({"groups": {"owners": [people[0][0], people[1][0]]},
                      "changes": {"group": "owners", "min": 2}})
@@ -62,26 +63,6 @@ def test_a_change_waits_for_two_people(cluster, run, tmp_path):
                      "policy.change-approved", "policy.change-approved", "policy.changed"], kinds
 
 
-class Guarded:
-    """A pipeline whose changes two people decide about."""
-
-    def __init__(self, cluster):
-        self.cluster, self.name = cluster, new_pipeline(cluster)
-        self.path = f"/api/v1/pipelines/{self.name}"
-        self.people = [new_user(cluster, person + self.name, "none") for person in ("ann", "ben")]
-        self.document = cluster.call(1, self.path).json()
-        self.document["changes"] = {"users": [name for name, _ in self.people], "min": 2}
-        assert put_json(cluster, 1, self.path, self.document).status == 200
-
-    def both_approve(self, *options):
-        """Returns what the first of them has read."""
-        return [command.run(self.cluster, "pipeline", "approve", self.name, *options, auth=person, code=code)
-                for person, code in zip(self.people, (3, 0))][0]
-
-    def audit(self, kind):
-        return self.cluster.call(1, f"/api/v1/audit/entries?action={kind}").json()["entries"]
-
-
 def attach(cluster, repository, seed, image):
     """Attaches a signature to the image of this seed, with an image's config as cosign does."""
     config, layer, manifest = cluster.image(f"signature of {seed}")
@@ -110,7 +91,7 @@ def test_imports_wait_for_them_too(cluster, tmp_path):
     assert cluster.call(1, f"/v2/prod/{name}/web/manifests/1.0").status == 404
     waiting = set(re.findall(r"--revision (\S+)", said))
     assert set(re.findall(r"--revision (\S+)", command.run(cluster, *importing, code=3))) == waiting
-    stranger = new_user(cluster, "cyd" + name, f"prod/{name}/**")
+    stranger = new_approver(cluster, "cyd" + name, f"prod/{name}/**")
     assert cluster.call(1, guarded.path + "/change", auth=stranger).status == 404
     assert "2 changes wait" in command.run(cluster, "pipeline", "approve", name, auth=guarded.people[0], code=64)
     said = guarded.both_approve("--all")

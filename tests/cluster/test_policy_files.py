@@ -2,8 +2,8 @@
 import json
 
 import caisson
-
-from test_promotion import ask, new_pipeline, put_json
+from api import put_json
+from pipelines import ask, new_pipeline
 
 GOOD = """pipeline: {name}
 stages:

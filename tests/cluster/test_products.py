@@ -9,9 +9,8 @@ import pytest
 
 import caisson
 import command
-from caches import Remote, Upstream, pages
+from caches import Mirror, Remote, Upstream, pages
 from caisson import Cluster, digest_of, wait_until
-from test_mirror_schedule import Mirror
 
 PRODUCTS = ("hub", "ghcr", "quay", "harbor", "ecr", "acr", "gitlab", "artifactory", "nexus")
 PRESETS = {"hub": "docker-hub", "harbor": "generic", "artifactory": "generic", "nexus": "generic"}

@@ -1,58 +1,22 @@
 """Promotions through every node: gates, refusals, the same request twice, a race for a tag."""
-import json
 import threading
-import uuid
 
 import caisson
-
-API = "/api/v1/promotions"
-
-
-def stages(name, gates):
-    return {"pipeline": name, "stages": [
-        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
-        {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev"},
-        {"name": "prod", "repos": f"prod/{name}/*", "write": "promotion-only", "from": "test",
-         "gates": gates}]}
-
-
-def put_json(cluster, node, path, document, method="PUT", headers=None, auth=True):
-    return cluster.call(node, path, method, json.dumps(document).encode(),
-                        {"Content-Type": "application/json", **(headers or {})}, auth=auth)
-
-
-def new_pipeline(cluster, gates=()):
-    name = "p" + uuid.uuid4().hex[:8]
-    answer = put_json(cluster, 1, f"/api/v1/pipelines/{name}", stages(name, list(gates)))
-    assert answer.status == 200, answer
-    return name
-
-
-def ask(cluster, node, name, source, to, tag, key=None, wait=20):
-    body = {"pipeline": name, "to": to, "wait": wait,
-            "items": [{"repo": f"{source}/{name}/web", "tag": tag}]}
-    return put_json(cluster, node, API, body, "POST", {"Idempotency-Key": key} if key else {})
-
-
-def new_user(cluster, name, repositories):
-    user = {"password": "a long password of " + name,
-            "bindings": [{"repositories": repositories, "actions": ["pull", "approve"]}]}
-    answer = put_json(cluster, 1, f"/api/v1/users/{name}", user)
-    assert answer.status in (200, 201), answer
-    return (name, user["password"])
+from api import put_json
+from pipelines import PROMOTIONS, ask, new_approver, new_pipeline, stages
 
 
 def test_gates_hold_at_every_node_and_people_open_them(cluster):
     name = new_pipeline(cluster, [
         {"id": "soak", "type": "soak", "min": "1s"},
         {"id": "4eyes", "type": "approvals", "rules": [{"min": 2}]}])
-    people = [new_user(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben")]
+    people = [new_approver(cluster, person + name, f"prod/{name}/**") for person in ("ann", "ben")]
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(cluster, 2, name, "dev", "test", "1.0").json()["state"] == "committed"
 
     waiting = ask(cluster, 3, name, "test", "prod", "1.0", wait=0)
     assert waiting.status == 202, waiting
-    path = f"{API}/{waiting.json()['id']}"
+    path = f"{PROMOTIONS}/{waiting.json()['id']}"
     mine = put_json(cluster, 1, path + "/approvals", {"decision": "approve"}, "POST")
     assert mine.status == 403 and mine.error()[0] == "NOT_ELIGIBLE", mine
     for node, person in zip((1, 2), people):
@@ -71,7 +35,7 @@ def test_gates_hold_at_every_node_and_people_open_them(cluster):
 
 def test_two_accounts_of_a_person_are_one_approval(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 2}]}])
-    ann, ben, cyd = (new_user(cluster, person + name, f"prod/{name}/**")
+    ann, ben, cyd = (new_approver(cluster, person + name, f"prod/{name}/**")
                      for person in ("ann", "ben", "cyd"))
     changed = put_json(cluster, 2, f"/api/v1/users/{ben[0]}", {"person": ann[0]})
     assert changed.status == 200 and changed.json()["person"] == ann[0], changed
@@ -80,7 +44,7 @@ def test_two_accounts_of_a_person_are_one_approval(cluster):
     assert chained.status == 400 and ann[0] in chained.error()[1], chained
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(cluster, 2, name, "dev", "test", "1.0").json()["state"] == "committed"
-    path = f"{API}/{ask(cluster, 3, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
+    path = f"{PROMOTIONS}/{ask(cluster, 3, name, 'test', 'prod', '1.0', wait=0).json()['id']}"
     for person in (ann, ben, cyd):
         assert cluster.call(1, path).json()["state"] != "committed"
         answer = put_json(cluster, 1, path + "/approvals", {"decision": "approve"}, "POST",
@@ -110,7 +74,7 @@ def test_of_two_that_race_for_a_tag_one_is_told(cluster):
 
     def race(node, tag):
         items = [{"repo": repository, "tag": tag, "channels": ["stable"]}]
-        answers[tag] = put_json(cluster, node, API, {**body, "items": items}, "POST")
+        answers[tag] = put_json(cluster, node, PROMOTIONS, {**body, "items": items}, "POST")
 
     threads = [threading.Thread(target=race, args=one) for one in ((1, "a"), (2, "b"))]
     for thread in threads:
@@ -123,10 +87,10 @@ def test_of_two_that_race_for_a_tag_one_is_told(cluster):
 def test_bad_requests_are_told_what_is_wrong(cluster):
     name = new_pipeline(cluster)
     for body in (b"", b"{", b"[]", b'{"pipeline":"x"}', b"[" * 100, b'{"wait":"x"}'):
-        answer = cluster.call(1, API, "POST", body, {"Content-Type": "application/json"})
+        answer = cluster.call(1, PROMOTIONS, "POST", body, {"Content-Type": "application/json"})
         assert answer.status == 400, (body, answer)
-    assert cluster.call(1, API + "/nothing").status == 404
-    assert cluster.call(1, API + "/01KAEXAMP1E0000000000000AB/explain").status == 404
+    assert cluster.call(1, PROMOTIONS + "/nothing").status == 404
+    assert cluster.call(1, PROMOTIONS + "/01KAEXAMP1E0000000000000AB/explain").status == 404
     missing = ask(cluster, 1, name, "dev", "test", "9.9")
     assert missing.status == 404 and "9.9" in str(missing.json()), missing
     overlap = put_json(cluster, 1, "/api/v1/pipelines/other", {**stages(name, []),

@@ -1,22 +1,11 @@
 """A repository's README and the history of a tag, in the API."""
-import json
 import uuid
 
 import caisson
+from artifacts import push_artifact
 
 API = "/api/v1/repositories"
 DESCRIPTION = "org.opencontainers.image.description"
-
-
-def push_artifact(cluster, repository, content, config_type="application/vnd.oci.empty.v1+json", tag=None, **more):
-    """Pushes a manifest with one file, as `oras` does; returns its descriptor."""
-    def blob(media_type, data):
-        return {"mediaType": media_type, "size": len(data), "digest": cluster.push_blob(1, repository, data)}
-    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": blob(config_type, b"{}"),
-                           "layers": [blob("application/vnd.oci.image.layer.v1.tar", content)], **more}).encode()
-    digest = caisson.digest_of(manifest)
-    caisson.expect(cluster.put_manifest(1, repository, tag or digest, manifest), 201)
-    return {"mediaType": caisson.MANIFEST, "size": len(manifest), "digest": digest}
 
 
 def get(cluster, path):

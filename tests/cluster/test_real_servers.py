@@ -1,31 +1,19 @@
 """The directories and the issuer of other tests: the real servers behave as tests/lib describes them."""
 import base64
-import hashlib
 import json
-import secrets
 import sys
-import urllib.parse
 
 import pytest
 
 import caisson
+from sign_on import CALLBACK, sign_in, started
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import issuer as issuers  # noqa: E402
-import ldap_server  # noqa: E402
-import npm_tool  # noqa: E402
 import samba  # noqa: E402
 import slapd  # noqa: E402
 
 pytestmark = pytest.mark.long
-CALLBACK = "http://127.0.0.1:9/api/v1/access/callback"  # Never contacted.
-
-
-def started(make, *arguments, **options):
-    try:
-        return make(*arguments, **options)
-    except (ldap_server.CannotRun, npm_tool.CannotRun) as why:
-        pytest.skip(str(why))
 
 
 def test_openldap():
@@ -74,24 +62,6 @@ def test_active_directory():
 def claims_of(token):
     body = token.split(".")[1]
     return json.loads(base64.urlsafe_b64decode(body + "=" * (-len(body) % 4)))
-
-
-def sign_in(issuer, person):
-    """Logs in like a server for its users; returns the answer with the tokens, and the request for them."""
-    places = issuer.get("/.well-known/openid-configuration")
-    assert places["issuer"] == issuer.url
-    verifier = secrets.token_urlsafe(48)
-    challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).decode().rstrip("=")
-    begin = places["authorization_endpoint"] + "?" + urllib.parse.urlencode({
-        "client_id": issuer.client, "redirect_uri": CALLBACK, "response_type": "code", "scope": "openid email groups",
-        "state": "s1", "nonce": "n1", "code_challenge": challenge, "code_challenge_method": "S256"})
-    back = issuer.login(begin, person)
-    assert back.startswith(CALLBACK + "?"), back
-    said = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(back).query))
-    assert (said["state"], said["iss"]) == ("s1", issuer.url)
-    ask = {"grant_type": "authorization_code", "code": said["code"], "redirect_uri": CALLBACK,
-           "client_id": issuer.client, "client_secret": issuer.secret, "code_verifier": verifier}
-    return issuer.post("/token", **ask).json(), ask
 
 
 def test_issuer_code():

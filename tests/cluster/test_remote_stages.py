@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from caches import APP, NODES, Remote, new_pipeline, promote
+from caches import APP, NODES, Remote, promote, remote_pipeline
 from caisson import Cluster, digest_of, let_pass, wait_until
 from signer import Attacher, Signer
 
@@ -69,7 +69,7 @@ def test_a_closed_remote_says_where_its_images_are(nodes, hub, run):
 def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):
     """Nobody pulls from the remote, so its images are evicted first when space is short."""
     remote, others = Remote(nodes, hub), "vendor/other"
-    base = new_pipeline(nodes, remote, auto="newest")
+    base = remote_pipeline(nodes, remote, auto="newest")
 
     def is_in_base(digest):
         return digest_at(nodes, f"{base}/app/manifests/1.0", 2) == digest
@@ -90,7 +90,7 @@ def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):
 
 def test_a_registry_may_go_back_to_an_older_image(nodes, hub):
     remote = Remote(nodes, hub)
-    base = new_pipeline(nodes, remote, auto="newest")
+    base = remote_pipeline(nodes, remote, auto="newest")
     first = hub.repository(APP).tags["1.0"]
     second = hub.push(APP, "2.0", [b"a release that is taken back"])
     for image in (first, second, first):
@@ -157,7 +157,7 @@ def test_a_promotion_fetches_what_it_asks_for(nodes, hub):
     index, _ = hub.push_index(APP, "all", images)
     signature = hub.push(APP, layers=[b"signed"], subject=index)
     remote = Remote(nodes, hub, direct=False)
-    base = new_pipeline(nodes, remote)
+    base = remote_pipeline(nodes, remote)
     answer = remote.get("manifests/all", 2)
     assert answer.status == 403 and "promote" in answer.error()[1], answer
     wanted = remote.api("/wanted", node=3).json()["wanted"]
@@ -177,7 +177,7 @@ def test_a_promotion_fetches_what_it_asks_for(nodes, hub):
 
 def test_gates_stand_before_what_comes_from_elsewhere(nodes, hub):
     remote = Remote(nodes, hub)
-    base = new_pipeline(nodes, remote, gates=[{"id": "cool", "type": "age", "minAge": "1h"}])
+    base = remote_pipeline(nodes, remote, gates=[{"id": "cool", "type": "age", "minAge": "1h"}])
     answer = promote(nodes, remote, base, "1.0", wait=1)
     assert "IMAGE_TOO_YOUNG" in answer.body.decode(), answer
     assert nodes.call(1, f"/v2/{base}/app/manifests/1.0").status == 404
@@ -185,7 +185,7 @@ def test_gates_stand_before_what_comes_from_elsewhere(nodes, hub):
 
 def test_an_automatic_stage_takes_what_was_pulled(nodes, hub):
     remote = Remote(nodes, hub)
-    base = new_pipeline(nodes, remote, auto="newest")
+    base = remote_pipeline(nodes, remote, auto="newest")
     digest = remote.digest()
 
     def has_it():

@@ -7,7 +7,7 @@ import pytest
 
 import caisson
 import command
-from test_membership import Joining, names, remove
+from membership import Joining, names, remove
 
 
 def trusted(cluster, node):

@@ -7,15 +7,13 @@ import uuid
 import pytest
 
 import caisson
+from accounts import new_user
+from api import get_json, pages, put_json
+from artifacts import CHART, CHART_DESCRIPTION, push_chart
 from command import run
-from test_access import new_user
-from test_lists import get, pages
-from test_promotion import put_json
 
 API = "/api/v1"
 TAG = "org.opencontainers.distribution.tag."
-DESCRIPTION = "A shop \x7f\x85\x9b\u202e\uffff"  # YAML takes these only as escapes.
-CHART = "application/vnd.cncf.helm.config.v1+json"
 MIB = 1024 * 1024
 
 
@@ -64,19 +62,6 @@ def test_a_tag_has_a_history_in_the_form_of_the_draft(cluster, name):
     assert cluster.call(2, path, auth=stranger).status == 403
 
 
-def push_chart(cluster, node, repository, version):
-    config = json.dumps({"name": "shop", "version": version}).encode()
-    content = b"chart " + config
-    manifest = json.dumps({
-        "schemaVersion": 2, "mediaType": caisson.MANIFEST,
-        "layers": [{"mediaType": "application/vnd.cncf.helm.chart.content.v1.tar+gzip", "size": len(content),
-                    "digest": cluster.push_blob(node, repository, content)}],
-        "config": {"mediaType": CHART, "size": len(config), "digest": cluster.push_blob(node, repository, config)},
-        "annotations": {"org.opencontainers.image.title": "shop", "org.opencontainers.image.version": version,
-                        "org.opencontainers.image.description": DESCRIPTION}}).encode()
-    assert cluster.put_manifest(node, repository, version.replace("+", "_"), manifest).status == 201
-
-
 def test_tags_by_version_and_type(cluster, name):
     repository = f"dev/{name}"
     for tag in ("1.9.0", "latest", "1.10.0-rc.1", "1.10.0"):
@@ -84,11 +69,11 @@ def test_tags_by_version_and_type(cluster, name):
     push_chart(cluster, 2, repository, "0.1.0")
     listed = f"repositories/{repository}/tags?order=version"
     order = ["1.10.0", "1.10.0-rc.1", "1.9.0", "0.1.0", "latest"]
-    assert [tag["tag"] for tag in get(cluster, 3, listed)["tags"]] == order
+    assert [tag["tag"] for tag in get_json(cluster, 3, listed)["tags"]] == order
     assert [tag["tag"] for tag in pages(cluster, listed + "&n=2", "tags")] == order
-    (chart,) = get(cluster, 1, f"{listed}&type=helm")["tags"]
+    (chart,) = get_json(cluster, 1, f"{listed}&type=helm")["tags"]
     assert (chart["tag"], chart["type"]) == ("0.1.0", CHART)
-    images = get(cluster, 2, f"repositories/{repository}/tags?type=image")["tags"]
+    images = get_json(cluster, 2, f"repositories/{repository}/tags?type=image")["tags"]
     assert {tag["type"] for tag in images} == {"image"} and len(images) == 4
     assert "order" in cluster.call(1, f"{API}/repositories/{repository}/tags?order=size").error()[1]
     table = run(cluster, "tag", "list", repository, "--order", "version").splitlines()
@@ -110,7 +95,7 @@ def test_charts_have_an_index(cluster, name):
         assert (newest["version"], first["version"]) == ("1.1.0+build.5", "1.0.0")
         host = urllib.parse.urlsplit(cluster.url(node)).netloc
         assert newest["urls"] == [f"oci://{host}/{name}/charts/shop:1.1.0_build.5"]
-        assert (first["apiVersion"], first["name"], first["description"]) == ("v2", "shop", DESCRIPTION)
+        assert (first["apiVersion"], first["name"], first["description"]) == ("v2", "shop", CHART_DESCRIPTION)
     reader = new_user(cluster, name, ["pull"], f"{name}/charts-of-others/**")
     (only,) = cluster.call(2, "/helm/index.yaml", auth=reader).json()["entries"]["shop"]
     assert only["version"] == "9.0.0"
@@ -126,7 +111,7 @@ def test_usage_tells_alone_from_shared(cluster, name):
     cluster.push_blob(3, f"{name}/a", own)
     cluster.push_image(1, f"{name}/b", "1", name)
     for node in (1, 2, 3):
-        first, second = get(cluster, node, f"usage?repositories={name}/**")["repositories"]
+        first, second = get_json(cluster, node, f"usage?repositories={name}/**")["repositories"]
         assert (first["bytes"], first["alone"]) == (len(own) + len(base), len(own))
         assert first["together"] == len(own) + len(base)
         assert second["together"] == second["alone"] == second["bytes"] - len(base)
@@ -167,14 +152,14 @@ def test_a_repository_gets_another_name(cluster, name):
     assert cluster.call(1, f"/v2/{new}/manifests/2.0").status == 200
     names = cluster.call(1, "/v2/_catalog").json()["repositories"]
     assert new in names and old not in names
-    (alias,) = (one for one in get(cluster, 2, "aliases")["aliases"] if one["name"] == old)
+    (alias,) = (one for one in get_json(cluster, 2, "aliases")["aliases"] if one["name"] == old)
     assert alias["repository"] == new
     for text in (f"{old}:1.0", f"{new}:1.0"):
-        (tag,) = get(cluster, 1, f"search?q={text}", ann)["tags"]
+        (tag,) = get_json(cluster, 1, f"search?q={text}", ann)["tags"]
         assert (tag["repository"], tag["tag"], tag["digest"]) == (new, "1.0", digest)
-        assert get(cluster, 3, f"search?q={text}", ben)["tags"] == []
+        assert get_json(cluster, 3, f"search?q={text}", ben)["tags"] == []
     for text in (old, new, name):
-        assert get(cluster, 2, f"search?q={text}", ann)["repositories"] == [new]
+        assert get_json(cluster, 2, f"search?q={text}", ann)["repositories"] == [new]
     run(cluster, "repository", "unalias", old)
     assert cluster.call(3, f"/v2/{old}/manifests/1.0").status == 404
     assert cluster.call(1, f"/v2/{new}/manifests/1.0").status == 200
@@ -215,7 +200,7 @@ def test_a_freeze_stays_with_a_repository(cluster, name):
 # --- caches ----------------------------------------------------------------------------------------
 
 def cache_of(cluster, node, glob):
-    (one,) = (cache for cache in get(cluster, node, "caches")["caches"] if cache["repositories"] == glob)
+    (one,) = (cache for cache in get_json(cluster, node, "caches")["caches"] if cache["repositories"] == glob)
     return one
 
 
@@ -265,9 +250,9 @@ def test_a_cache_keeps_what_builds_use(cluster, name):
 
     for tag in ("a", "b", "c"):
         push(tag)
-    (before,) = get(cluster, 2, f"usage?repositories={glob}")["repositories"]
+    (before,) = get_json(cluster, 2, f"usage?repositories={glob}")["repositories"]
     assert cluster.call(3, f"/v2/{repository}/manifests/a").status == 200
-    caisson.wait_until(lambda: get(cluster, 2, f"usage?repositories={glob}")["repositories"][0]["pulled"]
+    caisson.wait_until(lambda: get_json(cluster, 2, f"usage?repositories={glob}")["repositories"][0]["pulled"]
                        > before["pulled"], 30, "the log knows the pull")
     push("d")
     assert cluster.call(2, f"/v2/{repository}/tags/list").json()["tags"] == ["a", "c", "d"]

@@ -1,6 +1,5 @@
 """Requests whose bodies are still being sent, over real sockets: 100-continue, refusals before
 the body was read, and a stop during a download and an upload."""
-import base64
 import contextlib
 import http.client
 import os
@@ -10,60 +9,10 @@ import subprocess
 import pytest
 
 import caisson
-import test_stop
+import restarts
+from connections import Client
 
 NOWHERE = "sha256:" + "0" * 64
-
-
-class Client:
-    """A connection that sends head and body separately, and reads answers."""
-
-    def __init__(self, cluster, node, receive_buffer=None):
-        self.host = f"127.0.0.1:{cluster.base_port + node}"
-        self.login = base64.b64encode(":".join(cluster.admin).encode()).decode()
-        self.sock = socket.socket()
-        if receive_buffer:
-            self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
-        self.sock.settimeout(60)
-        self.sock.connect(("127.0.0.1", cluster.base_port + node))
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.sock.close()
-
-    def head(self, method, target, login=True, **headers):
-        lines = [f"{method} {target} HTTP/1.1", f"Host: {self.host}"]
-        if login:
-            lines.append(f"Authorization: Basic {self.login}")
-        lines += [f"{name.replace('_', '-')}: {value}" for name, value in headers.items()]
-        self.sock.sendall(("\r\n".join(lines) + "\r\n\r\n").encode())
-
-    def send(self, data):
-        """Returns True if everything was accepted; a server that refuses may stop reading."""
-        try:
-            self.sock.sendall(data)
-            return True
-        except OSError:
-            return False
-
-    def answer(self, method="PUT"):
-        response = http.client.HTTPResponse(self.sock, method=method)
-        response.begin()
-        return caisson.Answer(response.status, response.headers, response.read())
-
-    def interim(self):
-        """Reads the next head, and not a byte more: the answer before the final one."""
-        got = b""
-        while not got.endswith(b"\r\n\r\n"):
-            piece = self.sock.recv(1)
-            assert piece, got
-            got += piece
-        return got
-
-    def is_at_end(self):
-        return self.sock.recv(1) == b""
 
 
 def upload_of(cluster, node, repository):
@@ -173,7 +122,7 @@ def leads_elsewhere(cluster, node):
 def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster, binary):
     """A download in progress and an upload with half of its body, both on the leader."""
     cluster = fresh_cluster(extra="drain_seconds: 120\n")
-    children = test_stop.Children(cluster, binary)
+    children = restarts.Children(cluster, binary)
     large, data = os.urandom(24_000_000), os.urandom(400_000)
     try:
         node = cluster.leader()
@@ -207,7 +156,7 @@ def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster, binary
                 got += piece
             assert got == large and down.is_at_end()
         assert children.processes[node].wait(60) == 0, cluster.logs()
-        assert test_stop.hands_over(cluster, node, 0)
+        assert restarts.hands_over(cluster, node, 0)
         for other in (n for n in (1, 2, 3) if n != node):
             back = cluster.call(other, f"/v2/way/stop/blobs/{caisson.digest_of(data)}")
             assert back.status == 200 and back.body == data

@@ -1,57 +1,19 @@
 """The tags that rules remove, and those that stay although a rule would remove them; tags that expire; undeletion."""
-import itertools
 import json
 
 import pytest
 
 import command
+from api import API, expect_json
 from caisson import CONFIG, LAYER, MANIFEST, digest_of, expect, wait_until
-from test_promotion import new_pipeline
-
-API = "/api/v1"
-numbers = itertools.count(1)
-
-
-class Place:
-    """The repositories of a test, and a rule for them, which is removed with it."""
-
-    def __init__(self, cluster):
-        self.cluster, self.name = cluster, f"retention{next(numbers)}"
-        self.web = f"{self.name}/web"
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.cluster.call(1, f"{API}/retention/{self.name}", "DELETE")
-
-    def push(self, *tags, repository=None):
-        return [self.cluster.push_image(1 + i % 3, repository or self.web, tag, f"{self.name}{tag}")
-                for i, tag in enumerate(tags)]
-
-    def put(self, keep, **more):
-        """Sets the rule; returns the number of tags that it removes."""
-        body = {"repositories": [f"{self.name}/**"], "keep": keep, **more}
-        return expect_json(self.cluster.call(2, f"{API}/retention/{self.name}", "PUT", body))["removes"]
-
-    def tags(self, node=3, repository=None):
-        answer = self.cluster.call(node, f"/v2/{repository or self.web}/tags/list")
-        return answer.json()["tags"] if answer.status == 200 else []
-
-    def sweep(self):
-        """Removes all tags that are due."""
-        return json.loads(command.run(self.cluster, "retention", "run", "-o", "json"))
-
-
-def expect_json(answer):
-    expect(answer, 200)
-    return answer.json()
+from pipelines import new_pipeline
+from retention_rules import Retained
 
 
 # --- rules --------------------------------------------------------------------------------------------------------
 
 def test_a_rule_removes_what_it_does_not_keep(cluster, tmp_path):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push(*(f"b{i}" for i in range(8)))
         place.push("release")
         rule = tmp_path / "builds.yaml"
@@ -67,7 +29,7 @@ def test_a_rule_removes_what_it_does_not_keep(cluster, tmp_path):
 
 
 def test_a_dry_run_lists_what_a_run_removes(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push("1", "2", "3", "4")
         assert place.put({"all": True}) == 0
         assert place.put({"newest": 2}) == 2
@@ -81,7 +43,7 @@ def test_a_dry_run_lists_what_a_run_removes(cluster):
 
 
 def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         tags = ["1.0.0", "1.1.0", "1.2.0", "4815162", "a1b2c3d", "latest", "pr-1"]
         place.push(*tags)
         place.push("1.0.0", "2.0.0", "3.0.0", repository=f"{place.name}/worker")
@@ -116,7 +78,7 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
 
 
 def test_files_of_settings_take_a_rule_as_put_does(cluster, tmp_path):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         (tmp_path / "retention.yaml").write_text(
             f"retention:\n- retention: {place.name}\n  repositories: {place.name}/**\n  tags: pr-*\n"
             "  kinds: chart\n  keep: {images: 3}\n")
@@ -140,7 +102,7 @@ def test_what_is_needed_stays(cluster):
     """Whatever a rule says: a running image, and a promoted one."""
     name = new_pipeline(cluster)
     web = f"dev/{name}/web"
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         runs = place.push("runs", "promoted", "old", "new", repository=web)[0]
         command.run(cluster, "lease", "put", web, runs, "--holder", "cluster/eu", "--for", "1h")
         command.run(cluster, "promote", f"{web}:promoted", "--to", "test")
@@ -158,7 +120,7 @@ def test_what_is_needed_stays(cluster):
 @pytest.mark.long
 def test_a_leader_that_dies_in_the_middle_takes_nothing_along(fresh_cluster):
     cluster = fresh_cluster()
-    place = Place(cluster)
+    place = Retained(cluster)
     place.push(*(f"b{i:03}" for i in range(150)))
     assert place.put({"newest": 5}) == 145
     leader = cluster.leader()
@@ -173,7 +135,7 @@ def test_a_leader_that_dies_in_the_middle_takes_nothing_along(fresh_cluster):
 
 
 def test_a_pull_counts_for_any_repository(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push("1.0")
         place.put({"newest": 0, "pulled": "90d"})
         why = f"{API}/retention-why?repository={place.web}&tag=1.0"
@@ -203,7 +165,7 @@ def ends(cluster, repository):
 
 
 def test_a_tag_ends_by_itself(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push("pr-1", "pr-2", "pr-3")
         assert "expires at" in command.run(cluster, "tag", "expire", f"{place.web}:pr-1", "--in", "1s")
         command.run(cluster, "tag", "expire", f"{place.web}:pr-2", "--in", "2w")
@@ -215,7 +177,7 @@ def test_a_tag_ends_by_itself(cluster):
 
 
 def test_builds_say_when_their_tags_end(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         push_labelled(cluster, place.web, "label", labels={"quay.expires-after": "2w"})
         push_labelled(cluster, place.web, "annotation", annotations={"quay.expires-after": "1h"})
         push_labelled(cluster, place.web, "never", labels={"quay.expires-after": "never"})
@@ -237,7 +199,7 @@ def test_a_promotion_lifts_the_end(cluster):
 # --- undeletion ---------------------------------------------------------------------------------------------------
 
 def test_what_was_deleted_comes_back(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         one, two, three = place.push("1.0", "2.0", "3.0")
         four = digest_of(cluster.image(f"{place.name}4.0")[2])
         cluster.push_image(1, place.web, four, f"{place.name}4.0")
@@ -255,7 +217,7 @@ def test_what_was_deleted_comes_back(cluster):
 
 
 def test_a_repository_comes_back_as_a_whole(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         for digest in place.push("1.0", "2.0", "3.0"):
             expect(cluster.call(1, f"/v2/{place.web}/manifests/{digest}", "DELETE"), 202)
         assert cluster.call(2, f"/v2/{place.web}/tags/list").status in (200, 404)
@@ -264,7 +226,7 @@ def test_a_repository_comes_back_as_a_whole(cluster):
 
 
 def test_what_a_rule_removed_comes_back(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         place.push("1.0", "2.0")
         place.put({"newest": 1})
         place.sweep()
@@ -277,7 +239,7 @@ def test_what_a_rule_removed_comes_back(cluster):
 # --- rights -------------------------------------------------------------------------------------------------------
 
 def test_only_who_may_changes_what_stays(cluster):
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         digest, = place.push("1.0")
         reader = (f"reader-{place.name}", "long enough")
         answer = cluster.call(1, f"{API}/users/{reader[0]}", "PUT", {
@@ -298,7 +260,7 @@ def test_only_who_may_changes_what_stays(cluster):
 
 def test_a_digest_of_another_repository_does_not_come_back(cluster):
     """Otherwise users could read content without the right to."""
-    with Place(cluster) as place:
+    with Retained(cluster) as place:
         digest, = place.push("1.0", repository=f"{place.name}/secret")
         place.push("2.0")
         body = {"repository": place.web, "digest": digest}

@@ -3,8 +3,8 @@ import uuid
 
 import pytest
 
+from accounts import new_user
 from command import run
-from test_access import new_user
 
 
 @pytest.fixture(name="name")

@@ -5,11 +5,10 @@ import time
 
 import pytest
 
+from accounts import new_user, statuses
+from api import NODES
 from caisson import wait_until
-from test_access import new_user
-from test_controls import client
-
-NODES = (1, 2, 3)
+from command import admin_env
 
 
 @pytest.fixture(name="person", scope="module")
@@ -19,14 +18,10 @@ def _person(_shared_cluster):
 
 def key_of(cluster, run, *arguments):
     """Returns the output of `caisson robot ARGUMENTS`, which must be only the key."""
-    done = run("robot", *arguments, env=client(cluster, 2))
+    done = run("robot", *arguments, env=admin_env(cluster, 2))
     assert done.returncode == 0, done
     assert re.fullmatch("cai_[0-9a-f]{72}\n", done.stdout), done.stdout
     return done.stdout.strip()
-
-
-def statuses(cluster, login, path="/v2/"):
-    return [cluster.call(node, path, auth=login).status for node in NODES]
 
 
 def test_a_key_is_a_login(cluster, run, person):
@@ -41,16 +36,16 @@ def test_a_key_is_a_login(cluster, run, person):
         assert statuses(cluster, login) == [401] * 3, login
     renamed = cluster.call(1, "/api/v1/robots/robot-cd", "PUT", {"name": "robot-ci", "person": person[0]})
     assert renamed.status == 400 and "names do not change" in renamed.error()[1], renamed
-    again = run("robot", "add", "robot-ci", "--person", person[0], env=client(cluster, 2))
+    again = run("robot", "add", "robot-ci", "--person", person[0], env=admin_env(cluster, 2))
     assert again.returncode == 4 and "already" in again.stderr and not again.stdout, again
-    assert person[0] in run("robot", "list", env=client(cluster, 2)).stdout
+    assert person[0] in run("robot", "list", env=admin_env(cluster, 2)).stdout
     subjects = [cluster.call(3, f"/api/v1/access/subjects/{name}").json() for name in (person[0], "robot-ci")]
     assert [one["has_password"] for one in subjects] == [True, False]
     # Grants change like those of users; a password would be a login that never expires.
     changed = cluster.call(2, "/api/v1/users/robot-ci", "PUT", {"bindings": []})
     assert changed.status == 200, changed
     assert cluster.call(1, "/api/v1/users/robot-ci", "PUT", {"password": "a long password"}).status == 400
-    assert run("robot", "remove", "robot-ci", env=client(cluster, 2)).returncode == 0
+    assert run("robot", "remove", "robot-ci", env=admin_env(cluster, 2)).returncode == 0
     assert statuses(cluster, ("robot-ci", key)) == [401] * 3
 
 
@@ -73,7 +68,7 @@ def test_rotated_under_load_then_ended(cluster, run, person):
             job.result()
     assert set(seen) == {200}, "a valid key was refused"
     assert statuses(cluster, ("robot-turn", keys[0])) == [200] * 3
-    refused = run("robot", "rotate", "robot-turn", "--expires", "0", env=client(cluster, 2))
+    refused = run("robot", "rotate", "robot-turn", "--expires", "0", env=admin_env(cluster, 2))
     assert refused.returncode == 1 and "expires" in refused.stderr and not refused.stdout, refused
     refused = cluster.call(3, "/api/v1/robots/robot-turn/keys", "POST", {"expires": "3651d"})
     assert refused.status == 400 and "at most ten years" in refused.error()[1], refused

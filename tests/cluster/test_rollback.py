@@ -1,7 +1,8 @@
 """The present, earlier and restored content of a stage: environments, differences, rollbacks, on every node."""
+from api import put_json
 from caisson import wait_until
-from test_controls import client
-from test_promotion import ask, new_pipeline, new_user, put_json
+from command import admin_env
+from pipelines import ask, new_approver, new_pipeline
 
 API = "/api/v1"
 
@@ -44,19 +45,19 @@ def test_prod_goes_back_to_a_revision_and_history_keeps_all_of_it(cluster, run):
     assert environment(cluster, 1, name, "prod", f"&at={past[0]['time']}") == {image: one}
 
     back = run("rollback", "prod", "--pipeline", name, "--to-revision", 1, "--reason", "incident",
-               "--wait", "20s", env=client(cluster, 3))
+               "--wait", "20s", env=admin_env(cluster, 3))
     assert back.returncode == 0 and "rollback" in back.stdout, (back.stdout, back.stderr)
     for node in (1, 2, 3):
         assert environment(cluster, node, name, "prod") == {
             image: one, f"prod/{name}/web:extra": extra}
     assert environment(cluster, 1, name, "prod", "&revision=2") == {image: two}
-    again = run("rollback", "prod", "--pipeline", name, "--to-revision", 1, env=client(cluster, 1))
+    again = run("rollback", "prod", "--pipeline", name, "--to-revision", 1, env=admin_env(cluster, 1))
     assert again.returncode == 0 and "nothing to roll back" in again.stdout, again.stdout
     assert f"1 tag is newer than revision 1 and stays: prod/{name}/web:extra" in again.stdout, again.stdout
 
-    shown = run("diff", "test", "prod", "--pipeline", name, env=client(cluster, 2))
+    shown = run("diff", "test", "prod", "--pipeline", name, env=admin_env(cluster, 2))
     assert two[:19] in shown.stdout and one[:19] in shown.stdout and "extra" not in shown.stdout
-    same = run("diff", "dev", "test", "--pipeline", name, env=client(cluster, 2))
+    same = run("diff", "dev", "test", "--pipeline", name, env=admin_env(cluster, 2))
     assert "same tags" in same.stdout, same.stdout
 
 
@@ -75,11 +76,11 @@ def test_a_rollback_undoes_promotions_and_not_retention(cluster, run):
     digests = [release(cluster, name, "web", str(n), [f"1.{n}", "stable"]) for n in range(1, 24)]
     body = {"repositories": [web], "stages": ["test"], "keep": {"newest": 1}, "undo": "1s"}
     assert put_json(cluster, 1, rule, body).status in (200, 201)
-    assert run("retention", "run", env=client(cluster, 1)).returncode == 0
+    assert run("retention", "run", env=admin_env(cluster, 1)).returncode == 0
     assert cluster.call(1, rule, "DELETE").status == 204
     before = environment(cluster, 1, name, "test")
     assert f"{web}:1.1" not in before
-    back = run("rollback", "test", "--pipeline", name, "--to-revision", 22, "--wait", "20s", env=client(cluster, 2))
+    back = run("rollback", "test", "--pipeline", name, "--to-revision", 22, "--wait", "20s", env=admin_env(cluster, 2))
     assert back.returncode == 0 and f"after revision 22 and stay: {web}:1.1, {web}:1.2" in back.stdout, back
     assert environment(cluster, 3, name, "test") == {**before, f"{web}:stable": digests[21]}
 
@@ -94,12 +95,12 @@ def test_a_rollback_of_one_image_with_more_tags_than_an_item_holds(cluster, run)
     bad = environment(cluster, 1, name, "test")
     back = ("rollback", "test", "--pipeline", name, "--to-revision", 3, "--wait", "20s")
     for wrong in (f"dev/{name}/web", f"test/{name}/wep"):
-        done = run(*back, "--image", wrong, env=client(cluster, 1))
+        done = run(*back, "--image", wrong, env=admin_env(cluster, 1))
         assert done.returncode == 1 and f"has no repository {wrong}" in done.stderr, done
-    user, password = new_user(cluster, "otto" + name, f"prod/{name}/**")
-    blind = run(*back, env={**client(cluster, 1), "CAISSON_USER": user, "CAISSON_PASSWORD": password})
+    user, password = new_approver(cluster, "otto" + name, f"prod/{name}/**")
+    blind = run(*back, env={**admin_env(cluster, 1), "CAISSON_USER": user, "CAISSON_PASSWORD": password})
     assert (blind.returncode, blind.stdout) == (2, "") and "may not read" in blind.stderr, blind
-    done = run(*back, "--image", f"test/{name}/web", env=client(cluster, 2))
+    done = run(*back, "--image", f"test/{name}/web", env=admin_env(cluster, 2))
     assert done.returncode == 0, done
     api = f"test/{name}/api:stable"
     assert environment(cluster, 3, name, "test") == {**before, api: bad[api]} != bad
@@ -112,7 +113,8 @@ def test_a_tag_that_may_no_longer_move_stops_no_rollback(cluster, run):
     document["stages"][1]["tags"] = {"channels": ["stable"]}
     assert put_json(cluster, 1, f"{API}/pipelines/{name}", document).status == 200
     for code in (0, 2):
-        back = run("rollback", "test", "--pipeline", name, "--to-revision", 1, "--wait", "20s", env=client(cluster, 1))
+        back = run("rollback", "test", "--pipeline", name, "--to-revision", 1, "--wait", "20s",
+                   env=admin_env(cluster, 1))
         assert back.returncode == code and f"revision 1 and stays: test/{name}/web:latest" in back.stdout, back
     assert environment(cluster, 1, name, "test") == {f"test/{name}/web:stable": good, f"test/{name}/web:latest": bad}
 
@@ -141,8 +143,8 @@ def test_later_pages_show_the_stage_as_the_first_did(cluster):
 
 def test_a_rollback_is_for_those_who_may_and_only_to_what_was_there(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
-    reader = new_user(cluster, "rita" + name, f"test/{name}/**")
-    approver = new_user(cluster, "ann" + name, f"prod/{name}/**")
+    reader = new_approver(cluster, "rita" + name, f"test/{name}/**")
+    approver = new_approver(cluster, "ann" + name, f"prod/{name}/**")
     never = cluster.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(cluster, 1, name, "dev", "test", "1.0").status == 200
     body = {"pipeline": name, "to": "test", "kind": "rollback",

@@ -8,8 +8,9 @@ import pytest
 
 import caisson
 import command
+from api import put_json
+from pipelines import PROMOTIONS, ask, new_approver
 from scan_site import Site
-from test_promotion import API, ask, new_user, put_json
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
@@ -42,12 +43,12 @@ class Shop:
         return answer.json()["id"]
 
     def why(self, promotion):
-        answer = self.cluster.call(self.follower, f"{API}/{promotion}/explain")
+        answer = self.cluster.call(self.follower, f"{PROMOTIONS}/{promotion}/explain")
         caisson.expect(answer, 200)
         return next(gate for gate in answer.json()["gates"] if gate["id"] == "scan")
 
     def wait_committed(self, promotion):
-        assert self.cluster.call(1, f"{API}/{promotion}?wait=50").json()["state"] == "committed"
+        assert self.cluster.call(1, f"{PROMOTIONS}/{promotion}?wait=50").json()["state"] == "committed"
 
     def events(self, kind, auth=True):
         """From all pages: the cluster is shared."""
@@ -150,10 +151,11 @@ def test_platforms_with_the_same_finding_share_a_row(cluster, shop, worker):
 
 def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
     shop.guard(worker.name, {"id": "two", "type": "approvals", "rules": [{"min": 2}]})
-    ann, ben = (new_user(cluster, person + shop.name, f"prod/{shop.name}/**") for person in ("ann", "ben"))
+    ann, ben = (new_approver(cluster, person + shop.name, f"prod/{shop.name}/**") for person in ("ann", "ben"))
 
     def approve(person, promotion):
-        answer = put_json(cluster, 1, f"{API}/{promotion}/approvals", {"decision": "approve"}, "POST", auth=person)
+        answer = put_json(cluster, 1, f"{PROMOTIONS}/{promotion}/approvals", {"decision": "approve"}, "POST",
+                          auth=person)
         assert answer.status in (200, 202), answer
 
     digests = [shop.push(tag) for tag in "123"]

@@ -12,8 +12,9 @@ from base64 import b64encode
 import pytest
 
 import caisson
+from api import put_json
 from command import environment, run
-from test_promotion import ask, new_user, put_json
+from pipelines import ask, new_approver
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from scan_worker import ScanWorker  # noqa: E402
@@ -69,7 +70,7 @@ def test_a_promotion_goes_first_and_the_list_shows_what_each_may_see(fresh_clust
     job = worker.job_for(promoted)
     assert [one["state"] for one in listed(worker, "workers")] == ["scanning"]
 
-    reader = new_user(cluster, "reader" + name, f"dev/{name}/web")
+    reader = new_approver(cluster, "reader" + name, f"dev/{name}/web")
     assert [(one["digest"], one["state"]) for one in listed(worker, "waiting", reader)] == [
         (promoted, "running"), (asked, "waiting")]
     assert listed(worker, "workers", reader) == []

@@ -12,7 +12,7 @@ import zipfile
 import pytest
 
 import caisson
-import test_tls
+import tls_node
 from scan_site import Site, scanning
 
 pytestmark = pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
@@ -174,7 +174,7 @@ def test_a_worker_that_has_lost_its_files_fails_no_image(site, lost):
 
 
 def test_the_ca_in_the_file_needs_no_temporary_file(binary, run, tmp_path):
-    with test_tls.running(tmp_path, binary) as node:
+    with tls_node.running(tmp_path, binary) as node:
         (tmp_path / "worker.yaml").write_text(json.dumps({
             "scanner": "nobody", "server": f"https://127.0.0.1:{node.port}", "password": "x", "private_key": "ab" * 32,
             "ca": (tmp_path / "certificate.pem").read_text()}))

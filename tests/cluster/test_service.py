@@ -8,9 +8,9 @@ import signal
 import pytest
 
 import caisson
+from accounts import new_user
 from command import run
-from test_access import new_user
-from test_observability import parse_metrics
+from metrics_format import parse_metrics
 
 NODES = (1, 2, 3)
 

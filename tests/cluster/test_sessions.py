@@ -4,19 +4,11 @@ import re
 
 import pytest
 
+from accounts import SESSION, begin_session, new_key, new_user
+from api import NODES
 from caisson import request
-from test_access import new_user
-from test_keys import new_key
-from test_robots import NODES
 
-SESSION = "/api/v1/session"
 TLS = {"X-Forwarded-Proto": "https"}
-
-
-def begin(cluster, login, node=1, **headers):
-    answer = cluster.call(node, SESSION, "POST", {"name": login[0], "password": login[1]}, headers, None)
-    assert answer.status == 200, answer
-    return {"Cookie": answer.headers["Set-Cookie"].partition(";")[0]}, answer
 
 
 def who(cluster, cookie, node=1):
@@ -33,7 +25,7 @@ def _ann(cluster):
 
 
 def test_a_session_is_a_login_at_every_node(cluster, ann):
-    cookie, answer = begin(cluster, ann)
+    cookie, answer = begin_session(cluster, ann)
     said = answer.headers["Set-Cookie"]
     assert re.fullmatch(r"caisson=[\w+/=]+; Path=/; Max-Age=43\d\d\d; HttpOnly; SameSite=Strict", said), said
     assert ann[1] not in said and answer.headers["Cache-Control"] == "no-store"
@@ -47,7 +39,7 @@ def test_a_session_is_a_login_at_every_node(cluster, ann):
         assert refused.status == 403, refused
         evil = {**cookie, "Sec-Fetch-Site": "cross-site"}
         assert cluster.call(node, SESSION, "DELETE", headers=evil, auth=None).status == 403
-    other, _ = begin(cluster, ann, 2)
+    other, _ = begin_session(cluster, ann, 2)
     assert cluster.call(2, SESSION, "DELETE", headers=cookie, auth=None).status == 204
     assert statuses(cluster, cookie) == [401] * 3 and statuses(cluster, other) == [200] * 3
 
@@ -69,12 +61,12 @@ def test_a_browser_whose_sign_on_failed_comes_back_to_the_page(cluster):
 
 
 def test_it_ends_with_password_and_account(cluster, ann):
-    cookie, _ = begin(cluster, ann)
+    cookie, _ = begin_session(cluster, ann)
     assert cluster.call(1, "/api/v1/users/session-ann", "PUT", {"bindings": []}).status == 200
     assert statuses(cluster, cookie) == [200] * 3, "other rights are no reason to log in again"
     assert cluster.call(1, "/api/v1/users/session-ann", "PUT", {"password": "something else"}).status == 200
     assert statuses(cluster, cookie) == [401] * 3
-    cookie, _ = begin(cluster, (ann[0], "something else"))
+    cookie, _ = begin_session(cluster, (ann[0], "something else"))
     assert cluster.call(1, "/api/v1/users/session-ann", "DELETE").status == 204
     assert statuses(cluster, cookie) == [401] * 3
     new_user(cluster, *ann[:1], ["pull"], "session/**")
@@ -82,7 +74,7 @@ def test_it_ends_with_password_and_account(cluster, ann):
 
 
 def test_browsers_do_not_ask_for_a_password_themselves(cluster, ann):
-    cookie, _ = begin(cluster, ann)
+    cookie, _ = begin_session(cluster, ann)
     broken = {"Cookie": cookie["Cookie"][:-6] + "AAAAA="}
     for headers in (broken, {}, {"Sec-Fetch-Mode": "cors"}):
         answer = who(cluster, headers)
@@ -94,7 +86,7 @@ def test_browsers_do_not_ask_for_a_password_themselves(cluster, ann):
 
 
 def test_where_a_cookie_may_be_set(cluster, ann):
-    cookie, answer = begin(cluster, ann, **TLS, Host="registry.example")
+    cookie, answer = begin_session(cluster, ann, **TLS, Host="registry.example")
     assert cookie["Cookie"].startswith("__Host-caisson=") and answer.headers["Set-Cookie"].endswith("; Secure")
     assert who(cluster, {**cookie, **TLS}).status == 200
     assert who(cluster, cookie).status == 401, "over plain HTTP, the name has no prefix"

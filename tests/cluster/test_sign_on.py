@@ -1,68 +1,21 @@
 """Single sign-on of people with a real issuer: in a browser, from a terminal, and with refusals."""
 import contextlib
 import json
-import re
-import subprocess
 import sys
-import time
 import urllib.parse
 
 import pytest
 
 import caisson
+from api import NODES
 from caisson import request
-from test_login import Person
-from test_robots import NODES
+from client_programs import Person
+from sign_on import ACCESS, Place, log_in, read_until, start_login
 from tokens import Issuer, Key
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import issuer as issuers  # noqa: E402
 import npm_tool  # noqa: E402
-
-ACCESS = "/api/v1/access"
-
-
-class Place:
-    """A cluster with an issuer, and a group that contains one of the issuer's groups."""
-
-    def __init__(self, cluster, issuer):
-        self.cluster, self.issuer = cluster, issuer
-        settings = {"url": issuer.url, "client_id": issuer.client, "client_secret": issuer.secret}
-        made = cluster.call(1, "/api/v1/issuers/sso", "PUT", settings)
-        assert made.status in (200, 201), made
-        group = {"bindings": [{"repositories": "sso/**", "actions": ["pull"]}],
-                 "outside": ["sso:backend"]}
-        made = cluster.call(1, "/api/v1/groups/sso-backend", "PUT", group)
-        assert made.status in (200, 201), made
-
-    def start(self, node=1, **query):
-        """Returns the start of a login in a browser: the issuer's address, and a cookie."""
-        answer = self.call(node, f"{ACCESS}/start?" + urllib.parse.urlencode({"source": "sso", **query}))
-        assert answer.status == 302, answer
-        return answer.headers["Location"], {"Cookie": answer.headers["Set-Cookie"].partition(";")[0]}
-
-    def call(self, node, path, **headers):
-        """Sends a request with the Host that the issuer knows, to any node."""
-        host = self.cluster.url(1).removeprefix("http://")
-        return request(self.cluster.url(node) + path, headers={"Host": host, **headers})
-
-    def back(self, node, address, cookie):
-        return self.call(node, address.removeprefix(self.cluster.url(1)), **cookie)
-
-    def check_trials(self):
-        """Asserts that the trial of `access test` and `doctor` passes the right secret, and only that."""
-        settings = {"url": self.issuer.url, "client_id": self.issuer.client}
-        callback = {"callback": self.cluster.url(1) + f"{ACCESS}/callback"}
-        for secret, body in (("wrong", callback), (self.issuer.secret, callback), (self.issuer.secret, {})):
-            self.cluster.call(1, "/api/v1/issuers/sso", "PUT", {**settings, "client_secret": secret})
-            trial = self.cluster.call(2, "/api/v1/issuers/sso/test", "POST", body).json()
-            wanted = (False, "client") if secret == "wrong" else (True, "access")
-            assert (trial["works"], trial["steps"][-1]["step"]) == wanted, trial
-
-    def session(self, answer):
-        cookie = next(value for name, value in answer.headers.items()
-                      if name == "Set-Cookie" and value.startswith("caisson="))
-        return {"Cookie": cookie.partition(";")[0]}
 
 
 @pytest.fixture(name="cluster", scope="module")
@@ -117,13 +70,6 @@ def test_what_was_altered_makes_no_account(place):
     last = "1" if cookie["Cookie"].endswith("0") else "0"
     assert place.back(1, back, {"Cookie": cookie["Cookie"][:-1] + last}).status == 400
     assert place.cluster.call(1, "/api/v1/users/bob").status == 404
-
-
-def log_in(place, person, claims):
-    place.issuer.people[person] = {"preferred_username": person, **claims}
-    place.issuer.save()
-    address, cookie = place.start()
-    return place.back(1, place.issuer.login(address, person), cookie)
 
 
 @pytest.mark.long
@@ -216,22 +162,6 @@ def test_what_the_userinfo_endpoint_may_say(cluster, tmp_path):
         assert (known_as["name"], known_as["groups"]) == ("uma", ["told-backend"])
 
 
-def started(place, person, *options, **environment):
-    return subprocess.Popen([caisson.BINARY, "login", place.cluster.url(1), "--source", "sso", *options],
-                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-                            env={**person.environment, **environment})
-
-
-def read_until(process, pattern):
-    end, seen = time.monotonic() + 60, ""
-    while time.monotonic() < end:
-        seen += process.stderr.readline()
-        found = re.search(pattern, seen)
-        if found:
-            return found.group(1)
-    raise AssertionError(seen)
-
-
 @pytest.mark.long
 @pytest.mark.parametrize("way", ("browser", "device"))
 def test_caisson_login(place, way, tmp_path):
@@ -240,7 +170,7 @@ def test_caisson_login(place, way, tmp_path):
         browser = tmp_path / "browser"
         browser.write_text('#!/bin/sh\necho "$@" >"$HOME/opened"\n')
         browser.chmod(0o755)
-        process = started(place, person, "--name", way, BROWSER=f"/nowhere/browser:{browser} --new %s")
+        process = start_login(place, person, "--name", way, BROWSER=f"/nowhere/browser:{browser} --new %s")
         address = read_until(process, r"open\n  (http\S+)\n")
         first = place.call(1, address.removeprefix(place.cluster.url(1)))
         cookie = {"Cookie": first.headers["Set-Cookie"].partition(";")[0]}
@@ -250,7 +180,7 @@ def test_caisson_login(place, way, tmp_path):
         caisson.wait_until((tmp_path / "opened").exists, 10, "a browser")
         caisson.wait_until(lambda: (tmp_path / "opened").read_text() == f"--new {address}\n", 10, "its address")
     else:
-        process = started(place, person, "--name", way, "--device")
+        process = start_login(place, person, "--name", way, "--device")
         place.issuer.login(read_until(process, r"Or open (http\S+)\n"), "alice")
     out, wrong = process.communicate(timeout=60)
     assert process.returncode == 0 and "as alice until" in out, (out, wrong)

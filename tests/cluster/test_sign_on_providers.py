@@ -10,7 +10,7 @@ import pytest
 
 import caisson
 from caisson import request
-from test_sign_on import ACCESS, read_until
+from sign_on import ACCESS, read_until
 from tokens import Issuer, Key
 
 SECRET = "a b+c:d/e%f"

@@ -12,7 +12,7 @@ import subprocess
 import pytest
 
 import caisson
-import test_tls
+import tls_node
 
 pytestmark = pytest.mark.alone
 SLOW = 10_000
@@ -83,15 +83,15 @@ def unsent(node):
 
 def push_blob(connect):
     with connect() as connection:
-        return test_tls.push(connection, os.urandom(BLOB_SIZE))
+        return tls_node.push(connection, os.urandom(BLOB_SIZE))
 
 
 def test_ten_thousand_slow_clients(tmp_path, binary, many_files):
     """The crowd alternates between this node and another one. Its cost for the shared machine, which includes the
     crowd itself, is in both speeds; the cost for this node is only in one of them."""
     (tmp_path / "other").mkdir()
-    with test_tls.running(tmp_path, binary, has_tls=False) as node, \
-            test_tls.running(tmp_path / "other", binary, has_tls=False) as other:
+    with tls_node.running(tmp_path, binary, has_tls=False) as node, \
+            tls_node.running(tmp_path / "other", binary, has_tls=False) as other:
         digest, elsewhere = push_blob(node.raw), push_blob(other.raw)
         free, beside, ratio = [], [], 0
         while len(free) < ROUNDS or (ratio < KEEPS and len(free) < ROUNDS_MAX):
@@ -128,13 +128,13 @@ class SlowTls:
 
 
 def test_slow_tls_clients(tmp_path, binary):
-    with test_tls.running(tmp_path, binary) as node:
+    with tls_node.running(tmp_path, binary) as node:
         digest = push_blob(node.connect)
         slow = SlowTls(node, digest)
         try:
             for _ in range(3):
                 with node.connect() as connection:
-                    assert len(test_tls.get(connection, f"/v2/tls/app/blobs/{digest}")[1]) == BLOB_SIZE
+                    assert len(tls_node.get(connection, f"/v2/tls/app/blobs/{digest}")[1]) == BLOB_SIZE
             assert rss(node) <= ALLOWED + TLS_SLOW * PER_CONNECTION
         finally:
             slow.end()
@@ -154,7 +154,7 @@ def test_a_node_with_few_descriptors_sheds_who_waits(tmp_path, binary):
     limited = tmp_path / "limited"
     limited.write_text(f"#!/bin/sh\nulimit -n 1024\nexec {binary} \"$@\"\n")
     limited.chmod(0o755)
-    with test_tls.running(tmp_path, str(limited), has_tls=False) as node:
+    with tls_node.running(tmp_path, str(limited), has_tls=False) as node:
         digest = push_blob(node.raw)
         with crowd(node, digest, 900):
             for _ in range(20):

@@ -6,7 +6,7 @@ import pytest
 
 import caisson
 import command
-import test_versions
+import versions
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
@@ -58,21 +58,21 @@ def make_overlaps(cluster, upstream):
 
 
 def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster, level_6):
-    with test_versions.binary(level_6):
+    with versions.binary(level_6):
         cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     with Upstream() as upstream:
         make_overlaps(cluster, upstream)
         before = {name: served(cluster, f"{name}/web") for name in REMEDIES}
         assert all(isinstance(digest, str) for digest in before.values()), before
 
-        test_versions.run_version(cluster, 1, caisson.BINARY)
+        versions.run_version(cluster, 1, caisson.BINARY)
         for name, digest in before.items():
             assert (name, served(cluster, f"{name}/web"), served(cluster, f"{name}/web", digest)) == (name, 404, 404)
             assert cluster.call(1, f"/v2/{name}/web/tags/list").status == 404, name
             assert cluster.call(1, f"/v2/{name}/web/blobs/uploads/", "POST", b"").status == 403, name
         assert served(cluster, "short/library/web") == before["short"]  # No name of a stage.
 
-    caisson.wait_until(lambda: test_versions.levels(cluster)[0] >= 7, 20, "the level moves")
+    caisson.wait_until(lambda: versions.levels(cluster)[0] >= 7, 20, "the level moves")
     run(cluster, "promote dev/web:1 --to virt")
     assert served(cluster, "virt/web") == before["virt"]
     for name, remedy in REMEDIES.items():

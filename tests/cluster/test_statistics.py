@@ -2,7 +2,8 @@
 import caches
 import caisson
 import command
-from test_promotion import API, ask, new_pipeline, new_user, put_json
+from api import put_json
+from pipelines import PROMOTIONS, ask, new_approver, new_pipeline
 
 PATH = "/api/v1/statistics"
 
@@ -34,17 +35,17 @@ def test_pushes_pulls_and_the_hits_of_a_remote(fresh_cluster, hub):
     caisson.wait_until(lambda: totals(cluster, query) == {"hits": 0, "misses": 1}, 30, "a miss")
     caisson.wait_until(lambda: remote.blob(b"a layer") and totals(cluster, query)["hits"] > 0, 30, "a hit")
     assert "MISSES" in command.run(cluster, "statistics", "show", "--remote", remote.name, node=1)
-    assert cluster.call(1, f"{PATH}?{query}", auth=new_user(cluster, "reader", "**")).status == 403
+    assert cluster.call(1, f"{PATH}?{query}", auth=new_approver(cluster, "reader", "**")).status == 403
 
 
 def test_releases_and_rollbacks(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]},
                                   {"id": "soak", "type": "soak", "min": "1s"}])
-    approver = new_user(cluster, "ann" + name, f"prod/{name}/**")
+    approver = new_approver(cluster, "ann" + name, f"prod/{name}/**")
     query = f"of=pipeline&name={name}"
 
     def approve(answer):
-        path = f"{API}/{answer.json()['id']}"
+        path = f"{PROMOTIONS}/{answer.json()['id']}"
         put_json(cluster, 1, path + "/approvals", {"decision": "approve"}, "POST", auth=approver)
         assert cluster.call(1, path + "?wait=30").json()["state"] == "committed"
 
@@ -56,8 +57,8 @@ def test_releases_and_rollbacks(cluster):
     sums = totals(cluster, query)
     assert sums["releases"] == 2 and sums["rollbacks"] == 0 and sums["lead_seconds"] >= 1
     item = {"repo": f"prod/{name}/web", "digest": digests[0], "tags": ["latest"]}
-    back = put_json(cluster, 1, API, {"pipeline": name, "to": "prod", "kind": "rollback", "reason": "slow",
-                                      "items": [item]}, "POST")
+    back = put_json(cluster, 1, PROMOTIONS, {"pipeline": name, "to": "prod", "kind": "rollback", "reason": "slow",
+                                             "items": [item]}, "POST")
     assert back.status in (200, 201, 202), back
     approve(back)
     assert totals(cluster, query)["rollbacks"] == 1
@@ -76,10 +77,10 @@ def test_the_time_at_a_gate(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     cluster.push_image(1, f"dev/{name}/web", "1", name)
     ask(cluster, 1, name, "dev", "test", "1")
-    path = f"{API}/{ask(cluster, 1, name, 'test', 'prod', '1', wait=0).json()['id']}"
+    path = f"{PROMOTIONS}/{ask(cluster, 1, name, 'test', 'prod', '1', wait=0).json()['id']}"
 
     def waits():
-        new_user(cluster, "ann" + name, f"prod/{name}/**")  # Makes the leader look at the promotion again.
+        new_approver(cluster, "ann" + name, f"prod/{name}/**")  # Makes the leader look at the promotion again.
         caisson.let_pass(0.5)
         totals(cluster)
         return cluster.call(1, f"{PATH}?of=pipeline&name={name}").json()["waits"]

@@ -2,8 +2,6 @@
 over, and the next start finds the catalog unchanged."""
 import os
 import random
-import re
-import signal
 import subprocess
 import threading
 import time
@@ -11,43 +9,13 @@ import time
 import pytest
 
 import caisson
-import test_leader_kills
+import restarts
+from restarts import STOP_SECONDS, Children, hands_over
 
 STOPS = int(os.environ.get("CAISSON_STOPS", "6"))
-STOP_SECONDS = 60
 # Log messages of a process that ended in any other way than a requested stop.
 LAST_WORDS = ("assertion", "impossible", "fail-stop", "AddressSanitizer", "ThreadSanitizer",
               "runtime error")
-
-
-class Children:
-    """The cluster's nodes as children of this process, so that it can read their exit codes."""
-
-    def __init__(self, cluster, binary):
-        self.cluster = cluster
-        self.binary = binary
-        self.processes = {}
-        cluster.script("stop")
-        for node in range(1, cluster.nodes + 1):
-            self.start(node)
-        cluster.wait_ready()
-
-    def start(self, node):
-        with open(self.cluster.data_dir(node) / "caisson.log", "ab") as log:
-            self.processes[node] = subprocess.Popen(
-                [self.binary, "serve", "--config", str(self.cluster.dir / f"node-{node}.yaml")],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        (self.cluster.dir / f"node-{node}.pid").write_text(f"{self.processes[node].pid}\n")
-
-    def stop(self, node):
-        """Stops the node; returns its exit code."""
-        self.processes[node].send_signal(signal.SIGTERM)
-        return self.processes[node].wait(STOP_SECONDS)
-
-    def end(self):
-        for process in self.processes.values():
-            process.kill()
-            process.wait(60)
 
 
 class Pushes:
@@ -84,14 +52,6 @@ def check_log(cluster, node, since):
     return text
 
 
-def hands_over(cluster, node, since):
-    """Checks that the node stopped, and that a leader handed over first. The leader may change
-    at any time."""
-    before, _, _ = cluster.log(node).rpartition("log closes at")
-    roles = re.findall(r"term \d+: (this member leads|following|no leader)", before)
-    return "handing leadership over" in before[since:] or roles[-1] != "this member leads"
-
-
 def stop_and_start(cluster, children, node):
     """Returns whether the node handed leadership over."""
     since = len(cluster.log(node))
@@ -114,7 +74,7 @@ def stop_and_start(cluster, children, node):
 def test_nodes_stop_cleanly_under_load(fresh_cluster, binary):
     cluster = fresh_cluster()
     children = Children(cluster, binary)
-    load, pushes, has_led = test_leader_kills.Load(cluster), Pushes(cluster), False
+    load, pushes, has_led = restarts.Load(cluster), Pushes(cluster), False
     try:
         for number in range(STOPS):
             caisson.wait_until(lambda since=time.monotonic(): load.next_after(since), 30,
@@ -126,7 +86,7 @@ def test_nodes_stop_cleanly_under_load(fresh_cluster, binary):
         load.end()
         pushes.end()
     assert has_led, "no leader was stopped"
-    assert test_leader_kills.lost_writes(cluster, load.acknowledged) == []
+    assert restarts.lost_writes(cluster, load.acknowledged) == []
     assert len(cluster.state_hashes()) == 1
     for digest in pushes.acknowledged:
         for node in range(1, cluster.nodes + 1):

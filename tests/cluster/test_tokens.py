@@ -7,25 +7,12 @@ import urllib.parse
 
 import pytest
 
+from accounts import ask_by_token, new_user, token_of
 from clients import PAIRS, Client, Layout, host
 from place import NOWHERE
-from test_access import new_user
 
 NODES = (1, 2, 3)
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
-
-
-def token_of(cluster, node, login, *scopes):
-    query = urllib.parse.urlencode([("service", "caisson")] + [("scope", one) for one in scopes])
-    answer = cluster.call(node, f"/token?{query}", auth=login)
-    assert answer.status == 200, answer
-    got = answer.json()
-    assert got["token"] == got["access_token"] and got["expires_in"] >= 300, got
-    return got["token"]
-
-
-def ask(cluster, node, token, path, method="GET", body=None):
-    return cluster.call(node, path, method, body, {"Authorization": f"Bearer {token}"}, None)
 
 
 @pytest.fixture(name="place", scope="module")
@@ -42,26 +29,26 @@ def test_a_token_counts_at_every_node_for_what_it_names(cluster, place):
         token = token_of(cluster, node, place, "repository:tokens/app:pull repository:a/b:pull",
                          "repository:tokens/other:pull,push")
         for other in NODES:
-            assert ask(cluster, other, token, "/v2/").status == 200
-            assert ask(cluster, other, token, "/v2/tokens/app/manifests/1.0").status == 200
+            assert ask_by_token(cluster, other, token, "/v2/").status == 200
+            assert ask_by_token(cluster, other, token, "/v2/tokens/app/manifests/1.0").status == 200
             for method, path, scope in (
                     ("POST", "/v2/tokens/app/blobs/uploads/", "repository:tokens/app:pull,push"),
                     ("DELETE", "/v2/tokens/other/manifests/1.0",
                      "repository:tokens/other:delete,pull,push"),
                     ("GET", "/v2/tokens/third/tags/list", "repository:tokens/third:pull"),
                     ("GET", "/v2/_catalog", "registry:catalog:*")):
-                got = ask(cluster, other, token, path, method, b"" if method == "POST" else None)
+                got = ask_by_token(cluster, other, token, path, method, b"" if method == "POST" else None)
                 assert got.status == 401 and got.error()[0] == "UNAUTHORIZED", (path, got)
                 assert got.headers["WWW-Authenticate"] == (
                     f'Bearer realm="{cluster.url(other)}/token",service="caisson",scope="{scope}",'
                     'error="insufficient_scope"')
-            got = ask(cluster, other, token, "/v2/a/b/tags/list")
+            got = ask_by_token(cluster, other, token, "/v2/a/b/tags/list")
             assert got.status == 403 and got.error()[0] == "DENIED", "the user may not, either"
             # Only the registry: neither the API nor another token.
             for path in ("/api/v1/users", "/api/v1/promotions", "/token"):
-                assert ask(cluster, other, token, path).status == 401, path
-            changed = ask(cluster, other, token, f"/api/v1/users/{place[0]}/password", "PUT",
-                          json.dumps({"password": "taken over with a token"}).encode())
+                assert ask_by_token(cluster, other, token, path).status == 401, path
+            changed = ask_by_token(cluster, other, token, f"/api/v1/users/{place[0]}/password", "PUT",
+                                   json.dumps({"password": "taken over with a token"}).encode())
             assert changed.status == 401, changed
 
 
@@ -69,9 +56,9 @@ def test_whoever_may_push_may_cancel(cluster, place):
     """Clients do not request the right to delete when they push."""
     for node in NODES:
         token = token_of(cluster, node, place, "repository:tokens/app:pull,push")
-        start = ask(cluster, 1, token, "/v2/tokens/app/blobs/uploads/", "POST", b"")
+        start = ask_by_token(cluster, 1, token, "/v2/tokens/app/blobs/uploads/", "POST", b"")
         assert start.status == 202, start
-        assert ask(cluster, node, token, start.headers["Location"], "DELETE").status == 204
+        assert ask_by_token(cluster, node, token, start.headers["Location"], "DELETE").status == 204
 
 
 def test_a_token_ends_with_the_rights_of_its_user(cluster, place):
@@ -80,12 +67,12 @@ def test_a_token_ends_with_the_rights_of_its_user(cluster, place):
     for turn, node in enumerate(NODES):
         login = new_user(cluster, f"{name}-{turn}", ["pull"], "tokens/**")
         token = token_of(cluster, node, login, scope)
-        assert ask(cluster, node, token, "/v2/tokens/app/tags/list").status == 200
+        assert ask_by_token(cluster, node, token, "/v2/tokens/app/tags/list").status == 200
         change = ({"password": "another long password"}, {"bindings": []}, None)[turn]
         done = cluster.call(node, f"/api/v1/users/{login[0]}", "PUT" if change else "DELETE", change)
         assert done.status in (200, 201, 204), done
         for other in NODES:
-            got = ask(cluster, other, token, "/v2/tokens/app/tags/list")
+            got = ask_by_token(cluster, other, token, "/v2/tokens/app/tags/list")
             assert got.status == 401, (turn, other, got)
             assert got.headers["WWW-Authenticate"].endswith('error="invalid_token"'), got
 
@@ -97,7 +84,7 @@ def test_what_is_no_token_of_ours(cluster, place):
     for bad in (".", "..", "...", "x", f"{none}.{claims}.", f"{none}.{claims}.{signature}",
                 f"{header}.{claims}", f"{header}.{claims}.{signature}.", "." * 8000, "a" * 20000,
                 f"{header}.{claims}.{signature[:-2]}", token.swapcase()):
-        got = ask(cluster, 2, bad, "/v2/")
+        got = ask_by_token(cluster, 2, bad, "/v2/")
         assert got.status == 401 and got.headers["WWW-Authenticate"].startswith("Bearer "), bad
     assert cluster.call(1, "/token", auth=None).headers["WWW-Authenticate"].startswith("Basic ")
 
@@ -120,7 +107,7 @@ def test_tokens_by_post(cluster, place):
             for answer in (got, again):
                 for repository in ("tokens/app", "tokens/other"):
                     path = f"/v2/{repository}/tags/list"
-                    assert ask(cluster, other, answer.json()["access_token"], path).status == 200
+                    assert ask_by_token(cluster, other, answer.json()["access_token"], path).status == 200
             assert "refresh_token" not in again.json()
         for fields in ({"grant_type": "password", "username": name, "password": "wrong"},
                        {"grant_type": "password", "username": name}, {"grant_type": "password"},
@@ -148,10 +135,11 @@ def test_tokens_without_a_login(cluster, place):
             token = token_of(cluster, node, None, "repository:tokens/public:pull,push",
                              "repository:tokens/app:pull")
             for other in NODES:
-                assert ask(cluster, other, token, "/v2/tokens/public/manifests/1.0").status == 200
+                assert ask_by_token(cluster, other, token, "/v2/tokens/public/manifests/1.0").status == 200
                 for path in ("/v2/tokens/app/manifests/1.0", "/v2/tokens/absent/manifests/1.0", "/v2/"):
-                    assert ask(cluster, other, token, path).status == 401, path
-                assert ask(cluster, other, token, "/v2/tokens/public/blobs/uploads/", "POST", b"").status == 401
+                    assert ask_by_token(cluster, other, token, path).status == 401, path
+                assert ask_by_token(cluster, other, token, "/v2/tokens/public/blobs/uploads/", "POST",
+                                    b"").status == 401
             for scope in ("repository:tokens/app:pull", "repository:tokens/absent:pull", "registry:catalog:*"):
                 assert cluster.call(node, f"/token?scope={scope}", auth=None).status == 401, scope
             wrong = cluster.call(node, "/token?scope=repository:tokens/public:pull", auth=(name, "wrong"))
@@ -169,10 +157,10 @@ def test_what_stays_the_same_ends_no_token(cluster):
     same = {"bindings": [{"repositories": "tokens/**", "actions": ["pull"]}], "password": password}
     for node in NODES:
         assert cluster.call(node, f"/api/v1/users/{name}", "PUT", same).status == 200
-        assert ask(cluster, node, token, "/v2/tokens/app/tags/list").status == 200
+        assert ask_by_token(cluster, node, token, "/v2/tokens/app/tags/list").status == 200
     # A change of rights ends the tokens, but not the login that docker stores; a change of the password ends both.
     assert cluster.call(1, f"/api/v1/users/{name}", "PUT", {"bindings": []}).status == 200
-    assert ask(cluster, 2, token, "/v2/tokens/app/tags/list").status == 401
+    assert ask_by_token(cluster, 2, token, "/v2/tokens/app/tags/list").status == 401
     assert post(cluster, 3, grant_type="refresh_token", refresh_token=refresh).status == 200
     assert cluster.call(1, f"/api/v1/users/{name}", "PUT", {"password": "another password"}).status == 200
     for node in NODES:

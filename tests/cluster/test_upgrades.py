@@ -13,8 +13,8 @@ import time
 import pytest
 
 import caisson
-import test_proxies
-import test_versions
+import reverse_proxies
+import versions
 
 PUSHES = int(os.environ.get("CAISSON_PUSHES", "200"))
 CLIENTS = 4
@@ -60,10 +60,10 @@ def reached(cluster, way):
     if way == "every node":
         yield any_node(cluster)
         return
-    if not pathlib.Path(test_proxies.PROXIES["haproxy"]).exists():
+    if not pathlib.Path(reverse_proxies.PROXIES["haproxy"]).exists():
         pytest.skip("haproxy is not installed")
     servers = "".join(f"  server node-{node} 127.0.0.1:{cluster.base_port + node}\n" for node in (1, 2, 3))
-    with test_proxies.proxy("haproxy", cluster.base_port + 1, BALANCER + servers) as port:
+    with reverse_proxies.proxy("haproxy", cluster.base_port + 1, BALANCER + servers) as port:
         def call(path, method="GET", body=None, headers=None):
             return caisson.request(f"http://127.0.0.1:{port}{path}", method, body, headers, cluster.admin)
         yield call
@@ -150,17 +150,17 @@ class Pushes:
 @pytest.mark.parametrize("way", ("every node", "balancer"))
 def test_no_push_fails_during_an_upgrade(fresh_cluster, way):
     cluster = fresh_cluster(extra="notice_seconds: 2\n")
-    caisson.wait_until(lambda: test_versions.own_level(cluster), 20, "all announce their level")
+    caisson.wait_until(lambda: versions.own_level(cluster), 20, "all announce their level")
     with reached(cluster, way) as call, Pushes(cluster, call) as pushes:
         pushes.wait_for(10)
         leader = cluster.leader()
         for node in (leader % 3 + 1, leader, (leader + 1) % 3 + 1):  # The present leader is the second one.
-            test_versions.run_version(cluster, node, test_versions.NEXT)
+            versions.run_version(cluster, node, versions.NEXT)
             caisson.wait_until(cluster.is_whole, 60, f"all nodes are members\n{cluster.logs()}")
             pushes.wait_for(10)
         pushes.wait_for(max(PUSHES - len(pushes.pushed), 0))
     pushes.check()
-    caisson.wait_until(lambda: test_versions.own_level(cluster) == 1000, 20, "the level moves")
+    caisson.wait_until(lambda: versions.own_level(cluster) == 1000, 20, "the level moves")
     cluster.wait_same_state()
     pushes.check_content()
 
@@ -180,7 +180,7 @@ def _released(request):
 def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, released):
     """Nodes of that release stop without notice, and lose their uploads: clients start these again, like docker.
     Nodes of this version lead the others, send them snapshots, and reach the same state."""
-    with test_versions.binary(released):
+    with versions.binary(released):
         cluster = fresh_cluster(extra="snapshot_threshold: 64\nsnapshot_trailing: 16\n")
     with Pushes(cluster, any_node(cluster), seconds=60) as pushes:
         pushes.wait_for(20)
@@ -188,17 +188,17 @@ def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, rel
         first, third = second % 3 + 1, (second + 1) % 3 + 1
         for node, program in ((first, caisson.BINARY), (second, caisson.BINARY), (second, released), (first, released),
                               (first, caisson.BINARY), (second, caisson.BINARY)):
-            test_versions.run_version(cluster, node, program)
+            versions.run_version(cluster, node, program)
             pushes.wait_for(20)
         # The last old node returns late, with a snapshot of the new ones.
         cluster.kill(third)
         pushes.wait_for(60)
-        test_versions.run_version(cluster, third, released)
+        versions.run_version(cluster, third, released)
         assert "restoring snapshot" in cluster.log(third), cluster.logs()
         caisson.wait_until(cluster.is_whole, 60, f"it is a member again\n{cluster.logs()}")
         pushes.wait_for(20)
-        test_versions.run_version(cluster, third, caisson.BINARY)
-        level = caisson.wait_until(lambda: test_versions.own_level(cluster), 20, "the level moves")
+        versions.run_version(cluster, third, caisson.BINARY)
+        level = caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves")
         assert level >= 7, level
         pushes.wait_for(20)
     pushes.check()

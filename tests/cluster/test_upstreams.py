@@ -11,6 +11,7 @@ import pytest
 import caisson
 import command
 from caisson import Cluster, digest_of
+from connections import make_server_certificate
 from forward_proxy import ForwardProxy
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -20,12 +21,6 @@ PASSWORD = "s3cret word"
 numbers = itertools.count(1)
 
 
-def make_certificate(directory, name):
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-keyout", directory / "key.pem", "-out", directory / "crt.pem", "-days", "2", "-subj",
-                    f"/CN={name}", "-addext", f"subjectAltName={name}"], check=True, capture_output=True)
-
-
 class Site:
     """One node, and the files that its remotes need."""
 
@@ -33,7 +28,7 @@ class Site:
         self.folder = folder
         self.logins = folder / "logins"
         self.logins.mkdir()
-        make_certificate(folder, "IP:127.0.0.1")
+        make_server_certificate(folder, "IP:127.0.0.1")
         self.cluster = Cluster(nodes=1, extra=f"""remote_credentials: {self.logins}
 remote_networks: [127.0.0.1]
 remote_ca: {folder}/crt.pem
@@ -192,7 +187,7 @@ def test_https_by_the_configured_ca_and_never_back_to_http(site, hub, tmp_path):
         safe.mood.redirect = f"{hub.url}/v2/library/app/blobs/{digest_of(b'a layer')}"
         assert "from https to http" in site.layer_failure(name, b"a layer")
         assert hub.count() == 0
-    make_certificate(tmp_path, "IP:127.0.0.1")
+    make_server_certificate(tmp_path, "IP:127.0.0.1")
     with Upstream(tls=(tmp_path / "crt.pem", tmp_path / "key.pem")) as other:
         other.push("library/app", "1.0")
         assert "remote_ca" in site.failure(site.remote(other.url))

@@ -7,23 +7,7 @@ import subprocess
 import pytest
 
 import caisson
-
-NEXT = caisson.BINARY.parent / "caisson-next"
-
-
-@contextlib.contextmanager
-def binary(path, **variables):
-    """Sets the program that scripts/cluster launches from now on, with more variables in its environment."""
-    with pytest.MonkeyPatch.context() as patch:
-        for name, value in {"CAISSON": str(path), **variables}.items():
-            patch.setenv(name, value)
-        yield
-
-
-def run_version(cluster, node, path):
-    with binary(path):
-        cluster.restart(node)
-    cluster.wait_ready()
+from versions import NEXT, binary, levels, own_level, run_version, write_at_all
 
 
 def note(cluster, node, text):
@@ -37,23 +21,6 @@ def is_running(cluster, node):
         return False
     return "Z" not in subprocess.run(["ps", "-o", "stat=", str(cluster.pid(node))],
                                      capture_output=True, text=True, check=False).stdout
-
-
-def levels(cluster, node=None):
-    """Returns the levels as this node, or the first that answers, knows them."""
-    status = cluster.status(node)
-    return status["level"], [m.get("level") for m in status["members"]]
-
-
-def own_level(cluster):
-    """Returns the level that all members have announced and that the cluster uses; None: not yet."""
-    level, announced = levels(cluster)
-    return level if announced == [level] * 3 else None
-
-
-def write_at_all(cluster, tag):
-    for node in (1, 2, 3):
-        cluster.push_image(node, "mixed/app", f"{tag}-{node}", f"{tag}{node}")
 
 
 def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):

@@ -10,7 +10,7 @@ import pytest
 import caisson
 import command
 from caisson import BUSY, Cluster, wait_until
-from test_promotion import new_pipeline
+from pipelines import new_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Mood, Upstream  # noqa: E402  pylint: disable=wrong-import-position

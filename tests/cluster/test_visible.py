@@ -4,7 +4,7 @@ import uuid
 import pytest
 
 import caisson
-from test_access import new_user
+from accounts import new_user
 
 
 class Shop:

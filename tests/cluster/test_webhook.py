@@ -4,59 +4,15 @@ between request and answer."""
 import base64
 import hashlib
 import hmac
-import http.server
-import json
 import threading
 import time
 
 import pytest
 
+from api import put_json
 from caisson import request, wait_until
-from test_bypass import new_name, put_json
-from test_promotion import API, ask, new_user
-
-SECRET = b"a secret of thirty-two bytes....."
-
-
-class Gatekeeper:
-    """A server whose answers a test sets: `behave` gets the handler and the parsed request."""
-
-    def __init__(self):
-        self.seen, self.behave = [], None
-        keeper = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                body = self.rfile.read(int(self.headers["Content-Length"]))
-                question = json.loads(body)
-                keeper.seen.append((dict(self.headers), body, question))
-                keeper.behave(self, question)
-
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.daemon_threads = True
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        self.url = f"http://127.0.0.1:{self.server.server_address[1]}/gate?key=hidden"
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
-
-
-def answer(handler, status=200, body=None, headers=()):
-    text = json.dumps(body or {}).encode()
-    handler.send_response(status)
-    for name, value in headers:
-        handler.send_header(name, value)
-    handler.send_header("Content-Length", str(len(text)))
-    handler.end_headers()
-    handler.wfile.write(text)
-
-
-def approve(handler, _question):
-    answer(handler, 200, {"decision": "approve", "reason": "change 7 is open"})
+from gatekeeper import SECRET, Gatekeeper, answer, approve, gate_of, wait_code, webhook_pipeline
+from pipelines import PROMOTIONS, ask, new_approver
 
 
 @pytest.fixture
@@ -77,33 +33,9 @@ def hooked(tmp_path_factory, binary):
     cluster.close()
 
 
-def new_pipeline(cluster, url, **more):
-    name = new_name()
-    gate = {"id": "change", "type": "webhook", "url": url, "secret": "ci-hook", "timeout": "10s",
-            "retries": 1, "backoff": "50ms", **more}
-    document = {"pipeline": name, "stages": [
-        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
-        {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev",
-         "gates": [gate]}]}
-    made = put_json(cluster, 1, f"/api/v1/pipelines/{name}", document)
-    assert made.status == 200, made
-    cluster.push_image(1, f"dev/{name}/web", "1.0", name)
-    return name
-
-
-def gate_of(promotion):
-    return next(gate for gate in promotion["gates"] if gate["id"] == "change")
-
-
-def wait_code(cluster, node, answer, code, seconds=20):
-    path = answer.headers["Location"]
-    return wait_until(lambda: (gate := gate_of(cluster.call(node, path).json())).get("code") == code
-                      and gate, seconds, code)
-
-
 def test_a_signed_question_gets_its_answer(hooked, keeper):
     keeper.behave = approve
-    name = new_pipeline(hooked, keeper.url)
+    name = webhook_pipeline(hooked, keeper.url)
     done = ask(hooked, 2, name, "dev", "test", "1.0")
     assert done.status == 200 and done.json()["state"] == "committed", done
     assert "change 7 is open" in gate_of(done.json())["detail"]
@@ -118,8 +50,8 @@ def test_a_signed_question_gets_its_answer(hooked, keeper):
 
 
 def test_only_administrators_see_where_it_asks(hooked, keeper):
-    name = new_pipeline(hooked, keeper.url)
-    reader = new_user(hooked, "rita" + name, f"dev/{name}/**")
+    name = webhook_pipeline(hooked, keeper.url)
+    reader = new_approver(hooked, "rita" + name, f"dev/{name}/**")
     path = f"/api/v1/pipelines/{name}"
     whole, part = hooked.call(1, path), hooked.call(2, path, auth=reader)
     assert "gate?key=" in str(whole.json()) and "gate?key=" not in str(part.json()), part
@@ -131,7 +63,7 @@ def test_only_administrators_see_where_it_asks(hooked, keeper):
 def test_a_rejection_blocks_and_says_why(hooked, keeper):
     reason = "no open change; " * 70 + "open one"
     keeper.behave = lambda handler, _: answer(handler, 200, {"decision": "reject", "reason": reason})
-    name = new_pipeline(hooked, keeper.url)
+    name = webhook_pipeline(hooked, keeper.url)
     waiting = ask(hooked, 3, name, "dev", "test", "1.0", wait=0)
     assert reason in wait_code(hooked, 3, waiting, "WEBHOOK_REJECTED")["detail"]
     assert hooked.call(2, waiting.headers["Location"]).json()["state"] == "blocked"
@@ -140,7 +72,7 @@ def test_a_rejection_blocks_and_says_why(hooked, keeper):
 
 def test_an_answer_may_come_by_a_call_and_only_from_who_was_asked(hooked, keeper):
     keeper.behave = lambda handler, _: answer(handler, 202)
-    name = new_pipeline(hooked, keeper.url, answer="callback")
+    name = webhook_pipeline(hooked, keeper.url, answer="callback")
     waiting = ask(hooked, 1, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 202, waiting
     wait_code(hooked, 2, waiting, "WEBHOOK_ASKED")
@@ -198,7 +130,7 @@ def test_what_misbehaves_decides_nothing(hooked, keeper, behave, word):
             pass  # The connection was cut, as it should be.
 
     keeper.behave = misbehave
-    name = new_pipeline(hooked, keeper.url, timeout="1s" if word == "imeout" else "10s")
+    name = webhook_pipeline(hooked, keeper.url, timeout="1s" if word == "imeout" else "10s")
     waiting = ask(hooked, 1, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 202, waiting
     gate = wait_code(hooked, 1, waiting, "WEBHOOK_FAILED")
@@ -211,10 +143,10 @@ def test_nobody_reaches_inside_through_the_registry(hooked, cluster, keeper):
     """Never the nodes' own ports, and loopback only if the configuration allows it."""
     keeper.behave = approve
     for url in (f"https://127.0.0.1:{hooked.base_port + 201}/", hooked.url(1) + "/api/v1/cluster"):
-        name = new_pipeline(hooked, url, retries=0)
+        name = webhook_pipeline(hooked, url, retries=0)
         waiting = ask(hooked, 1, name, "dev", "test", "1.0", wait=0)
         assert "port of this cluster" in wait_code(hooked, 1, waiting, "WEBHOOK_FAILED")["detail"]
-    name = new_pipeline(cluster, keeper.url, retries=0)
+    name = webhook_pipeline(cluster, keeper.url, retries=0)
     waiting = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     wait_code(cluster, 1, waiting, "WEBHOOK_FAILED")
     assert keeper.seen == []
@@ -232,7 +164,7 @@ def test_the_next_leader_asks_under_the_same_id(hooked, keeper):
         approve(handler, question)
 
     keeper.behave = die_first
-    name = new_pipeline(hooked, keeper.url)
+    name = webhook_pipeline(hooked, keeper.url)
     node = dead % 3 + 1
     waiting = ask(hooked, node, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 202, waiting
@@ -240,7 +172,7 @@ def test_the_next_leader_asks_under_the_same_id(hooked, keeper):
                       == "committed" and now, 60, "the answer of the next")
     hooked.start()
     assert len({headers["webhook-id"] for headers, _, _ in keeper.seen}) == 1
-    audit = hooked.call(node, f"{API.replace('promotions', 'audit/entries')}?n=1000&promotion="
+    audit = hooked.call(node, f"{PROMOTIONS.replace('promotions', 'audit/entries')}?n=1000&promotion="
                         + done["id"]).json()["entries"]
     kinds = [entry["kind"] for entry in audit]
     assert kinds.count("webhook.approved") == kinds.count("promotion.committed") == 1, kinds

@@ -7,7 +7,7 @@ import yaml
 
 import caisson
 import command
-from test_promotion import new_user
+from pipelines import new_approver
 
 WEBHOOKS = "/api/v1/webhooks"
 HOST = "http://127.0.0.1:9"
@@ -76,7 +76,7 @@ def test_mistakes_are_named(node):
     assert "address such as" in run(node, "webhook create wrong --url hooks.example/s3cret", code=64)
     assert "--url-secret" in run(node, "webhook create wrong", code=64)
     assert "--after is needed" in run(node, "webhook resend wrong", code=64)
-    assert node.call(1, WEBHOOKS, auth=new_user(node, "reader", "**")).status == 403
+    assert node.call(1, WEBHOOKS, auth=new_approver(node, "reader", "**")).status == 403
 
 
 def test_files_round_trip_without_the_url(node, tmp_path):

@@ -2,7 +2,6 @@
 run.dice decides the details."""
 import contextlib
 import errno
-import pathlib
 
 import caisson
 
@@ -230,8 +229,3 @@ NETWORK = (partition, split, bridge, one_way, ring, clog, loss, reset, rate, mtu
 DISK = (power_cut, power_cut_all, full_disk, no_inodes)
 CALLS = (eio, slow_disk)
 ALL = (kill, kill_all, pause, stop, wipe, rot, *NETWORK, *DISK, *CALLS, clock)
-
-
-def find_faketime():
-    paths = sorted(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
-    return str(paths[0]) if paths else ""

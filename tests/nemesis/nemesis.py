@@ -27,6 +27,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "cluster"), str(HERE.parent / "lib"
 
 # pylint: disable=wrong-import-position
 import caisson  # noqa: E402
+import clocks  # noqa: E402
 import disks as disks_module  # noqa: E402
 import fault_io  # noqa: E402
 import faults  # noqa: E402
@@ -206,7 +207,7 @@ class Run:
         self.surprises = []
         self.full = 0
         self.lock = threading.Lock()
-        self.faketime = faults.find_faketime()
+        self.faketime = str(clocks.faketime() or "")
         self.network, self.disks, self.cluster = None, {}, None
         self.folder = tempfile.TemporaryDirectory(prefix="caisson-nemesis-tools.")
         self.faults = [fault for fault in faults.ALL if not names or fault.__name__ in names]

@@ -4,7 +4,6 @@ log's time, raft/log_clock.h), no time in the log that was never, no token that 
 import base64
 import datetime
 import json
-import pathlib
 import re
 import time
 
@@ -12,30 +11,11 @@ import pytest
 
 import caisson
 import workload
+from clocks import faketime, skew_of, step
 
 pytestmark = pytest.mark.long
 LEADERS, FOLLOWERS = ("+1h", "-1h", "+1d", "-1d"), ("+1d", "-1d")
 STAMP = re.compile(r'"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)[.\d]*Z"')
-
-
-def faketime():
-    paths = sorted(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
-    return paths[0] if paths else None
-
-
-def step(cluster, node, shift):
-    path = cluster.dir / f"clock-{node}"
-    fresh = path.with_suffix(".new")
-    fresh.write_text(shift + "\n")
-    fresh.rename(path)
-
-
-def skew_of(cluster, node, other):
-    """What another node sees of this one's clock, in seconds."""
-    for member in cluster.status(other)["members"]:
-        if member["name"] == f"node-{node}":
-            return member["clock_skew_ms"] / 1000
-    return 0
 
 
 def soaked(cluster, work):

@@ -6,8 +6,7 @@ import pytest
 
 import caisson
 import command
-from test_clocks import faketime
-from test_years import clock, set_days
+from clocks import clock, faketime, set_days
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]

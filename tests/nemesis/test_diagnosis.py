@@ -16,10 +16,10 @@ import disks
 import fault_io
 import faults
 import harness
+from artifacts import damage
 from clients import Layout, need
-from test_alerts import damage
-from test_directory import silent
-from test_tls import running
+from connections import silent
+from tls_node import running
 from upstream import Mood, Upstream
 
 pytestmark = pytest.mark.long

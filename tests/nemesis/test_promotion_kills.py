@@ -9,6 +9,7 @@ import pytest
 
 import caisson
 import harness
+from pipelines import put_pipeline, two_stages
 
 API = "/api/v1"
 MOMENTS = ("promotion.before_create", "promotion.after_create", "promoter.before_propose",
@@ -26,16 +27,6 @@ pytestmark = [
 def post(cluster, node, path, body, **headers):
     return cluster.call(node, API + path, "POST", json.dumps(body).encode(),
                         {"Content-Type": "application/json", **headers}, timeout=15)
-
-
-def new_pipeline(cluster, name):
-    answer = cluster.call(1, f"{API}/pipelines/{name}", "PUT", json.dumps({"stages": [
-        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
-        {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev",
-         "receipts": f"receipts/{name}",
-         "gates": [{"id": "soak", "type": "soak", "min": "1s"}]}]}).encode(),
-                          {"Content-Type": "application/json"})
-    assert answer.status == 200, answer
 
 
 def promote(cluster, name, tag, first):
@@ -66,7 +57,7 @@ def everything(cluster, node, name):
 def test_the_leader_dies_at_every_moment_of_a_promotion(nodes):
     cluster = nodes(binary=harness.DEBUG, extra=SMALL)
     name = "kills"
-    new_pipeline(cluster, name)
+    put_pipeline(cluster, two_stages(name, [{"id": "soak", "type": "soak", "min": "1s"}], receipts=f"receipts/{name}"))
     made = {}
     for number, moment in enumerate(MOMENTS, 1):
         tag = f"v{number}"

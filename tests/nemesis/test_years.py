@@ -11,28 +11,16 @@ import caisson
 import ldap_server
 import slapd
 import workload
+from clocks import clock, faketime, set_days, skew_of, step
 from command import environment
-from test_backup import wait_announced
-from test_clocks import faketime, skew_of, step
-from test_directory import log_in, map_group, put as put_directory
+from ldap_logins import log_in, map_group, put_directory
 from upstream import Mood, Upstream
+from versions import wait_announced
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]
 # A machine that stands still for a moment makes no election.
 CALM = "election_timeout_ms: 10000"
-
-
-def clock(path):
-    """The environment of a node whose clock the file shifts. Files keep the times that the node gives them."""
-    return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_NO_CACHE": "1",
-            "NO_FAKE_STAT": "1", "FAKETIME_TIMESTAMP_FILE": str(path)}
-
-
-def set_days(path, days):
-    fresh = path.with_suffix(".new")
-    fresh.write_text(f"+{days}d\n")
-    fresh.rename(path)
 
 
 def set_years(path, years):

@@ -1,0 +1,46 @@
+"""Runs nodes with other versions of the program, and reads their feature levels."""
+import contextlib
+
+import pytest
+
+import caisson
+
+NEXT = caisson.BINARY.parent / "caisson-next"
+
+
+def wait_announced(cluster):
+    """Backups need a feature level, which all members announce soon after their first start."""
+    caisson.wait_until(lambda: {member.get("level") for member in cluster.status()["members"]} ==
+                       {cluster.status()["level"]}, 30, "all members have announced their level")
+
+
+@contextlib.contextmanager
+def binary(path, **variables):
+    """Sets the program that scripts/cluster launches from now on, with more variables in its environment."""
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in {"CAISSON": str(path), **variables}.items():
+            patch.setenv(name, value)
+        yield
+
+
+def run_version(cluster, node, path):
+    with binary(path):
+        cluster.restart(node)
+    cluster.wait_ready()
+
+
+def levels(cluster, node=None):
+    """Returns the levels as this node, or the first that answers, knows them."""
+    status = cluster.status(node)
+    return status["level"], [m.get("level") for m in status["members"]]
+
+
+def own_level(cluster):
+    """Returns the level that all members have announced and that the cluster uses; None: not yet."""
+    level, announced = levels(cluster)
+    return level if announced == [level] * 3 else None
+
+
+def write_at_all(cluster, tag):
+    for node in (1, 2, 3):
+        cluster.push_image(node, "mixed/app", f"{tag}-{node}", f"{tag}{node}")

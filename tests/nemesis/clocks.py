@@ -1,0 +1,34 @@
+"""Shifts the clocks of nodes with libfaketime."""
+import pathlib
+
+
+def faketime():
+    paths = sorted(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+    return paths[0] if paths else None
+
+
+def step(cluster, node, shift):
+    path = cluster.dir / f"clock-{node}"
+    fresh = path.with_suffix(".new")
+    fresh.write_text(shift + "\n")
+    fresh.rename(path)
+
+
+def skew_of(cluster, node, other):
+    """What another node sees of this one's clock, in seconds."""
+    for member in cluster.status(other)["members"]:
+        if member["name"] == f"node-{node}":
+            return member["clock_skew_ms"] / 1000
+    return 0
+
+
+def clock(path):
+    """The environment of a node whose clock the file shifts. Files keep the times that the node gives them."""
+    return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_NO_CACHE": "1",
+            "NO_FAKE_STAT": "1", "FAKETIME_TIMESTAMP_FILE": str(path)}
+
+
+def set_days(path, days):
+    fresh = path.with_suffix(".new")
+    fresh.write_text(f"+{days}d\n")
+    fresh.rename(path)
