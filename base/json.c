@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/controls.h"
-#include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 
@@ -331,16 +330,5 @@ json_t *json_of_time(uint64_t ms)
         return json_null();
     }
     clock_format(ms, text);
-    return json_string(text);
-}
-
-json_t *json_of_digest(const struct digest *digest)
-{
-    char text[DIGEST_TEXT_MAX];
-
-    if (digest->algorithm == 0) {
-        return json_null();
-    }
-    digest_format(digest, text);
     return json_string(text);
 }
