@@ -1,0 +1,127 @@
+"""The scripts that install, build and test: they show progress, and are green only with evidence."""
+import os
+import runpy
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+import caisson
+
+SCRIPTS = caisson.ROOT / "scripts"
+GREEN = "echo '5 passed, 0 failed, 0 skipped'"
+
+
+def call(*command, cwd=None, **environment):
+    return subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=180, cwd=cwd,
+                          env=os.environ | environment, check=False)
+
+
+def write(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+    return path
+
+
+def copy(name, tree):
+    return write(tree / name, (caisson.ROOT / name).read_text())
+
+
+@pytest.mark.parametrize("line, state", [
+    ("[30/120] Building C object", "25% of 120 steps"), ("dlstatus:3:41.5:Retrieving file 3 of 9", "41% downloaded"),
+    ("pmstatus:libc6:amd64:7.2:Unpacking libc6 (amd64)", "7% installed")])
+def test_progress_reaches_a_pipe_while_the_command_is_silent(tmp_path, line, state):
+    command = ["timeout", "60", "sh", "-c", f"echo '{line}'; until [ -e seen ]; do sleep 0.1; done"]
+    with subprocess.Popen([SCRIPTS / "progress", "Working", *command], stdout=subprocess.PIPE, text=True, cwd=tmp_path,
+                          env=os.environ | {"CAISSON_PROGRESS_SECONDS": "1"}) as process:
+        assert any(shown.startswith(f"Working: {state} (") for shown in process.stdout)
+        (tmp_path / "seen").touch()
+        assert process.wait() == 0
+
+
+def test_progress_passes_on_a_failure_and_its_output():
+    done = call(SCRIPTS / "progress", "Working", "sh", "-c", "echo '[1/2] fine'; printf 'the cause' >&2; exit 3")
+    assert (done.returncode, done.stderr) == (3, "the cause\nWorking: failed with exit code 3\n")
+
+
+def test_needs_for_space_add_up_on_one_file_system(tmp_path):
+    write(tmp_path / "df", "#!/bin/sh\nprintf 'Avail\\n  100\\n'")
+
+    def check(*sizes, ignore=""):
+        return call(SCRIPTS / "check-space", *(word for size in sizes for word in (tmp_path, size)),
+                    PATH=f"{tmp_path}:{os.environ['PATH']}", CAISSON_IGNORE_SPACE=ignore)
+
+    assert check(60, 40).returncode == 0
+    refused = check(60, 41, -50)
+    assert refused.returncode == 1 and "about 101 MiB are needed, and 100 MiB are free" in refused.stderr
+    assert check(60, 41, ignore="1").returncode == 0
+
+
+def test_sources_are_listed_without_a_repository(tmp_path):
+    copy(".gitignore", tmp_path)
+    for name in ("base/a.c", "base/a.h", "build/generated.c"):
+        write(tmp_path / name, "")
+    assert call(copy("scripts/list-sources", tmp_path), "*.c").stdout == "base/a.c\n"
+
+
+@pytest.mark.parametrize("bare, long, last_line", [
+    (GREEN, GREEN, "10 passed, 0 failed, 0 skipped"),
+    (GREEN, "echo '4 passed, 0 failed, 1 skipped'", "9 passed, 0 failed, 1 skipped"),
+    ("echo '4 passed, 0 failed, 1 skipped'", GREEN, "9 passed, 1 failed, 1 skipped"),
+    ("echo 'needs root'; exit 77", GREEN, "5 passed, 1 failed, 0 skipped"),
+    (GREEN, "true", "5 passed, 1 failed, 0 skipped"),
+    (GREEN, f"{GREEN}; exit 1", "10 passed, 1 failed, 0 skipped"),
+], ids=["green", "skip on the host", "skip on the bare Debian", "no bare Debian", "no count", "exit code"])
+def test_ci_is_green_only_if_both_runs_prove_it(tmp_path, bare, long, last_line):
+    for name, body in (("setup", "true"), ("bare-debian", bare), ("test", long)):
+        write(tmp_path / "scripts" / name, f"#!/bin/sh\n{body}\n")
+    done = call(copy(".ci/run", tmp_path))
+    assert done.stdout.splitlines()[-1] == last_line
+    assert (done.returncode == 0) == (" 0 failed" in last_line)
+
+
+def test_only_an_ordinary_failure_of_a_unit_test_may_be_retried():
+    outcome = runpy.run_path(str(SCRIPTS / "run-tests"))["unit_outcome"]
+    failure = "\n 1 FAILED TEST(S)\n"
+    assert outcome(True, "[  PASSED  ] 2 test(s).") == "passed"
+    assert outcome(True, " 1 SKIPPED TEST(S)") == "skipped"
+    assert outcome(True, "==7==ERROR: AddressSanitizer: heap-use-after-free") == "crashed"
+    assert outcome(False, failure) == outcome(False, failure + "ERROR: LeakSanitizer: detected leaks") == "failed"
+    for output in ("", "caisson: check failed: n > 0 (a.c:1)" + failure, "a.c:1:2: runtime error: overflow" + failure,
+                   "Test failed with exception: Segmentation fault(11)" + failure):
+        assert outcome(False, output) == "crashed", output
+
+
+FAILS_ONCE = """
+import pathlib
+def test_it():
+    is_first = not pathlib.Path("seen").exists()
+    pathlib.Path("seen").touch()
+    assert not is_first, "{}"
+"""
+BROKEN_BY_ITS_NEIGHBOUR = """
+left = []
+def test_first():
+    left.append(1)
+def test_second():
+    assert not left
+"""
+
+
+@pytest.mark.parametrize("source, flaky, failed", [
+    (FAILS_ONCE.format("too slow"), 1, 0),
+    (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
+    (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
+    ("", 0, 1),
+], ids=["flaky", "sanitizer", "neighbour", "no test"])
+def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
+    shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
+    write(tmp_path / "test_probe.py", source)
+    done = call(sys.executable, "-c", f"""
+import runpy
+runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})
+runner["run_whole"](lambda: runner["pytest"](1, "test_probe.py"))
+print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
+    assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
