@@ -1,9 +1,13 @@
-"""What scripts/test needs from pytest: the marks that divide the tests between its two runs, and a list of outcomes.
+"""What scripts/test needs from pytest: the marks that divide the tests between its runs, and a list of outcomes. It
+also fails every test during which something crashed: see tests/cluster/crashes.py.
 
-The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped` or `failed`, the seconds that the
-test took, and its name as pytest takes it."""
+The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped`, `failed` or `crashed`, the seconds
+that the test took, and its name as pytest takes it. A test that crashed must not be tried again."""
 import collections
+import contextlib
 import os
+import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -20,11 +24,18 @@ MARKS = {
 ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-registry", "dockerd", "fish", "go",
                  "haproxy", "helm", "jq", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
                  "rclone", "samba", "umoci", "zsh"}
-ORDER = ("passed", "skipped", "failed")
+ORDER = ("passed", "skipped", "failed", "crashed")
+CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: |"
+                              r"caisson: (precondition|postcondition|check|impossible) failed: ")
+HELPERS = pathlib.Path(__file__).resolve().parent / "cluster"
 STATES = tempfile.mkdtemp(prefix="caisson-states.")
 outcomes = {}
 seconds = collections.Counter()
 is_in_short_test = False
+
+# Assertions in shared steps then show their values, as those in tests do.
+pytest.register_assert_rewrite(*(path.stem for folder in (HELPERS, HELPERS.with_name("nemesis"))
+                                 for path in folder.glob("*.py") if path.stem != "conftest"))
 
 
 def refuse_programs_of_long_run(event, arguments):
@@ -39,7 +50,43 @@ def keep_logins_apart():
     os.environ["XDG_STATE_HOME"] = os.path.join(STATES, uuid.uuid4().hex)
 
 
+class CrashWatch:
+    """The plugin that looks for crashes after the setup, the call and the teardown of each test."""
+
+    def __init__(self, config):
+        sys.path.insert(0, str(HELPERS))
+        import caisson
+        import crashes
+        self.clusters, self.crashes = caisson.open_clusters, crashes
+        stack = contextlib.ExitStack()
+        stack.enter_context(crashes.watch_everything())
+        config.add_cleanup(stack.close)
+
+    @pytest.fixture(scope="module", autouse=True)
+    def _no_node_outlives_its_file(self):
+        yield
+        self.clusters.clear()
+        self.crashes.stop_all()
+
+    @pytest.fixture(autouse=True)
+    def _states_of_shared_clusters(self):
+        yield
+        for cluster in list(self.clusters):
+            cluster.compare_states()
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, item):
+        report = (yield).get_result()
+        expected = item.get_closest_marker("expects_crash")
+        if text := self.crashes.take_report(item.nodeid, expected and expected.args[0]):
+            report.longrepr = f"{text}\n\n{report.longreprtext}".rstrip()
+            report.outcome = "failed"
+
+
 def pytest_configure(config):
+    config.addinivalue_line("markers", "expects_crash(pattern): the test causes the crashes that match on purpose")
+    if HELPERS.is_dir():  # The list of outcomes also works for tests outside this tree.
+        config.pluginmanager.register(CrashWatch(config))
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
     sys.addaudithook(refuse_programs_of_long_run)
@@ -65,7 +112,8 @@ def pytest_runtest_teardown():
 def pytest_runtest_logreport(report):
     """Setup, call and teardown are reported one by one: the worst of them counts."""
     before = outcomes.get(report.nodeid, "passed")
-    outcomes[report.nodeid] = max(before, report.outcome, key=ORDER.index)
+    outcome = "crashed" if report.failed and CRASH_IN_FAILURE.search(report.longreprtext) else report.outcome
+    outcomes[report.nodeid] = max(before, outcome, key=ORDER.index)
     seconds[report.nodeid] += report.duration
 
 
@@ -88,5 +136,5 @@ def tmp_path(request, tmp_path):
     """pytest's own keeps the files of three runs, gigabytes, and a later run waits until they are removed. Here only
     those of tests that failed stay."""
     yield tmp_path
-    if outcomes.get(request.node.nodeid) != "failed":
+    if outcomes.get(request.node.nodeid) not in ("failed", "crashed"):
         shutil.rmtree(tmp_path, ignore_errors=True)

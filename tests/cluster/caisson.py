@@ -2,6 +2,7 @@
 the standard library."""
 import base64
 import contextlib
+import functools
 import hashlib
 import http.client
 import json
@@ -9,13 +10,13 @@ import os
 import pathlib
 import random
 import re
-import select
-import signal
 import socket
 import subprocess
 import tempfile
 import time
 import urllib.parse
+
+import crashes
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).absolute()
@@ -163,6 +164,17 @@ def peak_memory(pid):
     return 0
 
 
+def built(program):
+    """Returns the path of one of our own programs. A missing one fails the test, because a skip would look green."""
+    assert program.exists(), f"{program} is missing: build it first (scripts/test does)"
+    return program
+
+
+@functools.cache
+def _knows_notice(program):
+    return b"notice_seconds" in built(program).read_bytes()
+
+
 def quick(extra, program=None):
     """Adds faster settings to these YAML lines of a configuration: short segments of the log, because a node
     writes two in full when it starts (128 MiB by default), and no notice before it stops, unless extra sets it.
@@ -170,7 +182,7 @@ def quick(extra, program=None):
     program = pathlib.Path(program or os.environ.get("CAISSON", BINARY))
     if "log_segment_size" not in extra:
         extra = f"log_segment_size: 9MiB\n{extra}"
-    if "notice_seconds" in extra or b"notice_seconds" not in program.read_bytes():
+    if "notice_seconds" in extra or not _knows_notice(program):
         return extra
     return f"notice_seconds: 0\n{extra}"
 
@@ -184,8 +196,14 @@ def remove(directory):
     _removals.append(subprocess.Popen(["rm", "-rf", directory], stderr=subprocess.DEVNULL))
 
 
+open_clusters = set()  # tests/conftest.py compares the states of their nodes after each test.
+
+
 class Cluster:
-    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick()."""
+    """Nodes are numbered from 1, as in scripts/cluster. They stop without notice: see quick().
+
+    A node that ends fails the test (see crashes.py), unless the test asked for that with kill(), restart() or
+    signal(), or expects it with expect_exit() or wait_exit()."""
 
     def __init__(self, nodes=3, extra="", is_open=False, witness=False):
         self.nodes = nodes
@@ -208,6 +226,7 @@ class Cluster:
         self.admin = ("admin", self.env()["CAISSON_ADMIN_PASSWORD"])
 
     def script(self, *arguments, timeout=180):
+        open_clusters.add(self)
         done = subprocess.run([str(ROOT / "scripts" / "cluster"), *arguments, "--dir",
                                str(self.dir)], capture_output=True, text=True, timeout=timeout)
         if done.returncode != 0:
@@ -246,6 +265,31 @@ class Cluster:
         return request(self.url(node) + path, method, body, headers, login, timeout)
 
     # --- nodes ---
+
+    def watched(self):
+        """Returns the latest process of each node that was started, as a crashes.Node by the node's number."""
+        pids = {}
+        for node in range(1, self.nodes + 1):
+            with contextlib.suppress(FileNotFoundError, ValueError):  # It was never started, or is starting just now.
+                pids[node] = self.pid(node)
+        history = crashes.History.of(self.dir)
+        return {node: history.node(pid) for node, pid in pids.items()}
+
+    def signal(self, node, number):
+        """Sends the signal at once, and does not wait for its effect."""
+        self.watched()[node].signal(number)
+
+    def expect_exit(self, node):
+        """Allows the latest process of the node to end by itself, also if it has done so already. A failed assertion
+        or a segmentation fault still fails the test."""
+        self.watched()[node].may_exit = True
+
+    def wait_exit(self, node, seconds=60):
+        """Like expect_exit(), but waits for the end. Returns the exit code, or minus the signal that ended it."""
+        self.expect_exit(node)
+        code = self.watched()[node].wait(seconds)
+        assert code is not None, f"node {node} did not end within {seconds} s\n{self.logs()}"
+        return code
 
     def kill(self, node):
         self.script("kill", str(node))
@@ -337,15 +381,49 @@ class Cluster:
             return len({index for index, _ in states}) == 1 and {state_hash for _, state_hash in states}
         return wait_until(at_one_index, seconds, f"all nodes at one index\n{self.logs()}")
 
+    def compare_states(self):
+        """Reports different state hashes at one index as a crash. Nodes that are a moment behind are asked again. A
+        test may leave nodes cut off, so this does not insist that all reach one index."""
+        nodes = [node for node, process in self.watched().items() if process.can_answer()]
+        seen = {}
+        for _ in range(5 if len(nodes) > 1 else 0):
+            for node in list(nodes):
+                if status := self._status_if_given(node):
+                    place = status["cluster"], status["node"]["applied_index"]
+                    seen.setdefault(place, {})[node] = status["node"]["state_hash"]
+                else:
+                    nodes.remove(node)
+            for (_, index), hashes in seen.items():
+                if len(set(hashes.values())) > 1:
+                    crashes.add_finding(f"the nodes have different state hashes at index {index}: {hashes}")
+                    open_clusters.discard(self)  # Later tests are not to blame.
+                    return
+            if len(nodes) < 2 or any(hashes.keys() >= set(nodes) for hashes in seen.values()):
+                return
+            time.sleep(0.05)
+
+    def _status_if_given(self, node):
+        """Logs in only if it must: a login is slow, and the test may have changed the password."""
+        with contextlib.suppress(OSError):
+            for auth in (None, True):
+                answer = self.call(node, "/api/v1/cluster", auth=auth, timeout=3)
+                if answer.status == 200 and "state_hash" in answer.json().get("node", {}):
+                    return answer.json()
+        return None
+
     def close(self):
-        """Kills the nodes: a clean stop takes longer, and has its own tests."""
-        for node in range(1, self.nodes + 1):
-            with contextlib.suppress(OSError):
-                if self.is_running(node):
-                    process = os.pidfd_open(self.pid(node))
-                    signal.pidfd_send_signal(process, signal.SIGKILL)
-                    select.select([process], [], [], 20)
-                    os.close(process)
+        """The teardown of every kind of cluster. Subclasses override release(), not this."""
+        try:
+            if self in open_clusters:
+                self.compare_states()
+        finally:
+            open_clusters.discard(self)
+            crashes.stop(self.watched().values())
+            self.release()
+        crashes.raise_without_pytest()
+
+    def release(self):
+        """Gives back the files and ports of the stopped nodes."""
         remove(self.dir)
         release_base_port(self.base_port)
 
@@ -386,3 +464,17 @@ class Cluster:
     def put_manifest(self, node, repository, reference, manifest, media_type=MANIFEST, auth=True):
         return self.call(node, f"/v2/{repository}/manifests/{reference}", "PUT", manifest,
                          {"Content-Type": media_type}, auth)
+
+
+class ChildCluster(Cluster):
+    """A base for clusters whose nodes are children of this process, and not started by scripts/cluster."""
+
+    def __init__(self):
+        self.processes = {}  # A crashes.Process by the node's number.
+        open_clusters.add(self)
+
+    def watched(self):
+        return {node: process.node for node, process in self.processes.items() if process.node}
+
+    def pid(self, node):
+        return self.processes[node].pid

@@ -1,4 +1,4 @@
-"""Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a run share and must leave unchanged
+"""Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a file share and must leave unchanged
 (all nodes up), and `fresh_cluster`, a factory for tests that need their own."""
 import subprocess
 import sys
@@ -12,22 +12,13 @@ sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import buckets  # noqa: E402
 
 
-def pytest_collection_modifyitems(items):
-    """Files that use the shared cluster come last: once started, it costs time in each process until the end. Their
-    tests are short, too, so the processes end together."""
-    sharing = {item.path for item in items if "_shared_cluster" in item.fixturenames}
-    items.sort(key=lambda item: item.path in sharing)
-
-
 @pytest.fixture(scope="session")
 def binary():
     """Returns the path of build/caisson, or the one in CAISSON."""
-    if not caisson.BINARY.exists():
-        pytest.fail(f"{caisson.BINARY} is missing: build it first (scripts/test does)")
-    return str(caisson.BINARY)
+    return str(caisson.built(caisson.BINARY))
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def _shared_cluster(binary):
     cluster = caisson.Cluster()
     yield cluster
@@ -73,9 +64,7 @@ def hub():
 @pytest.fixture(scope="session")
 def debug_binary():
     """The program with failpoints, for long tests."""
-    if not caisson.DEBUG.exists():
-        pytest.skip(f"{caisson.DEBUG} is missing: scripts/test --long builds it")
-    return caisson.DEBUG
+    return caisson.built(caisson.DEBUG)
 
 
 @pytest.fixture

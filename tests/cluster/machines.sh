@@ -22,8 +22,7 @@ listen: 10.0.0.$1:$port
 tls: {certificate: /tmp/machines/registry.crt, key: /tmp/machines/registry.key}
 ${settings:-}
 END
-    caisson serve --config "$1.yaml" >"$1.log" 2>&1 &
-    echo "$!" >"$1.pid"
+    start_node "$PWD/$1.log" caisson serve --config "$1.yaml" >"$1.pid"
     for _ in {1..600}; do
         ! curl -sf --cacert ca.crt --resolve "registry.example:$port:10.0.0.$1" "https://registry.example:$port/readyz" \
             >/dev/null || return 0
@@ -34,7 +33,7 @@ END
 }
 
 stop_machine() { # NUMBER
-    kill -KILL "$(<"$1.pid")"
+    signal_node KILL "$(<"$1.pid")"
 }
 
 addresses() { # MACHINE

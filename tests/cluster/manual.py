@@ -31,16 +31,20 @@ import tarfile
 import textwrap
 
 import caisson
+import crashes
 
 HUB = "127.0.0.1:4999"
 FENCE = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
 STEPS = caisson.ROOT / "tests" / "manual"
 SANDBOX = r"""
 set -euo pipefail
-root=$1 place=$2 hub=$3
+exec 3>&2 2>&1 # The standard error is kept for the report of crashes.
+root=$1 place=$2 hub=$3 kept=$4
 ip link set lo up
 mount -t tmpfs tmpfs "$place"
-mkdir -p "$place"/{upper,work,tmp/home}
+mkdir -p "$place"/{upper,work,tmp/home,tmp/kept,tmp/nodes}
+mkdir -p "$kept"
+mount --bind "$kept" "$place/tmp/kept"
 top=$root
 [[ $root != /tmp/* ]] || top=$place/tmp/${root#/tmp/}
 mkdir -p "$top"
@@ -50,9 +54,16 @@ cp -r "$place.files/." "$place/tmp/images/"
 printf '[[registry]]\nprefix = "docker.io"\nlocation = "%s"\ninsecure = true\n' "$hub" >"$place/tmp/registries/hub.conf"
 mount --bind "$place/tmp/registries" /etc/containers/registries.conf.d
 mount --rbind "$place/tmp" /tmp
+mkdir -p "$kept"
+mount --bind /tmp/kept "$kept"
 cd "$root"
 export HOME=/tmp/home REGISTRY_AUTH_FILE=/tmp/home/auth.json PATH=$root/build:$PATH
-(cd /tmp/images && exec "$root/build/caisson" serve --listen "$hub") >/tmp/images/log 2>&1 &
+# Steps start and signal their nodes with these two, so that a crash is noticed.
+export CLUSTER_SCRIPT=$root/scripts/cluster
+start_node() { "$CLUSTER_SCRIPT" supervise /tmp/nodes "$@"; } # LOG COMMAND...; prints the pid
+signal_node() { echo "signalled $2 $1" >>/tmp/nodes/history && kill "-$1" "$2"; } # SIGNAL PID
+export -f start_node signal_node
+(cd /tmp/images && start_node /tmp/images/log caisson serve --listen "$hub" >/dev/null)
 for _ in {1..300}; do
     ! curl -sf "http://$hub/readyz" >/dev/null || break
     sleep 0.1
@@ -62,16 +73,20 @@ for image in /tmp/images/oci/*; do
     name=${image##*/}
     skopeo copy -q --dest-tls-verify=false "oci:$image" "docker://$hub/library/${name/=/:}"
 done
-exec bash /tmp/images/page.sh
+code=0
+bash /tmp/images/page.sh 3>&- || code=$?
+histories=(/tmp/*/history)
+/usr/bin/python3 tests/cluster/crashes.py "${histories[@]%/*}" 2>&3
+exit "$code"
 """
 # With its own mounts, because the page may continue on another machine, which has other files in the same places.
 SERVE = r"""
 serve() {
-    local log
+    local log pid
     log=$(mktemp /tmp/service.XXXXXX)
-    unshare --mount bash -c "$1" >"$log" 2>&1 &
+    pid=$(start_node "$log" unshare --mount bash -c "$1")
     until grep -q "serving clients" "$log"; do
-        kill -0 $! || { cat "$log"; return 1; }
+        kill -0 "$pid" || { cat "$log"; return 1; }
         sleep 0.1
     done
 }
@@ -201,8 +216,9 @@ def run(page, place):
         layout(files / "oci" / image.replace(":", "="), image)
     (files / "page.sh").write_text(script(parts))
     done = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash",
-                           "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB], stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, timeout=300, env={**os.environ, "TMPDIR": "/tmp"})
-    assert done.returncode == 0, f"{page.name}: {done.stdout[-4000:]}"
+                           "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB, str(crashes.KEPT_LOGS)],
+                          capture_output=True, text=True, timeout=300, env={**os.environ, "TMPDIR": "/tmp"})
+    crashes.check_output(page.name, done.stdout)
+    assert done.returncode == 0, f"{page.name}: {done.stderr}{done.stdout[-4000:]}"
     check_output(parts, done.stdout)
     return done.stdout

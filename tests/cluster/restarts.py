@@ -1,14 +1,11 @@
 """Stops and starts nodes while clients write, and checks that no acknowledged write is lost."""
 import re
-import signal
-import subprocess
 import threading
 import time
 
 import caisson
 
 WRITERS = 4
-STOP_SECONDS = 60
 
 
 class Load:
@@ -72,36 +69,6 @@ def lost_writes(cluster, acknowledged):
             if answer.status != 200 or answer.headers["Docker-Content-Digest"] != digest:
                 lost.append((node, tag))
     return lost
-
-
-class Children:
-    """The cluster's nodes as children of this process, so that it can read their exit codes."""
-
-    def __init__(self, cluster, binary):
-        self.cluster = cluster
-        self.binary = binary
-        self.processes = {}
-        cluster.script("stop")
-        for node in range(1, cluster.nodes + 1):
-            self.start(node)
-        cluster.wait_ready()
-
-    def start(self, node):
-        with open(self.cluster.data_dir(node) / "caisson.log", "ab") as log:
-            self.processes[node] = subprocess.Popen(
-                [self.binary, "serve", "--config", str(self.cluster.dir / f"node-{node}.yaml")],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        (self.cluster.dir / f"node-{node}.pid").write_text(f"{self.processes[node].pid}\n")
-
-    def stop(self, node):
-        """Stops the node; returns its exit code."""
-        self.processes[node].send_signal(signal.SIGTERM)
-        return self.processes[node].wait(STOP_SECONDS)
-
-    def end(self):
-        for process in self.processes.values():
-            process.kill()
-            process.wait(60)
 
 
 def hands_over(cluster, node, since):

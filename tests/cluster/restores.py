@@ -6,11 +6,12 @@ import pytest
 import caisson
 
 
-class Restored(caisson.Cluster):
+class Restored(caisson.ChildCluster):
     """A cluster restored from a backup, at free ports."""
 
-    def __init__(self, run, place, directory, *options):  # pylint: disable=super-init-not-called
-        self.run, self.directory, self.processes = run, directory, []
+    def __init__(self, run, place, directory, *options):
+        super().__init__()
+        self.run, self.directory = run, directory
         self.base_port = caisson.free_base_port(2)
         self.urls = [f"http://127.0.0.1:{self.base_port + node}" for node in (1, 2)]
         self.admin = None
@@ -24,9 +25,9 @@ class Restored(caisson.Cluster):
     def serve(self, directory=None, node=1, options=()):
         directory = directory or self.directory
         with open(f"{directory}.log", "wb") as log:
-            self.processes.append(subprocess.Popen(
+            self.processes[node] = subprocess.Popen(
                 [caisson.BINARY, "serve", "--data-dir", directory, *self.addresses(node)[:2], *options],
-                stdout=log, stderr=log))
+                stdout=log, stderr=log)
         caisson.wait_until(lambda: self.is_ready(node), 60, f"the restored node {node} is ready")
 
     def join(self, directory):
@@ -37,10 +38,7 @@ class Restored(caisson.Cluster):
         assert done.returncode == 0, done
         self.serve(directory, 2)
 
-    def close(self):
-        for process in self.processes:
-            process.kill()
-            process.wait(20)
+    def release(self):
         caisson.release_base_port(self.base_port)
 
 

@@ -290,7 +290,7 @@ def test_the_leader_dies_meanwhile(fresh, at, tmp_path):
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         done = pool.submit(copy, at, cluster, place, node=leader % 3 + 1)
         caisson.wait_until(lambda: done.done() or list(place.glob("blobs/sha256/*/*")), 60, "it copies")
-        os.kill(cluster.pid(leader), signal.SIGKILL)
+        cluster.signal(leader, signal.SIGKILL)
         result = done.result(300)
     assert result["missing"] == [] and result["blobs"] >= 240
     assert "is good" in at(cluster, "backup", "verify", place)

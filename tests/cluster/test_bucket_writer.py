@@ -2,7 +2,6 @@
 two clusters on one prefix."""
 import hashlib
 import json
-import os
 import random
 import signal
 import threading
@@ -114,7 +113,7 @@ def test_sizes_at_the_limits_get_their_objects_and_pull_from_them(bucket, fresh_
 def test_a_writer_that_is_killed_leaves_one_object_and_no_upload(bucket, fresh_cluster):
     cluster = start(fresh_cluster, bucket)
     for moment, size in ("after begin", 100 * KIB), ("before stored", 100 * KIB), ("in a part", PART + 1):
-        pid, killed = cluster.pid(1), threading.Event()
+        killed = threading.Event()
         pushed = threading.Event()
 
         def kill(request):
@@ -123,7 +122,7 @@ def test_a_writer_that_is_killed_leaves_one_object_and_no_upload(bucket, fresh_c
             pushed.wait(60)
             if moment == "before stored":
                 request.forward()
-            os.kill(pid, signal.SIGKILL)
+            cluster.signal(1, signal.SIGKILL)
             killed.set()
             raise OSError
 
@@ -245,7 +244,7 @@ def test_the_rate_holds_writes_back_and_a_stop_does_not_wait_for_them(bucket, fr
     wait_until(lambda: state(cluster)["stored_bytes"] > 0, 15, "the first blob is written")
     caisson.let_pass(1)
     assert state(cluster)["waiting_bytes"] == 200 * KIB
-    os.kill(cluster.pid(1), signal.SIGTERM)
+    cluster.signal(1, signal.SIGTERM)
     wait_until(lambda: not cluster.is_running(1), 15, "the node ends")
     assert "stopped" in cluster.log(1).splitlines()[-1], cluster.logs()
 

@@ -207,6 +207,7 @@ def test_process_1_ends_while_it_joins_and_buries_orphans(binary, tmp_path):
         subprocess.run(["nsenter", "--target", str(first), "--pid", "sh", "-c", "sleep 0.1 & :"], timeout=60,
                        check=True)
         caisson.wait_until(lambda: not children(first), 10, "the orphan is gone, and no zombie")
+        outer.node.expect_signal(signal.SIGTERM)
         os.kill(first, signal.SIGTERM)
         assert outer.wait(30) == 128 + signal.SIGTERM
     finally:

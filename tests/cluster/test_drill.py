@@ -205,6 +205,7 @@ def test_a_node_that_cannot_be_mended_is_told_of(binary, login, tmp_path, refusa
 
 
 @pytest.mark.long
+@pytest.mark.expects_crash("with SIGKILL")  # The drill kills the leader itself.
 def test_the_script_finds_a_node_that_a_drill_started(run, login, cluster, tmp_path):
     """However the directory was written on the command line."""
     link = tmp_path / "link"

@@ -20,11 +20,12 @@ SECRET = "8f3a1c77d2e94b60a5f1c0de4477aa19b3e6"
 PASSWORD = "the first password"
 
 
-class Nodes(caisson.Cluster):
+class Nodes(caisson.ChildCluster):
     """Node 1 founds a cluster. The others begin empty, each with its own file of the secret."""
 
-    def __init__(self, directory):  # pylint: disable=super-init-not-called
-        self.nodes, self.dir, self.processes = 3, directory, {}
+    def __init__(self, directory):
+        super().__init__()
+        self.nodes, self.dir = 3, directory
         self.base_port = caisson.free_base_port()
         self.urls = [f"http://127.0.0.1:{self.base_port + node}" for node in (1, 2, 3)]
         self.admin = ("admin", PASSWORD)
@@ -91,9 +92,7 @@ class Nodes(caisson.Cluster):
             lambda: all({m["id"] for m in self.status(node)["members"] if m["role"] != "learner"} == wanted
                         for node in nodes), 30, f"nodes {nodes} vote")
 
-    def close(self):
-        for node in list(self.processes):
-            self.kill(node)
+    def release(self):
         caisson.release_base_port(self.base_port)
 
 

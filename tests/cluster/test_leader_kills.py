@@ -24,7 +24,7 @@ def kill_leaders(cluster, kills):
                                f"a write before the kill\n{cluster.logs()}")
             leader = cluster.leader()
             killed = time.monotonic()
-            os.kill(cluster.pid(leader), signal.SIGKILL)
+            cluster.signal(leader, signal.SIGKILL)
             gaps.append(caisson.wait_until(lambda since=killed: load.next_after(since), 30,
                                            f"a write after the kill\n{cluster.logs()}") - killed)
             caisson.let_pass(0.3)
@@ -62,7 +62,7 @@ def describe_gaps(gaps):
 def fault_kill(cluster, load):
     leader = cluster.leader()
     killed = time.monotonic()
-    os.kill(cluster.pid(leader), signal.SIGKILL)  # Directly, so that the gap does not include the script's own time.
+    cluster.signal(leader, signal.SIGKILL)  # Directly, so that the gap does not include the script's own time.
     gap = caisson.wait_until(lambda: load.next_after(killed), 30,
                              f"a write after the kill\n{cluster.logs()}") - killed
     cluster.restart(leader)

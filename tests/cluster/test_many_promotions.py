@@ -92,7 +92,7 @@ def test_each_request_is_one_promotion_however_often_it_is_sent(fresh_cluster):
         for kill in range(KILLS):
             retries.wait_begun((kill + 1) / (KILLS + 1))
             leader = cluster.leader()
-            os.kill(cluster.pid(leader), signal.SIGKILL)
+            cluster.signal(leader, signal.SIGKILL)
             caisson.wait_until(lambda dead=leader: cluster.leader() != dead, 30, "a new leader")
             cluster.restart(leader)
             cluster.wait_ready()

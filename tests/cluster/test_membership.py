@@ -43,7 +43,7 @@ def test_five_nodes_lose_two_and_go_on_shrink_and_grow(fresh_cluster):
     # The removed node cannot return with its old directory: it reports the reason and the remedy, and stops.
     with contextlib.suppress(AssertionError):
         cluster.restart(dead[0])
-    caisson.wait_until(lambda: not cluster.is_running(dead[0]), 20, "it stops")
+    cluster.wait_exit(dead[0])
     assert "removed from the cluster" in cluster.log(dead[0]), cluster.logs()
     assert "empty the data directory" in cluster.log(dead[0]), cluster.logs()
     assert f"node-{dead[0]}" not in names(cluster, alive[0])
@@ -63,6 +63,7 @@ def test_of_two_removals_at_once_one_is_refused(fresh_cluster):
     cluster.kill(4)
     caisson.wait_until(lambda: not names(cluster, 3)["node-4"]["reachable"], 20, "it is missed")
     assert remove(cluster, 3, "node-1").status == 202
+    cluster.expect_exit(1)
     refused = remove(cluster, 3, "node-2")
     assert refused.status == 409 and "quorum" in refused.error()[1], refused
 
@@ -102,6 +103,7 @@ def test_two_that_have_content_alone_do_not_go_at_the_same_moment(fresh_cluster)
     answers = [connection.getresponse() for connection in asking]
     told = [(answer.status, answer.read()) for answer in answers]
     assert sorted(status for status, _ in told) == [202, 409], told
+    cluster.expect_exit(pair[0] if told[0][0] == 202 else pair[1])
     assert cluster.call(others[0], f"/v2/pair/app/blobs/{digest}").status == 200
 
 
@@ -136,7 +138,7 @@ def test_a_rolled_back_directory_does_not_vote(fresh_cluster, tmp_path):
         pass
     caisson.wait_until(lambda: "rolled back" in cluster.log(node), 20,
                        f"it says what is wrong\n{cluster.logs()}")
-    caisson.wait_until(lambda: not cluster.is_ready(node), 10, "it ends")
+    cluster.wait_exit(node)
     # With an empty directory, it returns by itself.
     cluster.wipe(node)
     cluster.restart(node)
@@ -155,6 +157,7 @@ def test_a_foreign_directory_is_refused(fresh_cluster, binary):
         raise RuntimeError("it started on the directory of another node")
     except AssertionError as error:
         assert "another node's directory" in str(error)
+    assert cluster.wait_exit(2) == 1
     shutil.rmtree(second)
     (cluster.dir / "kept").rename(second)
     cluster.start()

@@ -2,9 +2,7 @@
 tests, on loopback: mocks (tests/lib/upstream.py) and other clusters."""
 import contextlib
 import json
-import os
 import random
-import select
 import signal
 import time
 
@@ -333,10 +331,8 @@ def test_a_stop_waits_for_no_mirror(hub, fresh_cluster, fail):
     wait_until(lambda: hub.count("tags") > 1 and hub.count("catalog") > 0 and (fail or hub.count("blob") > 1), 30,
                "all looks have begun")
     begin = time.monotonic()
-    process = os.pidfd_open(cluster.pid(1))
-    signal.pidfd_send_signal(process, signal.SIGTERM)
-    assert select.select([process], [], [], 60)[0]
-    os.close(process)
+    cluster.signal(1, signal.SIGTERM)
+    assert cluster.wait_exit(1) == 0, cluster.logs()
     assert time.monotonic() - begin < 10 * caisson.BUSY
     cluster.start()
     cluster.wait_ready()

@@ -106,7 +106,7 @@ def test_three_nodes_grow_to_five_and_shrink_back_under_load(fresh_cluster):
                                             "DELETE").status == 202, 60, f"node {node} may go")
             caisson.wait_until(lambda n=node: f"node-{n}" not in
                                [m["name"] for m in cluster.status(1)["members"]], 20, "it is gone")
-            caisson.wait_until(lambda n=node: not cluster.is_running(n), 20, "it stops by itself")
+            cluster.wait_exit(node)
     finally:
         pushed = load.end()
     # On each node, because one may not know of the latest push yet.

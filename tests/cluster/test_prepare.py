@@ -86,13 +86,15 @@ class ApiServer:
         caisson.remove(self.dir)
 
 
-class Pods(caisson.Cluster):
+class Pods(caisson.ChildCluster):
     """Each has a volume, and runs `prepare` and then `serve`. Node 1 is the first."""
 
-    def __init__(self, api, directory, nodes=3):  # pylint: disable=super-init-not-called
-        self.api, self.nodes, self.dir, self.processes = api, nodes, directory, {}
+    def __init__(self, api, directory, nodes=3):
+        super().__init__()
+        self.api, self.nodes, self.dir = api, nodes, directory
         self.base_port = caisson.free_base_port()
         self.urls = [f"http://127.0.0.1:{self.base_port + node}" for node in (1, 2, 3)]
+        self.admin = None
         self.options = ["--first=node-1", "--kubernetes-secret=caisson-identity"]
         self.namespace = "test-" + uuid.uuid4().hex[:8]
         self.path = f"/api/v1/namespaces/{self.namespace}/secrets/caisson-identity"
@@ -215,7 +217,7 @@ class Pods(caisson.Cluster):
         shutil.rmtree(self.data_dir(node))
         (self.volume(node) / "join-secret").unlink(missing_ok=True)
 
-    def close(self):
+    def release(self):
         for node in list(self.processes):
             self.kill(node)
         for folder in self.dir.glob("*/lost+found"):

@@ -3,9 +3,7 @@ clients while those registries are down, limited or wrong. All registries belong
 import concurrent.futures
 import contextlib
 import http.client
-import os
 import random
-import select
 import signal
 import time
 
@@ -235,10 +233,8 @@ def test_a_stop_waits_for_no_registry(hub, fresh_cluster):
         pool.submit(pull)
         wait_until(lambda: hub.count("head") > 0, 10, "the registry is asked")
         begin = time.monotonic()
-        process = os.pidfd_open(cluster.pid(1))
-        signal.pidfd_send_signal(process, signal.SIGTERM)
-        assert select.select([process], [], [], 60)[0]
-        os.close(process)
+        cluster.signal(1, signal.SIGTERM)
+        assert cluster.wait_exit(1) == 0, cluster.logs()
         assert time.monotonic() - begin < 10  # The registry may take 15 s to answer.
 
 

@@ -1,10 +1,9 @@
 """Requests whose bodies are still being sent, over real sockets: 100-continue, refusals before
 the body was read, and a stop during a download and an upload."""
-import contextlib
 import http.client
 import os
+import signal
 import socket
-import subprocess
 
 import pytest
 
@@ -119,51 +118,42 @@ def leads_elsewhere(cluster, node):
     return status["leader"] and names[status["leader"]] != f"node-{node}"
 
 
-def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster, binary):
+def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster):
     """A download in progress and an upload with half of its body, both on the leader."""
     cluster = fresh_cluster(extra="drain_seconds: 120\n")
-    children = restarts.Children(cluster, binary)
     large, data = os.urandom(24_000_000), os.urandom(400_000)
-    try:
-        node = cluster.leader()
-        digest = cluster.push_blob(node, "way/stop", large)
-        location = upload_of(cluster, node, "way/stop")
-        with Client(cluster, node, 65536) as down, Client(cluster, node) as up, \
-                Client(cluster, node) as idle:
-            idle.head("GET", "/v2/")
-            assert idle.answer("GET").status == 200
-            up.head("PUT", f"{location}?digest={caisson.digest_of(data)}", Expect="100-continue",
-                    Content_Length=len(data))
-            assert up.interim().startswith(b"HTTP/1.1 100 ")
-            up.send(data[:200_000])
-            down.head("GET", f"/v2/way/stop/blobs/{digest}")
-            download = http.client.HTTPResponse(down.sock, method="GET")
-            download.begin()
-            got = download.read(100_000)
-            children.processes[node].terminate()
-            # Leadership has moved, and new clients are refused, while both are still in progress.
-            caisson.wait_until(lambda: is_refused(cluster, node), 60, "no new connections")
-            caisson.wait_until(lambda: leads_elsewhere(cluster, node), 60,
-                               f"another node leads\n{cluster.logs()}")
-            assert idle.is_at_end()
-            assert children.processes[node].poll() is None
-            up.send(data[200_000:])
-            answer = up.answer()
-            assert answer.status == 201, answer
-            assert answer.headers["Connection"] == "close" and up.is_at_end()
-            assert children.processes[node].poll() is None, "the download is not over"
-            while piece := download.read(1 << 20):
-                got += piece
-            assert got == large and down.is_at_end()
-        assert children.processes[node].wait(60) == 0, cluster.logs()
-        assert restarts.hands_over(cluster, node, 0)
-        for other in (n for n in (1, 2, 3) if n != node):
-            back = cluster.call(other, f"/v2/way/stop/blobs/{caisson.digest_of(data)}")
-            assert back.status == 200 and back.body == data
-    finally:
-        for process in children.processes.values():
-            process.terminate()
-        for process in children.processes.values():
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                process.wait(30)
-        children.end()
+    node = cluster.leader()
+    digest = cluster.push_blob(node, "way/stop", large)
+    location = upload_of(cluster, node, "way/stop")
+    with Client(cluster, node, 65536) as down, Client(cluster, node) as up, \
+            Client(cluster, node) as idle:
+        idle.head("GET", "/v2/")
+        assert idle.answer("GET").status == 200
+        up.head("PUT", f"{location}?digest={caisson.digest_of(data)}", Expect="100-continue",
+                Content_Length=len(data))
+        assert up.interim().startswith(b"HTTP/1.1 100 ")
+        up.send(data[:200_000])
+        down.head("GET", f"/v2/way/stop/blobs/{digest}")
+        download = http.client.HTTPResponse(down.sock, method="GET")
+        download.begin()
+        got = download.read(100_000)
+        cluster.signal(node, signal.SIGTERM)
+        # Leadership has moved, and new clients are refused, while both are still in progress.
+        caisson.wait_until(lambda: is_refused(cluster, node), 60, "no new connections")
+        caisson.wait_until(lambda: leads_elsewhere(cluster, node), 60,
+                           f"another node leads\n{cluster.logs()}")
+        assert idle.is_at_end()
+        assert cluster.is_running(node)
+        up.send(data[200_000:])
+        answer = up.answer()
+        assert answer.status == 201, answer
+        assert answer.headers["Connection"] == "close" and up.is_at_end()
+        assert cluster.is_running(node), "the download is not over"
+        while piece := download.read(1 << 20):
+            got += piece
+        assert got == large and down.is_at_end()
+    assert cluster.wait_exit(node) == 0, cluster.logs()
+    assert restarts.hands_over(cluster, node, 0)
+    for other in (n for n in (1, 2, 3) if n != node):
+        back = cluster.call(other, f"/v2/way/stop/blobs/{caisson.digest_of(data)}")
+        assert back.status == 200 and back.body == data

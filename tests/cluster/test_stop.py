@@ -2,6 +2,7 @@
 over, and the next start finds the catalog unchanged."""
 import os
 import random
+import signal
 import subprocess
 import threading
 import time
@@ -10,12 +11,10 @@ import pytest
 
 import caisson
 import restarts
-from restarts import STOP_SECONDS, Children, hands_over
+from restarts import hands_over
 
 STOPS = int(os.environ.get("CAISSON_STOPS", "6"))
-# Log messages of a process that ended in any other way than a requested stop.
-LAST_WORDS = ("assertion", "impossible", "fail-stop", "AddressSanitizer", "ThreadSanitizer",
-              "runtime error")
+STOP_SECONDS = 60
 
 
 class Pushes:
@@ -45,35 +44,29 @@ class Pushes:
         self.thread.join(60)
 
 
-def check_log(cluster, node, since):
-    text = cluster.log(node)[since:].lower()
-    for words in LAST_WORDS:
-        assert words.lower() not in text, cluster.log(node)[since:][-3000:]
-    return text
+def stop(cluster, node):
+    cluster.signal(node, signal.SIGTERM)
+    assert cluster.wait_exit(node, STOP_SECONDS) == 0, cluster.logs()
 
 
-def stop_and_start(cluster, children, node):
+def stop_and_start(cluster, node):
     """Returns whether the node handed leadership over."""
     since = len(cluster.log(node))
-    try:
-        assert children.stop(node) == 0, cluster.logs()
-    except subprocess.TimeoutExpired:
-        pytest.fail(f"node {node} did not stop within {STOP_SECONDS} s\n{cluster.logs(40)}")
-    text = check_log(cluster, node, since)
+    stop(cluster, node)
+    text = cluster.log(node)[since:].lower()
     assert "stopped" in text and hands_over(cluster, node, since)
     has_led = "handing leadership over" in text
     since = len(cluster.log(node))
-    children.start(node)
+    cluster.restart(node)
     cluster.wait_ready()
-    text = check_log(cluster, node, since)
+    text = cluster.log(node)[since:].lower()
     assert "log open" in text and "rebuilt" not in text
     return has_led
 
 
 @pytest.mark.long
-def test_nodes_stop_cleanly_under_load(fresh_cluster, binary):
+def test_nodes_stop_cleanly_under_load(fresh_cluster):
     cluster = fresh_cluster()
-    children = Children(cluster, binary)
     load, pushes, has_led = restarts.Load(cluster), Pushes(cluster), False
     try:
         for number in range(STOPS):
@@ -81,7 +74,7 @@ def test_nodes_stop_cleanly_under_load(fresh_cluster, binary):
                                f"a write before the stop\n{cluster.logs()}")
             leader = cluster.leader()
             node = leader if number % 2 == 0 else leader % cluster.nodes + 1
-            has_led |= stop_and_start(cluster, children, node)
+            has_led |= stop_and_start(cluster, node)
     finally:
         load.end()
         pushes.end()
@@ -92,8 +85,7 @@ def test_nodes_stop_cleanly_under_load(fresh_cluster, binary):
         for node in range(1, cluster.nodes + 1):
             assert cluster.call(node, f"/v2/kills/app/blobs/{digest}", "HEAD").status == 200
     for node in range(1, cluster.nodes + 1):
-        assert children.stop(node) == 0
-    children.end()
+        stop(cluster, node)
 
 
 def test_a_node_that_waits_to_join_can_be_stopped(tmp_path, binary):

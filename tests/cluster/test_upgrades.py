@@ -4,7 +4,6 @@ import contextlib
 import itertools
 import os
 import pathlib
-import select
 import signal
 import subprocess
 import threading
@@ -216,8 +215,7 @@ def test_a_node_that_is_stopped_says_so_first_and_its_uploads_go_on(fresh_cluste
     begun = cluster.call(node, f"/v2/{REPOSITORY}/blobs/uploads/", "POST", b"").headers
     assert cluster.call(node, begun["Location"], "PATCH", data[:2_000_000], DATA).status == 202
 
-    process = os.pidfd_open(cluster.pid(node))
-    signal.pidfd_send_signal(process, signal.SIGTERM)
+    cluster.signal(node, signal.SIGTERM)
     caisson.wait_until(lambda: caisson.request(cluster.url(node) + "/readyz").status == 503, 5, "it says so")
     assert caisson.request(cluster.url(node) + "/healthz").status == 200
     # It still serves clients. It forwards new uploads to other nodes, and closes connections after their answers.
@@ -225,8 +223,7 @@ def test_a_node_that_is_stopped_says_so_first_and_its_uploads_go_on(fresh_cluste
     late = cluster.call(node, f"/v2/{REPOSITORY}/blobs/uploads/", "POST", b"").headers
     assert late["Docker-Upload-UUID"][:16] != begun["Docker-Upload-UUID"][:16], "a new upload at a node that stops"
     assert late["Connection"] == "close", late
-    assert select.select([process], [], [], 60)[0], f"it does not stop\n{cluster.logs()}"
-    os.close(process)
+    assert cluster.wait_exit(node) == 0, cluster.logs()
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         waits = pool.submit(cluster.call, other, begun["Location"], "PATCH", data[2_000_000:2_500_000], DATA)

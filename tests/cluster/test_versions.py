@@ -1,8 +1,6 @@
 """An older and a newer build in one cluster: caisson-next is this program with one command kind of the next
 feature level (tests/next)."""
 import contextlib
-import os
-import subprocess
 
 import pytest
 
@@ -12,15 +10,6 @@ from versions import NEXT, binary, levels, own_level, run_version, write_at_all
 
 def note(cluster, node, text):
     return cluster.call(node, "/api/v1/note", "POST", text.encode())
-
-
-def is_running(cluster, node):
-    try:
-        os.kill(cluster.pid(node), 0)
-    except ProcessLookupError:
-        return False
-    return "Z" not in subprocess.run(["ps", "-o", "stat=", str(cluster.pid(node))],
-                                     capture_output=True, text=True, check=False).stdout
 
 
 def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):
@@ -78,7 +67,7 @@ def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):
         with binary(caisson.BINARY), contextlib.suppress(AssertionError):
             cluster.restart(third)
         # It may answer for a moment, until its replay reaches the entry that raised the level.
-        caisson.wait_until(lambda: not is_running(cluster, third), 20, f"after a {how} it ends")
+        assert cluster.wait_exit(third) != 0, how
         tail = cluster.log(third)[-3000:]
         assert "install that version" in tail, (how, tail)
         run_version(cluster, third, NEXT)

@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 
 import caisson
+import crashes
 
 ROOT = caisson.ROOT
 DEBUG = caisson.DEBUG
@@ -36,20 +37,20 @@ def command(*words, check=True, timeout=180):
     return done
 
 
-class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
+class Nodes(caisson.ChildCluster):
     """places: node number -> directory that holds its data (default: all in one temporary one).
     network: a network.Network, or None for loopback; base_port is for a second cluster on it. extra: YAML lines for
     each node."""
 
     def __init__(self, nodes=3, binary=None, extra="", places=None, network=None, environment=None, base_port=5000):
+        super().__init__()
         self.nodes = nodes
-        self.binary = pathlib.Path(binary or caisson.BINARY)
+        self.binary = caisson.built(pathlib.Path(binary or caisson.BINARY))
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-nemesis."))
         self.places = places or {}
         self.network = network
         self.environment = environment or {}  # Of every node, besides what start() is given.
         self.base_port = base_port if network else caisson.free_base_port(nodes)
-        self.processes = {}
         self.urls = [f"http://{self.address(i, 0)}" for i in self.all()]
         self.admin = ("admin", secrets.token_hex(16))
         try:
@@ -126,12 +127,10 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
 
     def launch(self, node, **environment):
         """Start the node, whatever becomes of it. environment: variables for this run."""
-        # A start that fails ends the process without tidying up.
-        variables = {**os.environ, "ASAN_OPTIONS": "detect_leaks=0", "CAISSON_FAILPOINTS":
-                     str(self.plan_path(node)), "FAULT_IO_CONTROL": str(self.faults_path(node)),
-                     **self.environment, **environment}
+        variables = {**os.environ, "CAISSON_FAILPOINTS": str(self.plan_path(node)),
+                     "FAULT_IO_CONTROL": str(self.faults_path(node)), **self.environment, **environment}
         with open(self.log_path(node), "ab") as log:
-            self.processes[node] = subprocess.Popen(  # pylint: disable=consider-using-with
+            self.processes[node] = crashes.Process(
                 [*self.in_place(node), str(self.binary), "serve", "--config",
                  str(self.dir / f"node-{node}.yaml")],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables,
@@ -161,23 +160,12 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
 
     # --- what happens to nodes ---
 
-    def pid(self, node):
-        return self.processes[node].pid
-
-    def signal(self, node, number):
-        self.processes[node].send_signal(number)
-
     def is_up(self, node):
         return node in self.processes and self.processes[node].poll() is None
 
-    def wait_exit(self, node, seconds=60):
-        """The exit code; minus the signal for one that was killed."""
-        return self.processes[node].wait(seconds)
-
     def kill(self, node):
-        if self.is_up(node):
-            self.signal(node, signal.SIGKILL)
-        self.wait_exit(node)
+        self.signal(node, signal.SIGKILL)
+        self.processes[node].wait(60)
 
     def pause(self, node):
         self.signal(node, signal.SIGSTOP)
@@ -187,9 +175,8 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
 
     def stop(self, node):
         """A clean stop; the exit code."""
-        if self.is_up(node):
-            self.signal(node, signal.SIGTERM)
-        return self.wait_exit(node)
+        self.signal(node, signal.SIGTERM)
+        return self.processes[node].wait(60)
 
     def restart(self, node, **environment):
         self.kill(node)
@@ -229,15 +216,6 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
                               .read_text().split()))
         return names
 
-    def close(self):
-        for process in self.processes.values():
-            if process.poll() is None:
-                process.kill()
-        for process in self.processes.values():
-            process.wait(20)
-        caisson.remove(self.dir)
-        caisson.release_base_port(self.base_port)
-
     # --- what must hold after a fault ---
 
     def elections(self):
@@ -245,12 +223,3 @@ class Nodes(caisson.Cluster):  # pylint: disable=super-init-not-called
         that may happen on any machine."""
         late = sum(self.log(i).count("another member is to lead") for i in self.all())
         return self.status()["term"] - late
-
-    def check_clean_logs(self, allowed=()):
-        """No assertion and no sanitizer report in any log."""
-        for node in self.all():
-            for line in self.log(node).splitlines():
-                assert not re.search(r"(precondition|postcondition|check|impossible) failed|"
-                                     r"ERROR: \w+Sanitizer|runtime error:", line) or any(
-                                         word in line for word in allowed), \
-                    f"node {node}: {line}\n{self.logs(60)}"

@@ -3,6 +3,7 @@ systemctl that knows one service. Nodes run as another user than root, as they d
 import contextlib
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import subprocess
@@ -20,14 +21,16 @@ alive() { [ -s $here/pid ] && grep -qs '^State:[[:space:]]*[^ZX[:space:]]' /proc
 case $1 in
 is-active) alive ;;
 stop)
-    ! alive || kill "$(cat $here/pid)"
+    alive || exit 0
+    echo "signalled $(cat $here/pid) TERM" >>$here/../history
+    kill "$(cat $here/pid)"
     while alive; do sleep 0.05; done
     ;;
 start)
     alive && exit 0
-    env -u CAISSON_FAILPOINTS setsid setpriv --reuid=USER --regid=USER --clear-groups $here/caisson serve \\
-        --config /etc/caisson/caisson.yaml </dev/null >>$here/log 2>&1 &
-    echo $! >$here/pid
+    env -u CAISSON_FAILPOINTS CHECKOUT/scripts/cluster supervise $here/.. $here/log \\
+        setpriv --reuid=USER --regid=USER --clear-groups $here/caisson serve --config /etc/caisson/caisson.yaml \\
+        >$here/pid
     ;;
 esac
 """
@@ -57,10 +60,11 @@ class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
         self.urls = ["http://127.0.0.1:5000"] * nodes
         self.passwords = {}
         self.is_outside = False  # Whether requests come from this process's network.
+        caisson.open_clusters.add(self)
         try:
             self.dir.chmod(0o711)
             for node in self.all():
-                self.install(node, binary or caisson.BINARY, config)
+                self.install(node, caisson.built(binary or caisson.BINARY), config)
         except BaseException:
             self.close()
             raise
@@ -111,7 +115,8 @@ class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
                 shutil.copy(f"/etc/{name}", home / "etc" / name)
         shutil.copy(binary, home / "caisson")
         script = home / "systemctl"
-        script.write_text(SYSTEMCTL.replace("HOME_OF_MACHINE", str(home)).replace("USER", str(USER)))
+        script.write_text(SYSTEMCTL.replace("HOME_OF_MACHINE", str(home)).replace("USER", str(USER))
+                          .replace("CHECKOUT", shlex.quote(str(caisson.ROOT))))
         script.chmod(0o755)
         data.mkdir(mode=0o700)
         os.chown(data, USER, USER)
@@ -157,12 +162,9 @@ class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
                        "cp -a saved/data . && cp -a saved/caisson etc/")
 
     def kill(self, node):
-        os.kill(self.pid(node), signal.SIGKILL)
+        self.signal(node, signal.SIGKILL)
         caisson.wait_until(lambda: not self.is_running(node), 20, f"node {node} is gone")
 
-    def close(self):
-        for node in self.all():
-            if self.is_running(node):
-                self.kill(node)
+    def release(self):
         self.network.close()
         shutil.rmtree(self.dir, ignore_errors=True)

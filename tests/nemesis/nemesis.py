@@ -339,7 +339,6 @@ class Run:
         try:
             promoter.work.check()
             assert len(self.cluster.state_hashes()) == 1, "the state hashes differ"
-            self.cluster.check_clean_logs()
         except (AssertionError, OSError) as error:
             found.append(str(error))
         return found
@@ -360,14 +359,16 @@ class Run:
 
     def close(self):
         self.stop.set()
-        if self.cluster:
-            self.cluster.close()
-        for disk in self.disks.values():
-            disk.close()
-        if self.network:
-            self.network.close()
-        self.folder.cleanup()
-        self.recorder.close()
+        try:
+            if self.cluster:
+                self.cluster.close()  # This raises if a node has crashed.
+        finally:
+            for disk in self.disks.values():
+                disk.close()
+            if self.network:
+                self.network.close()
+            self.folder.cleanup()
+            self.recorder.close()
 
 
 def caisson_login(login):

@@ -127,7 +127,6 @@ def test_addresses__a_machine_gets_another_one_while_its_node_runs(named):
     push_with(cluster, 1, 2, "second")
     push_with(cluster, 2, 3, "third")
     assert (cluster.dir / "node-2.yaml").read_text() == config
-    cluster.check_clean_logs()
 
 
 @needs_networks

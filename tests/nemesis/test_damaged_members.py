@@ -138,7 +138,6 @@ def test_damage__of_a_member_is_healed_or_it_joins_again(cluster, name):
         assert became in allowed, f"{what}\n{cluster.logs()}"
         assert len(cluster.state_hashes()) == 1, what
         cluster.work.check()
-    cluster.check_clean_logs()
 
 
 def test_copy__of_a_running_member_changes_nothing_and_is_told(cluster):

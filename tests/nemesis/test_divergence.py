@@ -9,12 +9,10 @@ import workload
 
 WRONG = "apply.as_nobody_else error"
 
-pytestmark = [
-    pytest.mark.long,
-    pytest.mark.skipif(not harness.DEBUG.exists(), reason=f"{harness.DEBUG} is missing: scripts/test --long builds it"),
-]
+pytestmark = pytest.mark.long
 
 
+@pytest.mark.expects_crash("has another state")
 def test_divergence__the_node_with_another_state_stops(nodes):
     cluster = nodes(binary=harness.DEBUG)
     work = workload.Workload(cluster)
@@ -36,6 +34,7 @@ def test_divergence__the_node_with_another_state_stops(nodes):
         work.check()
 
 
+@pytest.mark.expects_crash("has another state|different state hashes")
 def test_divergence__of_two_nobody_knows_who_is_right(nodes):
     """No majority is against either: both go on, and say it."""
     cluster = nodes(2, binary=harness.DEBUG)

@@ -32,10 +32,7 @@ WIPED = ("incoming.", "install.", "identity.", "join.", "durable.", "directory.a
 # What a node's log says when a point is fired there.
 FIRED = "\nfailpoint "
 
-pytestmark = [
-    pytest.mark.long,
-    pytest.mark.skipif(not harness.DEBUG.exists(), reason=f"{harness.DEBUG} is missing: scripts/test --long builds it"),
-]
+pytestmark = pytest.mark.long
 
 
 def of_nodes():
@@ -212,6 +209,7 @@ def reach_all(cluster):
     cluster.kill(3)
     tear_log(cluster, 3)
     cluster.launch(3)
+    cluster.expect_exit(3)
     with contextlib.suppress(AssertionError):
         cluster.wait_answering(3, 20)
     cluster.kill(3)
@@ -262,7 +260,6 @@ def test_failpoint__each_is_reached(nodes):
     assert not missing, f"not reached: {missing}"
     work.check()
     assert len(cluster.state_hashes()) == 1
-    cluster.check_clean_logs()
 
 
 def provoke_mend(cluster, _work, victim):
@@ -430,7 +427,6 @@ def test_failpoint__a_crash_there_loses_nothing(nodes):
             if died:
                 dead.append(name)
                 break
-    cluster.check_clean_logs()
     missed = sorted(set(names) - set(dead))
     print(f"died at {len(dead)} of {len(names)} points, nothing lost; not reached in time: {missed}")
     assert len(missed) * 10 <= len(names), missed
@@ -458,6 +454,7 @@ def serve_until_ready(binary, directory, plan):
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                                stderr=subprocess.DEVNULL,
                                env={**os.environ, "CAISSON_FAILPOINTS": str(plan)})
+    process.node.may_exit = True
     try:
         def check():
             return process.poll() is not None or caisson.request(
@@ -542,4 +539,3 @@ def test_failpoint__a_failed_sync_stops_the_node_or_the_request(nodes):
         cluster.arm(node)
         assert cluster.is_up(node), cluster.logs()
         recover(cluster, work)
-    cluster.check_clean_logs()

@@ -187,13 +187,12 @@ def crash(them, node, command, point):
     """The command dies at that point, the node starts as it is then, and the command does the rest."""
     plan = them.home(node) / "failpoints"
     plan.write_text(f"{point}\n")
-    died = them.run(node, command, check=False, CAISSON_FAILPOINTS=str(plan), ASAN_OPTIONS="detect_leaks=0")
+    died = them.run(node, command, check=False, CAISSON_FAILPOINTS=str(plan))
     assert died.returncode != 0 and "failpoint" in died.stderr, (point, died)
     return died
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not harness.DEBUG.exists(), reason=f"{harness.DEBUG} is missing: scripts/test --long builds it")
 def test_growth__a_crash_at_any_step(made):
     them = made(3, binary=harness.DEBUG)
     digests = push_all(them, 1)

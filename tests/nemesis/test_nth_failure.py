@@ -114,7 +114,6 @@ def test_nth_io__fails(cluster, kind):
             what = f"{kind}: call {n} of {highest}, {errno.errorcode[code]}, {from_then_on}"
             stops += settle(cluster, work, what, "io_calls", n)
             tries += 1
-    cluster.check_clean_logs()
     print(f"{kind}: {highest} calls, {tries} failures, {stops} stops, nothing lost")
 
 
@@ -149,11 +148,11 @@ def test_nth_read__fails(cluster):
         pull(work, parts)
         tries += 1
     assert stops == 0, "a read that fails is no reason to stop"
-    cluster.check_clean_logs()
     print(f"pull: {highest} reads, {tries - 1} failures, nothing wrong")
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.expects_crash("check failed|with SIGABRT")  # Some allocations of libraries are asserted.
 def test_nth_allocation__fails(cluster, kind):
     control, stops, tries = cluster.control, 0, 0
     work = prepare(cluster)
@@ -168,5 +167,4 @@ def test_nth_allocation__fails(cluster, kind):
         KINDS[kind](work)
         stops += settle(cluster, work, f"{kind}: allocation {n} of {highest}", "memory_calls", n)
         tries += 1
-    cluster.check_clean_logs(allowed=("check failed",))
     print(f"{kind}: {highest} allocations, {tries} failures, {stops} stops, nothing lost")

@@ -22,9 +22,6 @@ STEPS = ("upload.", "blob.", "copies.", "copy.", "propose.", "log.before_write",
 FIRED = "\nfailpoint "  # What a node's log says then.
 SAMPLE = int(os.environ.get("CAISSON_FAILPOINTS_SAMPLE", "4"))
 
-needs_debug = pytest.mark.skipif(not harness.DEBUG.exists(),
-                                 reason=f"{harness.DEBUG} is missing: scripts/test --long builds it")
-
 
 def steps():
     """(failpoint, role): all, or some."""
@@ -94,7 +91,6 @@ class Push:
                 assert answer.status == 200 and answer.body == data, (node, digest, answer)
 
 
-@needs_debug
 def test_failpoint__a_push_survives_a_death_at_each_step(nodes):
     cluster = nodes(binary=harness.DEBUG)
     died = []
@@ -124,7 +120,6 @@ def test_failpoint__a_push_survives_a_death_at_each_step(nodes):
           f"{sorted(set(chosen) - set(died))}")
     assert died
     assert len(cluster.state_hashes()) == 1
-    cluster.check_clean_logs()
 
 
 def test_killed_and_wiped_right_after_the_201(nodes):

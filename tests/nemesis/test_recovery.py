@@ -16,7 +16,7 @@ IMAGES = range(6)
 
 
 def start_recover(cluster, node, *options, plan=None):
-    variables = {**os.environ, "ASAN_OPTIONS": "detect_leaks=0"}
+    variables = dict(os.environ)
     if plan:
         variables["CAISSON_FAILPOINTS"] = str(plan)
     return subprocess.Popen(  # pylint: disable=consider-using-with
@@ -125,7 +125,6 @@ def test_recovery__all_is_there_and_others_join(nodes):
     wait_for_all_copies(cluster, 3)
     assert {tag: pull(cluster, 3, tag) for tag in digests} == digests
     assert len(cluster.state_hashes()) == 1
-    cluster.check_clean_logs()
 
 
 @pytest.mark.long
@@ -220,7 +219,6 @@ def test_recovery__is_not_for_a_cluster_of_one(nodes):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not harness.DEBUG.exists(), reason=f"{harness.DEBUG} is missing: scripts/test --long builds it")
 def test_recovery__that_dies_is_ended_by_the_next(nodes, tmp_path):
     cluster = nodes(binary=harness.DEBUG, extra="log_segment_size: 9MiB")
     digests = push_all(cluster)

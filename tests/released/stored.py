@@ -74,6 +74,7 @@ class Stored(caisson.Cluster):
         with tarfile.open(archive) as packed:
             packed.extraction_filter = lambda member, _: member  # With its permissions.
             packed.extractall(self.dir)
+        (self.dir / "history").unlink(missing_ok=True)  # It is about processes of the day when the data was stored.
         for path in self.dir.glob("node-*.yaml"):
             text = path.read_text().replace(self.then["directory"], str(self.dir))
             # A scrub adds to the audit trail, and is due at some age of the data.
