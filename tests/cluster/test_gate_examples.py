@@ -2,8 +2,6 @@
 import subprocess
 import textwrap
 
-import pytest
-
 import caisson
 import manual
 
@@ -29,8 +27,12 @@ stages:
 EXAMPLES = manual.blocks(caisson.ROOT / "docs/reference/gates.md")
 
 
-@pytest.mark.parametrize("example", EXAMPLES, ids=lambda block: f"line {block.line}")
-def test_example_passes_lint(example, binary):
-    done = subprocess.run([binary, "config", "lint", "-f", "-"], input=PIPELINE + textwrap.indent(example.text, "  "),
-                          capture_output=True, text=True, timeout=60)
-    assert done.returncode == 0, done.stdout + done.stderr
+def test_examples_pass_lint(binary):
+    assert EXAMPLES, "the test found nothing to check"
+    faults = []
+    for example in EXAMPLES:
+        done = subprocess.run([binary, "config", "lint", "-f", "-"], capture_output=True, text=True, timeout=60,
+                              input=PIPELINE + textwrap.indent(example.text, "  "))
+        if done.returncode != 0:
+            faults.append(f"line {example.line}: {done.stdout}{done.stderr}")
+    assert not faults, "\n".join(faults)

@@ -22,8 +22,6 @@ SPAN = re.compile(r"(?<!`)(`+)(?!`)((?:.|\n(?!\n))+?)(?<!`)\1(?!`)")
 CALL = re.compile(r"(?<![\w./:=@$-])(?:\S*(?:build|bin)/|\./)?caisson +(?=\S)")
 BEFORE_A_COMMAND = re.compile(r"(^ *-?|[|;&(`!]|\b(then|do|if|until|while|sudo|run:|command:|sh ['\"])) *(\w+=\S* +)*$")
 
-each_page = pytest.mark.parametrize("page", PAGES)
-
 
 def blank(match):
     return re.sub(r"[^\n]", " ", match[0])
@@ -38,10 +36,17 @@ def line_of(match):
     return match.string.count("\n", 0, match.start()) + 1
 
 
-def expect_none(page, faults):
-    """faults: pairs of a line and a message."""
+def blocks_of(kind):
+    """Returns pairs of a page and one of its fenced blocks, for all blocks in this language."""
+    return [(page, block) for page in PAGES for block in manual.blocks(ROOT / page) if block.kind == kind]
+
+
+def expect_none(faults, checked):
+    """Reports all faults, each a page, a line and a message. `checked` is what the test looked at: if a pattern no
+    longer matches anything, the test must not pass."""
+    assert checked, "the test found nothing to check"
     if faults:
-        pytest.fail("\n".join(f"{page}:{line}: {message}" for line, message in faults), pytrace=False)
+        pytest.fail("\n".join(f"{page}:{line}: {message}" for page, line, message in faults), pytrace=False)
 
 
 # --- links and form -------------------------------------------------------------------------------
@@ -63,26 +68,25 @@ def anchors(path):
     return {f"{name}-{found[:i].count(name)}" if name in found[:i] else name for i, name in enumerate(found)}
 
 
-@each_page
-def test_links_are_alive_also_when_installed(page):
-    faults = []
-    for line, target, anchor in links(ROOT / page):
+def test_links_are_alive_also_when_installed():
+    faults, found = [], [(page, *link) for page in PAGES for link in links(ROOT / page)]
+    for page, line, target, anchor in found:
         name = os.path.relpath(target, ROOT)
         if not target.exists():
-            faults.append((line, f"there is no {name}"))
+            faults.append((page, line, f"there is no {name}"))
         elif not INSTALLED.fullmatch(name):
-            faults.append((line, f"{name} is not installed (cmake/install.cmake): name it without a link"))
+            faults.append((page, line, f"{name} is not installed (cmake/install.cmake): name it without a link"))
         elif anchor and (target.suffix != ".md" or anchor not in anchors(target)):
-            faults.append((line, f"{name} has no heading #{anchor}"))
-    expect_none(page, faults)
+            faults.append((page, line, f"{name} has no heading #{anchor}"))
+    expect_none(faults, found)
 
 
-@pytest.mark.parametrize("page", [page for page in PAGES if page.startswith("docs/") and page != "docs/README.md"])
-def test_the_index_has_the_page(page):
-    is_decision = re.match(r"docs/decisions/\d", page)
-    index = "docs/decisions/README.md" if is_decision else "docs/README.md"
-    if ROOT / page not in {target for _, target, _ in links(ROOT / index)}:
-        pytest.fail(f"{index} has no link to {page}", pytrace=False)
+def test_the_index_has_every_page():
+    indexes = {page: "docs/decisions/README.md" if re.match(r"docs/decisions/\d", page) else "docs/README.md"
+               for page in PAGES if page.startswith("docs/") and page != "docs/README.md"}
+    linked = {(index, target) for index in set(indexes.values()) for _, target, _ in links(ROOT / index)}
+    expect_none([(index, 1, f"there is no link to {page}") for page, index in indexes.items()
+                 if (index, ROOT / page) not in linked], indexes)
 
 
 def indented_blocks(text):
@@ -101,14 +105,18 @@ def indented_blocks(text):
         is_after_gap = not line.strip() or line.startswith("#")
 
 
-@each_page
-def test_examples_are_fenced_and_nothing_is_hidden(page):
+def form_faults(page):
+    """Returns pairs of a line and a message."""
     text = prose(ROOT / page)
     faults = [(block.line, "a fence without a language") for block in manual.blocks(ROOT / page) if not block.kind]
     faults += [(line_of(match), "a fence that manual.py cannot read") for match in re.finditer("^ *```", text, re.M)]
     faults += [(line, "an indented block: fence it") for line in indented_blocks(text)]
     faults += [(line_of(match), "an HTML comment") for match in re.finditer("<!--", SPAN.sub(blank, text))]
-    expect_none(page, faults)
+    return faults
+
+
+def test_examples_are_fenced_and_nothing_is_hidden():
+    expect_none([(page, *fault) for page in PAGES for fault in form_faults(page)], PAGES)
 
 
 # --- examples -------------------------------------------------------------------------------------
@@ -117,20 +125,16 @@ def run(*command, text=""):
     return subprocess.run(command, input=text, capture_output=True, text=True, timeout=60)
 
 
-@each_page
-def test_shell_blocks_parse(page):
-    checked = [(block, run("bash", "-n", text=block.text)) for block in manual.blocks(ROOT / page)
-               if block.kind == "sh"]
-    expect_none(page, [(block.line, done.stderr) for block, done in checked if done.returncode or done.stderr])
+def test_shell_blocks_parse():
+    checked = [(page, block.line, run("bash", "-n", text=block.text)) for page, block in blocks_of("sh")]
+    expect_none([(page, line, done.stderr) for page, line, done in checked if done.returncode or done.stderr], checked)
 
 
-@each_page
-def test_files_of_settings_pass_lint(page, binary):
+def test_files_of_settings_pass_lint(binary):
     """Our kinds are in lower case, unlike those of Kubernetes."""
-    checked = [(block, run(binary, "config", "lint", "-f", "-", text=block.text))
-               for block in manual.blocks(ROOT / page)
-               if block.kind == "yaml" and re.search("^kind: [a-z]", block.text, re.M)]
-    expect_none(page, [(block.line, done.stdout + done.stderr) for block, done in checked if done.returncode])
+    checked = [(page, block.line, run(binary, "config", "lint", "-f", "-", text=block.text))
+               for page, block in blocks_of("yaml") if re.search("^kind: [a-z]", block.text, re.M)]
+    expect_none([(page, line, done.stdout + done.stderr) for page, line, done in checked if done.returncode], checked)
 
 
 @functools.cache
@@ -199,13 +203,11 @@ def command_faults(text, is_code, may_be_old):
             yield f"caisson {' '.join(words)}: {fault}"
 
 
-@each_page
-def test_commands_exist_and_take_their_options(page, binary):
-    faults, may_be_old = [], page.startswith(ON_OLD_SPELLINGS)
+def quoted_lines(page):
+    """Yields the number and text of each line in a block or in backticks, and whether it is code and not output."""
     for block in manual.blocks(ROOT / page):
         for line in block.text.replace("\\\n", " ").splitlines():
-            faults += [(block.line, fault) for fault in
-                       command_faults(line, block.kind in ("sh", "yaml", "groovy"), may_be_old)]
+            yield block.line, line, block.kind in ("sh", "yaml", "groovy")
     for span in SPAN.finditer(prose(ROOT / page)):
         text = " ".join(span[2].split())
         if " ".join(text.split()[:2]) in offered():  # Pages often leave out the program's name.
@@ -213,8 +215,14 @@ def test_commands_exist_and_take_their_options(page, binary):
         elif re.match(r"[a-z-]+ [a-z-]+( |$)", text) and help_of(*text.split()[:2]).startswith(
                 "Usage: caisson {} {} ...".format(*text.split())):
             text = f"caisson {text}"
-        faults += [(line_of(span), fault) for fault in command_faults(text, True, may_be_old)]
-    expect_none(page, faults)
+        yield line_of(span), text, True
+
+
+def test_commands_exist_and_take_their_options(binary):
+    calls = [(page, line, text, is_code) for page in PAGES for line, text, is_code in quoted_lines(page)
+             if CALL.search(text)]
+    expect_none([(page, line, fault) for page, line, text, is_code in calls
+                 for fault in command_faults(text, is_code, page.startswith(ON_OLD_SPELLINGS))], calls)
 
 
 @pytest.mark.parametrize("line, fault", [
@@ -232,14 +240,20 @@ def test_wrong_commands_are_noticed(line, fault, binary):
 
 # --- steps ----------------------------------------------------------------------------------------
 
-@each_page
-def test_a_page_with_commands_has_steps_that_match_it(page):
-    path = ROOT / page
-    if manual.steps_of(path).exists():
-        manual.with_steps(path)
-    elif not page.startswith(FOR_CONTRIBUTORS) and any(block.kind == "sh" for block in manual.blocks(path)):
-        pytest.fail(f"no test runs its commands: write {manual.steps_of(path).relative_to(ROOT)}", pytrace=False)
+def test_a_page_with_commands_has_steps_that_match_it():
+    faults, with_commands = [], {page for page, _ in blocks_of("sh") if not page.startswith(FOR_CONTRIBUTORS)}
+    for page in PAGES:
+        steps = manual.steps_of(ROOT / page)
+        if steps.exists():
+            try:
+                manual.with_steps(ROOT / page)
+            except AssertionError as error:
+                faults.append((page, 1, f"{steps.relative_to(ROOT)} does not match it: {error}"))
+        elif page in with_commands:
+            faults.append((page, 1, f"no test runs its commands: write {steps.relative_to(ROOT)}"))
+    expect_none(faults, with_commands)
 
 
 def test_all_steps_have_their_page():
-    assert set(manual.STEPS.rglob("*.steps")) <= {manual.steps_of(page) for page in manual.pages()}
+    found = set(manual.STEPS.rglob("*.steps"))
+    assert found and found <= {manual.steps_of(page) for page in manual.pages()}
