@@ -71,12 +71,12 @@ def test_people_of_a_directory(cluster, command, tmp_path):
     assert len({*names, "admin", "anonymous"}) == len(PEOPLE) + 2
     assert name_of(cluster, ("ju\u0308rgen", PASSWORD)) == names[0], "the directory knows both forms"
     typed, name = PEOPLE[-1], names[-1]
-    assert json.loads(command("access", "test", "corp", typed, "-o", "json"))["user"] == name
+    assert json.loads(command("directory", "test", "corp", typed, "-o", "json"))["user"] == name
     assert name in command("access", "grant", typed, "push:dev/**", code=64)
     command("access", "grant", name, "pull,push:dev/**")
     command("explain", name, "push", "dev/web")
-    command("group", "add", "few", "--member", name)
-    command("robot", "add", "ci", "--person", name)
+    command("group", "create", "few", "--member", name)
+    command("robot", "create", "ci", "--person", name)
 
     key = cluster.call(1, "/api/v1/access/keys", "POST", {"name": "laptop"}, auth=(typed, PASSWORD)).json()
     for node, user in ((1, name), (2, typed), (3, typed)):
@@ -84,13 +84,13 @@ def test_people_of_a_directory(cluster, command, tmp_path):
     assert cluster.call(1, "/v2/", auth=(PEOPLE[0], key["password"])).status == 401
     assert f"{name}@laptop" in command("audit", "--actor", name)
     assert "j~c3bc~rgen" in command("audit", "--actor", "j\u00fcrgen", code=64)
-    command("key", "remove", key["name"])
+    command("key", "delete", key["name"])
 
     command("config", "export", tmp_path / "files")
     assert any(name in path.read_text() for path in (tmp_path / "files").rglob("*.yaml"))
-    command("config", "apply", "-f", tmp_path / "files")
+    command("apply", "-f", tmp_path / "files")
     command("user", "unlink", name, "--directory", "corp")
-    command("user", "remove", name)
+    command("user", "delete", name)
 
 
 def test_people_of_a_provider(cluster, command, tmp_path):
@@ -115,7 +115,7 @@ def test_people_of_a_provider(cluster, command, tmp_path):
         assert sign_on(sub="3", email="kim@one.example", email_verified=True) == "kim"
         assert sign_on(sub="4", email="kim@two.example", email_verified=True) == "kim@two.example"
         assert "somebody else" in sign_on(sub="5", preferred_username="KIM")
-    command("key", "remove", "kim@two.example@x")
-    command("user", "remove", "kim@two.example")
+    command("key", "delete", "kim@two.example@x")
+    command("user", "delete", "kim@two.example")
     assert "kim@x" in command("key", "list")
-    assert "upper and lower" in command("trust", "add", "Kim", "--issuer", "sso", "--claim", "sub=job", code=4)
+    assert "upper and lower" in command("trust", "create", "Kim", "--issuer", "sso", "--claim", "sub=job", code=4)

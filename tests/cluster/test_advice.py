@@ -80,7 +80,7 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
     hold = json.loads(held.stdout)["id"]
     wrong = cli("quarantine", "lift", hold)
     assert wrong.returncode == 64 and f"caisson hold delete {hold}" in wrong.stderr, wrong
-    assert cli("freeze", "lift", hold).returncode == 0
+    assert cli("hold", "delete", hold).returncode == 0
 
 
 def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):

@@ -26,12 +26,12 @@ def trail(cluster, *arguments, **options):
 def change_everything(cluster, name):
     """Makes one change of each kind; returns the actions and objects that the trail must contain."""
     repository = f"{name}/web"
-    run(cluster, "group", "add", "g" + name, "--grant", f"pull:{name}/**")
-    run(cluster, "group", "remove", "g" + name)
+    run(cluster, "group", "create", "g" + name, "--grant", f"pull:{name}/**")
+    run(cluster, "group", "delete", "g" + name)
     new_user(cluster, "u" + name, ["pull"], f"{name}/**")
     run(cluster, "access", "grant", "u" + name, f"push:{name}/**")
     assert cluster.call(1, f"/api/v1/users/u{name}", "DELETE").status == 204
-    run(cluster, "quota", "set", f"{name}/**", "--tags", "7")
+    run(cluster, "quota", "create", f"{name}/**", "--tags", "7")
     run(cluster, "quota", "delete", f"{name}/**")
     assert cluster.call(3, "/api/v1/join-tokens", "POST", {"ttl_ms": 60000}).status in (200, 201)
     image = cluster.push_image(1, repository, "1.0", name)
@@ -82,7 +82,7 @@ def test_filters(cluster, name):
 
 def test_robots_and_proxies(cluster, name):
     new_user(cluster, "u" + name, ["pull"], f"{name}/**")
-    key = run(cluster, "robot", "add", "r" + name, "--person", "u" + name, "--expires", "1d",
+    key = run(cluster, "robot", "create", "r" + name, "--person", "u" + name, "--for", "1d",
               "--grant", f"pull:{name}/**").strip()
     entries = trail(cluster, "--object", "r" + name)
     assert [entry["action"] for entry in entries] == ["user.added", "robot-key.added"]

@@ -473,7 +473,7 @@ def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp
     stages = [{"name": "dev", "repos": f"{name}/dev/**", "write": "open"},
               {"name": "prod", "repos": f"{name}/prod/**", "write": "promotion-only", "from": "dev"}]
     (tmp_path / "pipeline.json").write_text(json.dumps({"pipeline": name, "stages": stages}))
-    at(cluster, "pipeline", "apply", "-f", tmp_path / "pipeline.json")
+    at(cluster, "apply", "-f", tmp_path / "pipeline.json")
     cluster.push_image(1, repository, "2.0", repository + "moved on")
     copy(at, cluster, tmp_path / "place")
     restore = ("backup", "restore", tmp_path / "place", "--repository", repository, "--into", f"{name}/prod")

@@ -228,7 +228,7 @@ def test_a_cold_manifest_is_loaded(site):
 def test_repair_fetches_from_the_bucket(site):
     blob = site.chill(site.push("repair", MIB, "back"))
     caisson.let_pass(1)  # The pulls have asked for a repair; it must also come without them.
-    buckets.must(site.cluster, "settings", "set", "--store", "both", "--repositories", "back")
+    buckets.must(site.cluster, "replication", "create", "back", "--store", "both")
     caisson.wait_until(lambda: len(site.record(blob)["holders"]) == 3, 60, "it is on all disks")
     assert [file.read_bytes() == blob.data for file in site.files(blob)] == [True] * 3
 

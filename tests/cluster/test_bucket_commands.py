@@ -126,7 +126,7 @@ def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp
     document = {"kind": "bucket", "name": bucket.url, "endpoint": bucket.proxy.url, "region": buckets.REGION}
     path.write_text(json.dumps(document))
     must(node, "apply", "-f", path)
-    must(node, "settings", "set", "--store", "both")
+    must(node, "replication", "update", "--store", "both")
     digest, _ = push(node, 1)
     wait_until(lambda: count(node, "stored") == 1, 60, "the blob is written")
     assert bucket.objects(digest)
@@ -234,7 +234,7 @@ def test_a_cluster_moves_to_a_whole_copy_and_then_out_of_the_bucket(garage, buck
         bucket.proxy.close()
 
         assert "--store disk" in refused(cluster, "bucket", "delete")
-        must(cluster, "settings", "set", "--store", "disk")
+        must(cluster, "replication", "update", "--store", "disk")
         wait_until(lambda: run(cluster, "bucket", "delete").returncode == 0, 120, "the disks have all content")
         assert len(copy.keys("blobs/")) == 2
     assert all(pull(cluster, digest, node).body == data for digest, data in blobs.items() for node in (1, 2, 3))
@@ -283,14 +283,14 @@ def test_after_a_take_over_the_former_owner_stops(short_times, bucket, node, res
 
 
 def test_a_take_over_of_an_emptied_bucket_drops_no_copy(short_times, bucket, node):
-    must(node, "settings", "set", "--store", "both")
+    must(node, "replication", "update", "--store", "both")
     digest, data = push(node, 1)
     wait_until(lambda: count(node, "stored") == 1, 60, "it is in the bucket")
     [key] = bucket.objects(digest)
     bucket.delete(key)
     bucket.delete("owner.json")
     wait_until(lambda: node.status(1)["bucket"]["condition"] == "unowned", 60, "the node misses owner.json")
-    must(node, "settings", "set", "--store", "bucket")
+    must(node, "replication", "update", "--store", "bucket")
     assert findings(bucket, node, "take-over", code=1) == {key: "missing"}
     assert pull(node, digest).body == data
     wait_until(lambda: bucket.objects(digest), 60, "it is written again")

@@ -18,9 +18,9 @@ def test_store_is_set_exported_and_refused_without_room(bucket, fresh_cluster, t
         return cluster.call(1, "/api/v1/settings").json()["repositories"]
 
     cluster = fresh_cluster(nodes=1, extra=bucket.node_keys)
-    assert "has no bucket" in refused("settings", "set", "--store", "both")
+    assert "has no bucket" in refused("replication", "update", "--store", "both")
     bucket.give_to(cluster)
-    assert "disk, both or bucket" in refused("settings", "set", "--store", "tape")
+    assert "disk, both or bucket" in refused("replication", "update", "--store", "tape")
     must(cluster, "replication", "create", "cold/**", "--store", "bucket")
     must(cluster, "replication", "update", "cold/**", "--copies", "2")
     wanted = [{"repositories": "cold/**", "copies": 2, "write_quorum": 2, "store": "bucket"}]

@@ -80,7 +80,7 @@ def test_a_backup_has_cold_layers_and_outlives_the_bucket(node, bucket, restored
     with buckets.Bucket(bucket.server) as other:
         must(node, "bucket", "delete", "--force", "--yes")
         wait_until(lambda: run(node, "bucket", "create", *other.arguments).returncode == 0, 60, "it has a new bucket")
-        must(node, "settings", "set", "--store", "bucket")
+        must(node, "replication", "update", "--store", "bucket")
         must(node, "image", "import", "--from-backup", tmp_path, "--backup", complete["backup"], "--repositories", "**")
         assert pull(node, "app", layer).body == layer
         wait_until(lambda: other.objects(digest_of(layer)), 60, "the new bucket has the layer")

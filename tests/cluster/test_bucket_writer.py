@@ -229,7 +229,7 @@ def test_a_damaged_copy_never_becomes_an_object(bucket, fresh_cluster):
     path = file_of(cluster, 1, digest)
     path.chmod(0o600)
     path.write_bytes(content(2))
-    must(cluster, "settings", "set", "--store", "both")
+    must(cluster, "replication", "update", "--store", "both")
     wait_until(lambda: not path.exists(), 15, "the copy is in quarantine")
     assert bucket.proxy.count("PUT", digest[7:]) == 0
     cluster.push_blob(1, "app", content(1))

@@ -112,9 +112,9 @@ def _node(binary, authority, tmp_path_factory):  # pylint: disable=unused-argume
     with contextlib.closing(Node(tmp_path_factory.mktemp("node") / "n")) as node:
         before = node.call("/v2/", client=authority.client("early", WEB))
         assert before.status == 401 and "certificate" not in before.error()[1], "nobody asked for one"
-        put = node.run("issuer", "put", "mesh", "--certificate-ca-file", authority.file)
-        assert put.returncode == 0 and put.stdout == "mesh: 1 certificate\n", put
-        added = node.run("trust", "add", "shop-web", "--issuer", "mesh", "--claim", f"uri={WEB}", "--grant",
+        put = node.run("issuer", "create", "mesh", "--certificate-ca-file", authority.file)
+        assert put.returncode == 0 and put.stdout.endswith("Created the issuer mesh.\n"), put
+        added = node.run("trust", "create", "shop-web", "--issuer", "mesh", "--claim", f"uri={WEB}", "--grant",
                          "pull,push:dev/**")
         assert added.returncode == 0, added
         yield node
@@ -159,13 +159,14 @@ def test_what_does_not_count(node, authority, tmp_path):
 
 
 def test_it_ends_with_its_rule_on_open_connections_too(node, authority):
-    added = node.run("trust", "add", "short", "--issuer", "mesh", "--claim", f"uri={OTHER}", "--grant", "pull:dev/**")
+    added = node.run("trust", "create", "short", "--issuer", "mesh", "--claim", f"uri={OTHER}", "--grant",
+                     "pull:dev/**")
     assert added.returncode == 0, added
     connection = node.connect(authority.client("short", OTHER))
     with contextlib.closing(connection):
         for _ in range(2):
             assert node.call("/v2/dev/none/tags/list", connection=connection).status == 404
-        assert node.run("trust", "remove", "short").returncode == 0
+        assert node.run("trust", "delete", "short").returncode == 0
         assert node.call("/v2/dev/none/tags/list", connection=connection).status == 401
 
 
@@ -183,13 +184,13 @@ def test_issuers_of_certificates_are_set_and_listed(node, authority):
     assert "(certificates)" in node.run("issuer", "list").stdout
     listed = node.call("/api/v1/issuers", login=node.admin).json()["issuers"]
     assert [(one["name"], one["url"], one["keys"]) for one in listed] == [("mesh", "", 1)]
-    wrong = node.run("issuer", "put", "leaf", "--certificate-ca-file", authority.client("leaf", WEB)[0])
-    assert wrong.returncode == 1 and "CA:TRUE" in wrong.stderr, wrong
+    wrong = node.run("issuer", "create", "leaf", "--certificate-ca-file", authority.client("leaf", WEB)[0])
+    assert wrong.returncode == 64 and "CA:TRUE" in wrong.stderr, wrong
     wrong = node.run("issuer", "put", "mesh", "--url", "https://issuer.example", "--audience", "x")
     assert wrong.returncode == 1 and "issuer of certificates" in wrong.stderr, wrong
-    wrong = node.run("trust", "add", "all", "--issuer", "mesh", "--claim", "uri=spiffe://example.org/*")
-    assert wrong.returncode == 1 and "all" not in node.run("trust", "list").stdout, wrong
-    assert node.run("issuer", "remove", "mesh").returncode == 4, "a rule needs it"
+    wrong = node.run("trust", "create", "all", "--issuer", "mesh", "--claim", "uri=spiffe://example.org/*")
+    assert wrong.returncode == 64 and "all" not in node.run("trust", "list").stdout, wrong
+    assert node.run("issuer", "delete", "mesh").returncode == 4, "a rule needs it"
 
 
 def test_skopeo_pushes_by_its_certificate(node, authority, tmp_path):

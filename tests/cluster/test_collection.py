@@ -258,17 +258,17 @@ def test_what_keeps_it_and_what_would_go(collecting, run, tmp_path):
     done = caisson_says("gc", "why", layer)
     assert done.returncode == 0 and f"kept by manifests: {digest}" in done.stdout, done
     # The image is running: its tag may be removed, the image may not.
-    done = caisson_says("lease", "put", "gc-why/a", digest, "--holder", "cluster/eu", "--for", "1h")
+    done = caisson_says("lease", "create", f"gc-why/a@{digest}", "--holder", "cluster/eu", "--for", "1h")
     assert done.returncode == 0, done
     assert "cluster/eu" in caisson_says("lease", "list", "gc-why/a").stdout
-    assert caisson_says("gc", "settings", "--untagged", "1s", "--force").returncode == 0
+    assert caisson_says("gc", "update", "--untagged", "1s", "--force").returncode == 0
     assert cluster.call(3, "/v2/gc-why/a/manifests/v1", "DELETE").status == 202
     refused = cluster.call(3, f"/v2/gc-why/a/manifests/{digest}", "DELETE")
     assert refused.status == 403 and "cluster/eu" in refused.error()[1], refused
     assert "kept by leases: cluster/eu" in caisson_says("gc", "why", digest).stdout
     caisson.let_pass(2)  # Longer than untagged manifests are kept.
     assert cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 200
-    done = caisson_says("lease", "end", "gc-why/a", digest, "--holder", "cluster/eu")
+    done = caisson_says("lease", "delete", f"gc-why/a@{digest}", "--holder", "cluster/eu")
     assert done.returncode == 0, done
     caisson.wait_until(lambda: cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 404,
                        60, "the untagged manifest is collected")

@@ -90,10 +90,10 @@ def test_a_quarantined_layer_blocks_even_the_first_pull_from_a_remote(nodes, hub
 
 
 def test_a_cache_evicts_nothing_for_a_blob_that_its_leases_leave_no_room_for(nodes, name):
-    run(nodes, "cache", "put", f"{name}/**", "--bytes", "2MiB")
+    run(nodes, "cache", "create", f"{name}/**", "--bytes", "2MiB")
     repository, large = f"{name}/layers", name.encode().ljust(2 * 1024 * 1024 - 1200, b".")
     images = [nodes.push_image(1, repository, tag, name + tag) for tag in ("old", "leased", "new")]
-    run(nodes, "lease", "put", repository, images[1], "--holder", "a-cluster", "--for", "1h", node=1)
+    run(nodes, "lease", "create", f"{repository}@{images[1]}", "--holder", "a-cluster", "--for", "1h", node=1)
     digest = nodes.push_blob(1, f"dev/{name}", large)
     place = nodes.call(1, f"/v2/{repository}/blobs/uploads/?mount={digest}&from=dev/{name}", "POST", b"")
     assert place.status == 202, place
@@ -103,7 +103,7 @@ def test_a_cache_evicts_nothing_for_a_blob_that_its_leases_leave_no_room_for(nod
 
 
 def test_a_cache_that_lost_a_manifest_has_it_pushed_again(nodes, name):
-    run(nodes, "cache", "put", f"{name}/**", "--bytes", "1GB")
+    run(nodes, "cache", "create", f"{name}/**", "--bytes", "1GB")
     repository = f"{name}/layers"
     digest = nodes.push_image(1, repository, "main", name)
     files = [nodes.data_dir(node) / "blobs/sha256" / digest[7:9] / digest[7:] for node in NODES]

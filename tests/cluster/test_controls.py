@@ -102,10 +102,10 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
     remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
     assert shown.count(reason) == 1 and remedy in shown, shown
 
-    done = run("quarantine", "lift", image, env=admin_env(cluster, 2))
+    done = run("image", "unquarantine", image, env=admin_env(cluster, 2))
     assert done.returncode == 0 and done.stdout.count("is lifted") == 2, done
     assert cluster.call(3, f"{API}/promotions/{promotion['id']}?wait=20").json()["state"] == "committed"
-    done = run("quarantine", "lift", image, env=admin_env(cluster, 2))
+    done = run("image", "unquarantine", image, env=admin_env(cluster, 2))
     assert done.returncode == 1 and "not quarantined" in done.stderr, done
 
 
@@ -173,11 +173,11 @@ def test_a_freeze_stops_at_every_node_until_it_is_lifted(cluster, run):
     assert waiting.status == 423 and waiting.error()[0] == "FROZEN", waiting
     assert "incident 7" in gate(waiting, "FROZEN")["detail"], waiting
     assert hold in run("holds", env=admin_env(cluster, 3)).stdout
-    lifted = run("freeze", "lift", hold, env=admin_env(cluster, 1))
+    lifted = run("hold", "delete", hold, env=admin_env(cluster, 1))
     assert lifted.returncode == 0, lifted.stderr
     done = cluster.call(2, waiting.headers["Location"] + "?wait=20")
     assert done.json()["state"] == "committed", done
-    assert run("freeze", "lift", hold, env=admin_env(cluster, 1)).returncode == 1
+    assert run("hold", "delete", hold, env=admin_env(cluster, 1)).returncode == 1
     kinds = [entry["kind"] for entry in cluster.call(
         1, f"{API}/audit/entries?n=1000&pipeline={name}").json()["entries"]]
     assert "freeze.opened" in kinds and "freeze.closed" in kinds, kinds
@@ -233,7 +233,7 @@ def test_what_is_quarantined_is_not_served_by_any_node(cluster, run):
         assert cluster.call(node, f"/v2/{repository}/manifests/{other}").status == 200
     stopped = ask(cluster, 3, name, "dev", "test", "1.0", wait=0)
     assert stopped.status == 412 and "CVE-2026-1111" in str(stopped.json()), stopped
-    assert run("quarantine", "lift", hold, env=admin_env(cluster, 3)).returncode == 0
+    assert run("hold", "delete", hold, env=admin_env(cluster, 3)).returncode == 0
     for node in (1, 2, 3):
         wait_until(lambda node=node: cluster.call(
             node, f"/v2/{repository}/manifests/1.0").status == 200, 10, "its end")

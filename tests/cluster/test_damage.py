@@ -355,15 +355,15 @@ def test_a_scrub_finds_what_nobody_reads(damaged_cluster, run, tmp_path):
     password = tmp_path / "password"
     password.write_text(cluster.admin[1] + "\n")
     login = ("--server", cluster.url(2), "--user", "admin", "--password-file", password)
-    assert run("scrub", "start", *login).returncode == 0
+    assert run("scrub", "run", *login).returncode == 0
     caisson.wait_until(lambda: (scrub_of(cluster, 2)["pass"] or {}).get("finished"), 30,
                        f"the pass ends\n{scrub_of(cluster, 2)}")
     found = scrub_of(cluster, 2)
     assert (found["pass"]["damaged"], found["pass"]["missing"]) == (3, 1), found
     assert {one["digest"] for one in found["findings"]} == \
         {digest for digest, _ in blobs[:3]} | {lost[0]}
-    assert run("scrub", "status", "-o", "json", *login).returncode == 1
-    shown = run("scrub", "status", *login)
+    assert run("scrub", "show", "-o", "json", *login).returncode == 1
+    shown = run("scrub", "show", *login)
     assert shown.returncode == 1 and "3 damaged, 1 missing" in shown.stdout, shown
 
     def whole():
@@ -373,7 +373,7 @@ def test_a_scrub_finds_what_nobody_reads(damaged_cluster, run, tmp_path):
     caisson.wait_until(whole, 60, f"node 2 is whole again\n{cluster.logs()}")
     cluster.wait_copies()
     caisson.wait_until(lambda: scrub_of(cluster, 2)["pass"]["healed"] == 4, 10, "and said so")
-    assert "4 of them healed" in run("scrub", "status", *login).stdout
+    assert "4 of them healed" in run("scrub", "show", *login).stdout
     # Every node's audit trail names the node that found it.
     told = {entry["details"]["digest"]: (entry["kind"], entry["details"]["node"])
             for kind in ("copy.damaged", "copy.missing")

@@ -221,7 +221,7 @@ def test_access_test_shows_each_step(company, run):
     cluster, _ = company
     env = {"CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1],
            "PATH": "/usr/bin"}
-    done = run("access", "test", "corp", "alice", env=env)
+    done = run("directory", "test", "corp", "alice", env=env)
     assert done.returncode == 0, done
     for word in ("connect", "search", "groups", f"uid=alice,{slapd.PEOPLE}", "in group developers", "active"):
         assert word in done.stdout

@@ -116,9 +116,9 @@ def test_groups_that_cannot_work_are_named(company, run):
     put_directory(cluster, "corp", server, base=slapd.PEOPLE)
     assert 'set "group_base"' in look_up(cluster, "alice")["warnings"][0]
     put_directory(cluster, "corp", server, base=slapd.PEOPLE, group_base=slapd.GROUPS)
-    assert run("access", "test", "corp", "alice", env=as_admin(cluster)).returncode == 0
+    assert run("directory", "test", "corp", "alice", env=as_admin(cluster)).returncode == 0
     map_team(cluster, "devs")
-    for command in (("access", "test", "corp", "alice"), ("doctor",)):
+    for command in (("directory", "test", "corp", "alice"), ("doctor",)):
         done = run(*command, env=as_admin(cluster))
         assert done.returncode == 1 and "the mapped group cn=devs" in done.stdout, done
 

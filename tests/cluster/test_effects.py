@@ -246,7 +246,7 @@ def test_changes_at_the_same_moment_all_count(cluster, name):
     at_once(cluster, [("PUT", group, {"add_members": [f"group:{team}"]}) for team in teams]
             + [("PUT", group, {"remove_members": [name]})])
     assert cluster.call(1, group).json()["members"] == [f"group:{team}" for team in teams]
-    command.run(cluster, "group", "add", name, "--add-member", name, "--remove-member", f"group:{teams[0]}")
+    command.run(cluster, "group", "update", name, "--add-member", name, "--remove-member", f"group:{teams[0]}")
     assert cluster.call(1, group).json()["members"] == [name] + [f"group:{team}" for team in teams[1:]]
     assert cluster.call(1, group, "PUT", {"members": [], "add_members": [name]}).status == 400
     for typed in ((name, "--remove-member", name + "x"), (name + "x", "--remove-member", name)):
@@ -271,7 +271,7 @@ def test_a_robot_without_its_person_is_shown(cluster, name):
     for kind in ("robot", "user"):
         assert f"{name} (removed)" in command.run(cluster, kind, "list")
     assert "whose person was removed" in command.run(cluster, "doctor", code=1)
-    command.run(cluster, "user", "add", f"{name}-ci", "--person", cluster.admin[0])
+    command.run(cluster, "user", "update", f"{name}-ci", "--person", cluster.admin[0])
     assert "person_removed" not in cluster.call(1, robot).json()
 
 

@@ -193,13 +193,13 @@ def test_keys_of_other_clusters_can_be_known(cluster, other, image, at, tmp_path
     at(cluster, "export", f"{image}:1.0", "--to", bundle)
     assert "--trust" in at(other, "import", bundle, code=2)
     at(cluster, "import", bundle, "--into", "back")  # Signed with its own key.
-    at(other, "signing-key", "add", "hq", key)
+    at(other, "signing-key", "create", "hq", "--key-file", key)
     assert "hq" in at(other, "signing-key", "list")
     at(other, "import", bundle)
     assert contents(other, image)["1.0"] == contents(cluster, image)["1.0"]
-    at(other, "signing-key", "remove", "hq")
+    at(other, "signing-key", "delete", "hq")
     assert "--trust" in at(other, "import", bundle, code=2)
-    assert "is known" in at(other, "signing-key", "remove", "hq", code=1)
+    assert "there is no signing-key hq" in at(other, "signing-key", "delete", "hq", code=1)
 
 
 def test_an_export_goes_on_where_it_stopped(cluster, other, image, at, tmp_path):

@@ -66,9 +66,9 @@ def test_the_first_week(fresh_cluster, tmp_path):
 
         # Tuesday: one name for the team's images and for those of others.
         nginx, tool = hub.push("library/nginx", "1.27", [b"nginx"]), ghcr.push("acme/tool", "2", [b"tool"])
-        says("remote", "put", "hub", "--preset", "docker-hub", "--upstream", hub.url)
-        says("remote", "put", "ghcr", "--preset", "ghcr", "--upstream", ghcr.url)
-        says("virtual", "put", "all", "--members", "apps,ghcr,hub", "--push", "apps")
+        says("remote", "create", "hub", "--preset", "docker-hub", "--upstream", hub.url)
+        says("remote", "create", "ghcr", "--preset", "ghcr", "--upstream", ghcr.url)
+        says("virtual", "create", "all", "--member", "apps", "--member", "ghcr", "--member", "hub", "--push", "apps")
         for repository, tag in (("library/nginx", "1.27"), ("acme/tool", "2"), ("shop/web", "build-12")):
             check_content(cluster, f"all/{repository}", tag)
         new = cluster.push_image(1, "all/shop/new", "1", "the first image that was never in the old registry")

@@ -44,8 +44,8 @@ def put_pipeline(node, name, gate):
 @pytest.mark.parametrize("text", SIZES)
 def test_sizes(node, tmp_path, text):
     name = f"s{SIZES[text]}"
-    run(node, "quota", "set", f"{name}-quota-option/**", "--bytes", text)
-    run(node, "cache", "put", f"{name}-cache-option/**", "--bytes", text)
+    run(node, "quota", "create", f"{name}-quota-option/**", "--bytes", text)
+    run(node, "cache", "create", f"{name}-cache-option/**", "--bytes", text)
     for kind in "quota", "cache":
         call(node, "PUT", f"{kind}s", {"repositories": f"{name}-{kind}-field/**", "max_bytes": text})
         entry = f"{{repositories: {name}-{kind}-file/**, max_bytes: {text}}}"
@@ -56,7 +56,7 @@ def test_sizes(node, tmp_path, text):
     assert [one["max_bytes"] for one in quotas if one["repositories"].startswith(name + "-")] == [SIZES[text]] * 6
     call(node, "PUT", f"remotes/{name}", {"upstream": "http://127.0.0.1:9", "serves": [], "keep": {"bytes": text}})
     assert setting(node, "remotes", "name", name)["keep"]["bytes"] == SIZES[text]
-    run(node, "scrub", "start", "--rate", text)
+    run(node, "scrub", "run", "--rate", text)
     call(node, "POST", "scrub", {"bytes_per_second": text})
     put_pipeline(node, name, {"type": "size", "maxImage": text})
 
@@ -64,11 +64,11 @@ def test_sizes(node, tmp_path, text):
 @pytest.mark.parametrize("text", DURATIONS)
 def test_durations(node, text):
     name = f"d{text}"
-    run(node, "gc", "settings", "--untagged", text, "--repositories", f"{name}/**", "--force")
+    run(node, "gc", "update", "--untagged", text, "--repositories", f"{name}/**", "--force")
     assert setting(node, "untagged", "repositories", f"{name}/**")["kept"] == DURATIONS[text]
     call(node, "PUT", f"remotes/r{name}", {"upstream": "http://127.0.0.1:9", "serves": [], "fresh": text})
     assert setting(node, "remotes", "name", f"r{name}")["fresh"] == DURATIONS[text]
-    run(node, "cluster", "token", "create", "--ttl", text)
+    run(node, "join-token", "create", "--for", text)
     call(node, "POST", "join-tokens", {"ttl_ms": text})
     put_pipeline(node, name, {"type": "soak", "min": text})
     run(node, "freeze", "prod", "--pipeline", name, "--for", text, "--reason", "a test")

@@ -95,12 +95,12 @@ def test_exports_and_scanners_do_not_use_images(cluster, tmp_path):
         def until(tag):
             return expect_json(cluster.call(2, f"{API}/retention-why?repository={place.web}&tag={tag}"))["until"]
         before = {tag: until(tag) for tag in ("exported", "scanned", "used")}
-        command.run(cluster, "retention", "ignore", scanner[0])
-        assert scanner[0] in command.run(cluster, "retention", "ignore")
+        command.run(cluster, "scanner", "create", scanner[0])
+        assert scanner[0] in command.run(cluster, "scanner", "list")
         command.run(cluster, "export", f"{place.web}:exported", "--to", str(tmp_path / "web.tar"))
         for method in ("HEAD", "GET"):
             expect(cluster.call(2, f"/v2/{place.web}/manifests/scanned", method, auth=scanner), 200)
-        command.run(cluster, "retention", "ignore", scanner[0], "--undo")
+        command.run(cluster, "scanner", "delete", scanner[0])
         expect(cluster.call(2, f"/v2/{place.web}/manifests/used", auth=scanner), 200)
         # A node reports pulls in their order.
         wait_until(lambda: until("used") > before["used"], 120, "the log knows of the last pull")

@@ -363,7 +363,7 @@ stages:
 def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     name = f"moved{next(numbers)}"
     (tmp_path / "pipeline.yaml").write_text(PIPELINE.format(name=name))
-    command.run(cluster, "pipeline", "apply", "-f", str(tmp_path / "pipeline.yaml"))
+    command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"))
     one, two = hub.push("web", "1", [b"one"]), hub.push("web", "2", [b"two"])
     refused = import_json(cluster, hub.url, "--into", f"{name}/prod", code=1)
     assert refused["failed"] == 2 and digest(cluster, f"{name}/prod/web", "1") is None

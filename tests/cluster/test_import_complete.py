@@ -129,7 +129,7 @@ def test_a_stage_is_not_filled_without_its_untagged_images(cluster, old, into, t
     (tmp_path / "pipeline.yaml").write_text(f"""pipeline: {into}
 stages: [{{name: dev, repos: {into}/dev/*, write: open}},
          {{name: prod, repos: {into}/prod/*, write: promotion-only, from: dev}}]""")
-    command.run(cluster, "pipeline", "apply", "-f", str(tmp_path / "pipeline.yaml"))
+    command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"))
     old.push("web", None, [b"pinned"])
     index, _ = old.push_index("web", "1", {"linux/amd64": [b"1"], "linux/arm64": [b"2"]})
     arguments = (write_directory(old, tmp_path), "--into", f"{into}/prod", "--as-release")
@@ -227,12 +227,12 @@ def test_the_cluster_is_judged_by_what_it_stores(fresh_cluster, old):
         return command.run(one, *arguments, node=1, code=code)
 
     image = old.push("shop/web", "1", [b"a layer"])
-    caisson_says("remote", "put", "old", "--upstream", old.url)
-    caisson_says("virtual", "put", "all", "--members", "apps,old", "--push", "apps")
+    caisson_says("remote", "create", "old", "--upstream", old.url)
+    caisson_says("virtual", "create", "all", "--member", "apps", "--member", "old", "--push", "apps")
     assert one.call(1, "/v2/old/shop/web/manifests/1").status == 200
     assert "belongs to the remote" in caisson_says("import", old.url, "--into", "old", code=1)
     assert "1 failed" in caisson_says("import", old.url, "--into", "all", code=1)
-    caisson_says("virtual", "put", "all", "--claims", "apps=shop/**")
+    caisson_says("virtual", "update", "all", "--add-claim", "apps=shop/**")
     assert "1 tag copied" in caisson_says("import", old.url, "--into", "all")
 
     # The tag and its manifest are there, and the layer is not.
@@ -245,5 +245,5 @@ def test_the_cluster_is_judged_by_what_it_stores(fresh_cluster, old):
 
     for n in range(3):
         old.push("large", str(n), [bytes([n]) * 400_000])
-    caisson_says("cache", "put", "cached/**", "--bytes", "1MB")
+    caisson_says("cache", "create", "cached/**", "--bytes", "1MB")
     assert "is the repository a cache" in caisson_says("import", old.url, "--only", "large", "--into", "cached", code=1)

@@ -150,16 +150,16 @@ def test_rules_that_let_strangers_in_are_refused(trusting, issuer, run):
     env = admin_env(trusting, 2)
     for claims in (("repository=org/app",), ("repository_owner_id=123", "repository=org/*"), ("ref=refs/heads/main",)):
         options = [text for claim in claims for text in ("--claim", claim)]
-        refused = run("trust", "add", "loose", "--issuer", "github", *options, env=env)
-        assert refused.returncode == 1 and ("strangers" in refused.stderr), refused
+        refused = run("trust", "create", "loose", "--issuer", "github", *options, env=env)
+        assert refused.returncode == 64 and ("strangers" in refused.stderr), refused
     assert "loose" not in run("trust", "list", env=env).stdout
-    taken = run("trust", "add", "admin", "--issuer", "github", *RULE, env=env)
+    taken = run("trust", "create", "admin", "--issuer", "github", *RULE, env=env)
     assert taken.returncode == 4 and "already" in taken.stderr, taken
 
 
 def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
     env = admin_env(trusting, 3)
-    added = run("trust", "add", "web-tags", "--issuer", "github", *RULE, "--claim", "ref=refs/tags/*", env=env)
+    added = run("trust", "create", "web-tags", "--issuer", "github", *RULE, "--claim", "ref=refs/tags/*", env=env)
     assert added.returncode == 0, added
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims()) + "\n")
     told = run("trust", "test", tmp_path / "token", env=env)
@@ -171,7 +171,7 @@ def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims(repository_id="1")))
     told = run("trust", "test", tmp_path / "token", env=env)
     assert told.returncode == 2 and "refused" in told.stdout, told
-    assert run("trust", "remove", "web-tags", env=env).returncode == 0
+    assert run("trust", "delete", "web-tags", env=env).returncode == 0
 
 
 def test_an_issuer_that_is_not_what_it_says(trusting, issuer, run):
@@ -179,20 +179,20 @@ def test_an_issuer_that_is_not_what_it_says(trusting, issuer, run):
     with_slash = Issuer([])
     env = admin_env(trusting, 1)
     try:
-        put = run("issuer", "put", "slash", "--url", with_slash.url + "/", "--client-id", "caisson", env=env)
+        put = run("issuer", "create", "slash", "--url", with_slash.url + "/", "--client-id", "caisson", env=env)
         assert put.returncode == 1 and "calls itself" in put.stderr, put
-        put = run("issuer", "put", "empty", "--url", with_slash.url, "--client-id", "caisson", env=env)
+        put = run("issuer", "create", "empty", "--url", with_slash.url, "--client-id", "caisson", env=env)
         assert put.returncode == 1 and "no usable key" in put.stderr, put
         answer = exchange(trusting, 1, issuer.keys[0].token(issuer.claims(iss=with_slash.url)))
         assert answer.status == 503 and "empty" in answer.error()[1], "401 would make people try again"
         own = f"http://127.0.0.1:{trusting.base_port + 1}"
-        put = run("issuer", "put", "own", "--url", own, "--client-id", "caisson", env=env)
+        put = run("issuer", "create", "own", "--url", own, "--client-id", "caisson", env=env)
         assert put.returncode == 1 and "port of this cluster" in put.stderr, put
     finally:
         with_slash.close()
     assert "slash" in run("issuer", "list", env=env).stdout
     for name in ("slash", "empty", "own"):
-        assert run("issuer", "remove", name, env=env).returncode == 0
+        assert run("issuer", "delete", name, env=env).returncode == 0
 
 
 def test_a_job_logs_docker_in(trusting, issuer, run, tmp_path):
@@ -302,7 +302,7 @@ def test_a_key_names_the_person_behind_the_job(trusting, issuer, run):
     assert trusting.call(1, "/api/v1/users/issuers-ann", "PUT", {"password": "a long password"}).status == 201
     linked = run("user", "link", "issuers-ann", "--issuer", "github", "--id", "583231", env=env)
     assert linked.returncode == 0, linked
-    added = run("trust", "add", "by-person", "--issuer", "github", *RULE, "--claim", "ref=refs/heads/people",
+    added = run("trust", "create", "by-person", "--issuer", "github", *RULE, "--claim", "ref=refs/heads/people",
                 "--person-claim", "actor_id", env=env)
     assert added.returncode == 0, added
     for actor, person in (("583231", "issuers-ann"), ("1", None)):

@@ -155,7 +155,7 @@ def test_a_mirror_that_chose_nothing_says_so(nodes, hub, remote):
         mirror = Mirror(nodes, remote=remote.name, **settings)
         wait_until(lambda one=mirror: one.api().json()["state"]["failed"], 60, words)
         assert mirror.api().json()["state"]["complete"] is None
-        assert words in run(nodes, "mirror", "status", mirror.name, code=1)
+        assert words in run(nodes, "mirror", "test", mirror.name, code=1)
     assert f'caisson_mirror_failed{{mirror="{mirror.name}"}} 1' in metrics(nodes, 1)
     assert f"the mirror {mirror.name} chose nothing" in run(nodes, "doctor", code=1)
     mirror.put(remote=remote.name, repositories=["team/**"], tags={"match": ["*-alpine"], "from": "17", "newest": 1})
@@ -255,7 +255,7 @@ def test_a_failure_has_a_reason_and_an_end(nodes, hub, remote):
     mirror = Mirror(nodes, remote=remote.name, repositories=[APP, "library/none"])
     mirror.trouble("no such repository")
     wait_until(lambda: mirror.looks()[f"{remote.name}/{APP}"]["complete"], 60, "the other repository is complete")
-    assert "no such repository" in run(nodes, "mirror", "status", mirror.name, code=1)
+    assert "no such repository" in run(nodes, "mirror", "test", mirror.name, code=1)
     hub.push("library/none", "1.0")
     hub.mood = Mood(fail=503)
     assert mirror.api("/run", "POST").status == 204
@@ -264,7 +264,7 @@ def test_a_failure_has_a_reason_and_an_end(nodes, hub, remote):
     assert state["failed"] > 0 and f'caisson_mirror_failed{{mirror="{mirror.name}"}}' in metrics(nodes)
     hub.mood = Mood()
     mirror.settle()
-    assert "ok" in run(nodes, "mirror", "status", mirror.name)
+    assert "ok" in run(nodes, "mirror", "test", mirror.name)
 
 
 @pytest.mark.long
@@ -347,7 +347,7 @@ def test_commands(nodes, hub, remote, tmp_path):
     assert f"nightly has {APP} of {remote.name}" in run(nodes, "mirror", "put", str(path))
     assert "nightly" in run(nodes, "mirror", "list")
     assert "tags newest" in run(nodes, "mirror", "show", "nightly")
-    wait_until(lambda: "complete as of" in run(nodes, "mirror", "status", "nightly"), 60, "the mirror is complete")
+    wait_until(lambda: "complete as of" in run(nodes, "mirror", "test", "nightly"), 60, "the mirror is complete")
     shown = run(nodes, "mirror", "show", "nightly", "-o", "json")
     path.write_text(shown)
     assert run(nodes, "mirror", "put", str(path))
@@ -357,9 +357,9 @@ def test_commands(nodes, hub, remote, tmp_path):
     assert "waits: offline" in run(nodes, "mirror", "list")
     remote.put()
     assert "checks for changes" in run(nodes, "mirror", "run", "nightly")
-    assert "caisson mirror delete nightly" in run(nodes, "remote", "remove", remote.name, code=4)
+    assert "caisson mirror delete nightly" in run(nodes, "remote", "delete", remote.name, code=4)
     assert "removed nightly" in run(nodes, "mirror", "remove", "nightly")
-    assert "there is no mirror" in run(nodes, "mirror", "status", "nightly", code=1)
+    assert "there is no mirror" in run(nodes, "mirror", "test", "nightly", code=1)
     hub.mood.fail = "close"
     assert remote.digest("1.0", 2)
 
@@ -448,7 +448,7 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
         repository = "prod/held/web"
         bad, good = (first.push_image(1, repository, tag, "held" + tag) for tag in ("bad", "good"))
         mirror = Mirror(nodes, follow=first.url(1), credentials=login(first, logins, "held"), repositories=[repository])
-        run(nodes, "remote", "put", mirror.name, "--fresh", "1s")
+        run(nodes, "remote", "update", mirror.name, "--fresh", "1s")
         mirror.settle()
         nodes.push_image(1, "copied/web", "1", "heldbad")
 
@@ -462,8 +462,8 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
         hold = quarantine(bad)
         mirror.settle()
         wait_until(lambda: pulls() == [{403}, {403}, {403}, {200}], 30, "all nodes know")
-        assert f"{bad}: has a backdoor" in run(nodes, "mirror", "status", mirror.name)
-        run(first, "quarantine", "lift", hold, node=1)
+        assert f"{bad}: has a backdoor" in run(nodes, "mirror", "test", mirror.name)
+        run(first, "hold", "delete", hold, node=1)
         mirror.settle()
         wait_until(lambda: pulls() == [{200}] * 4, 60, "it is lifted")
         # An image that never came here: the reason is not the login.

@@ -41,7 +41,7 @@ class Office:
 
     def config(self, run, engine):
         """Returns the engine's settings, as the command prints them."""
-        done = run("remote", "mirror-config", engine, "--server", self.url)
+        done = run("remote", "client-config", engine, "--server", self.url)
         assert done.returncode == 0 and done.stderr == "", done
         return done.stdout
 

@@ -280,8 +280,8 @@ def test_a_remote_of_one_project_mirrors_only_that_part_of_its_host(nodes):
         for name in ("tools/cli", "acme", "acmetools/cli"):
             expect(nodes.call(1, f"/mirror/v2/{name}/manifests/1?ns={host}"), 404)
         command.run(nodes, "access", "revoke", "anonymous", "pull:project/**")
-        assert f'location = "{host}/acme"' in command.run(nodes, "remote", "mirror-config", "podman")
-        assert f'[registry."{host}' not in command.run(nodes, "remote", "mirror-config", "buildkit")
+        assert f'location = "{host}/acme"' in command.run(nodes, "remote", "client-config", "podman")
+        assert f'[registry."{host}' not in command.run(nodes, "remote", "client-config", "buildkit")
 
 
 def test_without_a_majority_content_is_served_under_every_name(nodes, registry):

@@ -28,7 +28,7 @@ def test_metrics_keep_the_format_and_are_documented(cluster):
 
 def test_metrics_can_need_a_login(fresh_cluster, run):
     cluster = fresh_cluster(nodes=1, extra="metrics_login: true\nrequests_per_user: 20\n")
-    added = run("robot", "add", "prometheus", "--person", "admin", "--expires", "1d", env=admin_env(cluster, 1))
+    added = run("robot", "create", "prometheus", "--person", "admin", "--for", "1d", env=admin_env(cluster, 1))
     assert added.returncode == 0, added
     robot = ("prometheus", added.stdout.strip())
     for path in ("/metrics", "/api/v1/cluster"):

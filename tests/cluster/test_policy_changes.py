@@ -114,11 +114,11 @@ def test_retention_waits_for_them_too(cluster, tmp_path):
     assert cluster.call(1, f"/api/v1/retention/{name}").status == 404
     assert "keep" in guarded.both_approve()
     assert cluster.call(1, f"/api/v1/retention/{name}").json()["by"] == "admin"
-    command.run(cluster, "retention", "remove", name, code=3)
+    command.run(cluster, "retention", "delete", name, code=3)
     command.run(cluster, "pipeline", "reject", name)
     assert cluster.call(1, f"/api/v1/retention/{name}").status == 200
 
-    said = command.run(cluster, "gc", "settings", "--untagged", "1d", "--repositories", f"prod/{name}/*", code=3)
+    said = command.run(cluster, "gc", "update", "--untagged", "1d", "--repositories", f"prod/{name}/*", code=3)
     guarded.both_approve("--revision", said.split()[-1])
     assert len([one for one in guarded.audit("setting.added") if name in json.dumps(one)]) == 1
 

@@ -295,17 +295,17 @@ def test_settings_that_stop_every_push_need_force(cluster, run):
                    env={"CAISSON_PASSWORD": cluster.admin[1], "PATH": "/usr/bin:/bin"})
     before = cluster.call(3, "/api/v1/gc").json()["settings"]
     for command, why in (
-            (("gc", "settings", "--lease", "1s"), "at least 10m"),
-            (("gc", "settings", "--untagged", "5m", "--repositories", "room-harm/**"), "at least 10m"),
-            (("quota", "set", "room-harm/**", "--bytes", "500"), "takes units"),
-            (("quota", "set", "room-harm/**", "--tags", "0"), "no tags at all")):
+            (("gc", "update", "--lease", "1s"), "at least 10m"),
+            (("gc", "update", "--untagged", "5m", "--repositories", "room-harm/**"), "at least 10m"),
+            (("quota", "create", "room-harm/**", "--bytes", "500"), "takes units"),
+            (("quota", "create", "room-harm/**", "--tags", "0"), "no tags at all")):
         refused = says(*command)
-        assert refused.returncode == 1 and why in refused.stderr and "--force" in refused.stderr, refused
+        assert refused.returncode == 64 and why in refused.stderr and "--force" in refused.stderr, refused
     assert cluster.call(3, "/api/v1/gc").json()["settings"] == before
-    assert says("quota", "set", "room-harm/**", "--bytes", "500", "--force").returncode == 0
+    assert says("quota", "create", "room-harm/**", "--bytes", "500", "--force").returncode == 0
     # The present limit can be set again, and a larger one does no harm.
-    assert says("quota", "set", "room-harm/**", "--bytes", "500").returncode == 0
-    assert says("quota", "set", "room-harm/**", "--bytes", "600").returncode == 0
+    assert says("quota", "update", "room-harm/**", "--bytes", "500").returncode == 0
+    assert says("quota", "update", "room-harm/**", "--bytes", "600").returncode == 0
     assert says("quota", "delete", "room-harm/**").returncode == 0
 
 
@@ -348,7 +348,7 @@ def test_settings_are_checked_and_used(cluster, run):
     cluster.wait_ready()
     caisson.wait_until(lambda: try_blob(cluster, 1, "room-all/a", b"three copies").status == 201, 20,
                        "three copies")
-    shown = run("settings", "show", "--server", cluster.url(2), "--user", "admin",
+    shown = run("replication", "list", "--server", cluster.url(2), "--user", "admin",
                 env={"CAISSON_PASSWORD": cluster.admin[1], "PATH": "/usr/bin:/bin"})
     assert shown.returncode == 0 and "room-all/**" in shown.stdout, shown
     reset = cluster.call(3, f"{SETTINGS}?repositories=room-all/**", "DELETE")

@@ -56,14 +56,14 @@ def test_a_closed_remote_says_where_its_images_are(nodes, hub, run):
     assert answer.status == 200, answer
     wait_until(lambda: f"pull base-{name}/app," in remote.get("manifests/1.0", 3, repository="app").error()[1], 10,
                "the name in the last stage")
-    wanted = run("remote", "wanted", name)
+    wanted = run("remote", "tags", name, "--refused")
     assert f"caisson promote {name}/library/app:1.0 --to incoming" in wanted.stdout, wanted
     promoted = run("promote", f"{name}/app:1.0", "--to", "incoming", "--wait", "1m")  # A short name.
     assert promoted.returncode == 0, promoted
     for node in NODES:
         assert wait_until(lambda: digest_at(nodes, f"base-{name}/app/manifests/1.0", node),  # pylint: disable=W0640
                           30, "the image in the last stage") == digest
-    assert f"it is base-{name}/app:1.0" in run("remote", "wanted", name).stdout
+    assert f"it is base-{name}/app:1.0" in run("remote", "tags", name, "--refused").stdout
 
 
 def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):

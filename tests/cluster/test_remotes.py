@@ -342,23 +342,23 @@ def test_commands(nodes, hub, run, monkeypatch, tmp_path):
     monkeypatch.setenv("CAISSON_URL", nodes.url(1))
     monkeypatch.setenv("CAISSON_USER", nodes.admin[0])
     monkeypatch.setenv("CAISSON_PASSWORD", nodes.admin[1])
-    put = run("remote", "put", name, "--upstream", hub.url, "--serves", host, "--allow", "library/**")
-    assert put.returncode == 0 and f"pull:{name}/**" in put.stderr, put
-    assert run("remote", "put", name, "--fresh", "5m").returncode == 0
+    put = run("remote", "create", name, "--upstream", hub.url, "--serves", host, "--allow", "library/**")
+    assert put.returncode == 0 and f"Created the remote {name}." in put.stdout, put
+    assert run("remote", "update", name, "--fresh", "5m").returncode == 0
     shown = run("remote", "show", name, "-o", "json")
     assert '"library/**"' in shown.stdout and '"5m"' in shown.stdout, shown
     (tmp_path / "saved.json").write_text(shown.stdout)
     assert run("remote", "put", "-f", tmp_path / "saved.json").returncode == 0
     assert name in run("remote", "list").stdout
-    check = run("remote", "check", name, f"{APP}:1.0")
+    check = run("remote", "test", f"{name}/{APP}:1.0")
     assert check.returncode == 0 and "FAILED" not in check.stdout, check
     refreshed = run("remote", "refresh", name, f"{APP}:1.0")
     assert hub.repository(APP).tags["1.0"] in refreshed.stdout, refreshed
     for engine, part in (("containerd", "/mirror\""), ("podman", f"/{name}\""), ("buildkit", f"/{name}\"")):
-        printed = run("remote", "mirror-config", engine)
+        printed = run("remote", "client-config", engine)
         assert printed.returncode == 0 and part in printed.stdout, printed
     hub.mood.fail = 503
-    check = run("remote", "check", name, APP)
+    check = run("remote", "test", f"{name}/{APP}")
     assert check.returncode == 1 and "FAILED" in check.stdout, check
     for command in (("freeze", name), ("freeze", name, "--lift"), ("gone", name), ("wanted", name), ("drop", name),
                     ("remove", name)):
@@ -366,8 +366,8 @@ def test_commands(nodes, hub, run, monkeypatch, tmp_path):
         assert done.returncode == 0, done
     assert run("remote", "show", name).returncode != 0
     # Another registry does not get the login of the first one.
-    assert run("remote", "put", name, "--upstream", hub.url, "--credentials", "secret-file").returncode == 0
-    moved = run("remote", "put", name, "--upstream", hub.other_url)
+    assert run("remote", "create", name, "--upstream", hub.url, "--credentials", "secret-file").returncode == 0
+    moved = run("remote", "update", name, "--upstream", hub.other_url)
     assert moved.returncode == 0 and "does not get the login secret-file" in moved.stderr, moved
     assert "secret-file" not in run("remote", "show", name, "-o", "json").stdout
-    assert run("remote", "remove", name).returncode == 0
+    assert run("remote", "delete", name).returncode == 0

@@ -41,7 +41,7 @@ def test_the_ca_is_replaced_while_a_node_is_off(fresh_cluster, binary, tmp_path)
     cluster.kill(3)
     cluster.wait_ready([1, 2])
     for count in (2, 3):  # Node 3 misses two changes, and knows neither of the later CAs.
-        answer = command.run(cluster, "cluster", "ca", "replace")
+        answer = command.run(cluster, "ca", "rotate")
         assert "new CA" in answer, answer
         wait_trusted(cluster, (1, 2), count)
         push_everywhere(cluster, (1, 2), f"ca{count}")

@@ -160,7 +160,7 @@ def test_a_repository_gets_another_name(cluster, name):
         assert get_json(cluster, 3, f"search?q={text}", ben)["tags"] == []
     for text in (old, new, name):
         assert get_json(cluster, 2, f"search?q={text}", ann)["repositories"] == [new]
-    run(cluster, "repository", "unalias", old)
+    run(cluster, "alias", "delete", old)
     assert cluster.call(3, f"/v2/{old}/manifests/1.0").status == 404
     assert cluster.call(1, f"/v2/{new}/manifests/1.0").status == 200
 
@@ -207,7 +207,7 @@ def cache_of(cluster, node, glob):
 def test_ten_builds_never_make_a_cache_larger(cluster, name):
     """Each build has 1 MiB of new content and 1 MiB of the previous build, under one tag."""
     glob, repository = f"{name}/**", f"{name}/layers"
-    run(cluster, "cache", "put", glob, "--bytes", "6MiB")
+    run(cluster, "cache", "create", glob, "--bytes", "6MiB")
     layers = [(name + str(build)).encode().ljust(MIB, b".") for build in range(11)]
     cluster.push_blob(1, repository, layers[0])
     for build in range(1, 11):
@@ -231,13 +231,13 @@ def test_ten_builds_never_make_a_cache_larger(cluster, name):
     assert cluster.call(2, f"/v2/{repository}/blobs/{caisson.digest_of(layers[1])}").status == 404
     caisson.wait_until(lambda: len(cluster.call(3, f"{API}/blobs/{caisson.digest_of(layers[10])}")
                                    .json()["holders"]) == 1, 60, "one copy")
-    run(cluster, "cache", "remove", glob)
+    run(cluster, "cache", "delete", glob)
 
 
 def test_a_cache_keeps_what_builds_use(cluster, name):
     """A build reads its cache first, and pushes a new one at its end."""
     glob, repository = f"{name}/**", f"{name}/layers"
-    run(cluster, "cache", "put", glob, "--bytes", "3500KiB")
+    run(cluster, "cache", "create", glob, "--bytes", "3500KiB")
 
     def push(tag):
         layer = (name + tag).encode().ljust(MIB, b".")
@@ -256,15 +256,15 @@ def test_a_cache_keeps_what_builds_use(cluster, name):
                        > before["pulled"], 30, "the log knows the pull")
     push("d")
     assert cluster.call(2, f"/v2/{repository}/tags/list").json()["tags"] == ["a", "c", "d"]
-    run(cluster, "cache", "remove", glob)
+    run(cluster, "cache", "delete", glob)
 
 
 def test_a_cache_needs_a_word_where_images_are(cluster, name):
     digest = cluster.push_image(1, f"{name}/web", "1", name)
-    refused = run(cluster, "cache", "put", f"{name}/**", "--bytes", "1GiB", code=1)
+    refused = run(cluster, "cache", "create", f"{name}/**", "--bytes", "1GiB", code=64)
     assert f"{name}/web" in refused and "--force" in refused
-    run(cluster, "cache", "put", f"{name}/**", "--bytes", "1GiB", "--force")
+    run(cluster, "cache", "create", f"{name}/**", "--bytes", "1GiB", "--force")
     quota = cluster.call(2, f"{API}/quotas?repositories={name}/**", "DELETE")
     assert quota.status == 409 and "cache" in quota.error()[1], quota
-    run(cluster, "cache", "remove", f"{name}/**")
+    run(cluster, "cache", "delete", f"{name}/**")
     assert cluster.call(3, f"/v2/{name}/web/manifests/{digest}").status == 200

@@ -23,7 +23,7 @@ def test_a_rule_removes_what_it_does_not_keep(cluster, tmp_path):
         expected = ["b3", "b4", "b5", "b6", "b7", "release"]
         assert wait_until(lambda: place.tags() == expected, 60, "the rule is in force by itself")
         assert f"{place.name} applies" in command.run(cluster, "retention", "why", f"{place.web}:b5")
-        command.run(cluster, "retention", "remove", place.name)
+        command.run(cluster, "retention", "delete", place.name)
         assert "no rule" in command.run(cluster, "retention", "why", f"{place.web}:b5")
         assert "has no tag b0" in command.run(cluster, "retention", "why", f"{place.web}:b0", code=1)
 
@@ -104,7 +104,7 @@ def test_what_is_needed_stays(cluster):
     web = f"dev/{name}/web"
     with Retained(cluster) as place:
         runs = place.push("runs", "promoted", "old", "new", repository=web)[0]
-        command.run(cluster, "lease", "put", web, runs, "--holder", "cluster/eu", "--for", "1h")
+        command.run(cluster, "lease", "create", f"{web}@{runs}", "--holder", "cluster/eu", "--for", "1h")
         command.run(cluster, "promote", f"{web}:promoted", "--to", "test")
         body = {"repositories": [web], "keep": {"newest": 1}}
         assert expect_json(cluster.call(1, f"{API}/retention/{place.name}", "PUT", body))["removes"] == 1
@@ -112,7 +112,7 @@ def test_what_is_needed_stays(cluster):
         assert place.tags(repository=web) == ["new", "promoted", "runs"]
         assert "cluster/eu" in command.run(cluster, "retention", "why", f"{web}:runs")
         assert "stage test" in command.run(cluster, "retention", "why", f"{web}:promoted")
-        command.run(cluster, "lease", "end", web, runs, "--holder", "cluster/eu")
+        command.run(cluster, "lease", "delete", f"{web}@{runs}", "--holder", "cluster/eu")
         place.sweep()
         assert place.tags(repository=web) == ["new", "promoted"]
 

@@ -21,8 +21,8 @@ def test_groups_and_refusals(cluster, name):
     cluster.push_image(1, f"{name}/app", "1.0", name)
     cluster.push_image(1, f"{name}/secret", "1.0", name + "s")
     assert pull(cluster, 2, f"{name}/app", ann) == 403
-    run(cluster, "group", "add", "in" + name, "--member", ann[0])
-    run(cluster, "group", "add", "out" + name, "--member", "group:in" + name, "--grant",
+    run(cluster, "group", "create", "in" + name, "--member", ann[0])
+    run(cluster, "group", "create", "out" + name, "--member", "group:in" + name, "--grant",
         f"developer:{name}/**")
     assert [pull(cluster, node, f"{name}/app", ann) for node in (1, 2, 3)] == [200] * 3
     assert "out" + name in run(cluster, "access", "list", ann[0])
@@ -32,9 +32,9 @@ def test_groups_and_refusals(cluster, name):
     assert pull(cluster, 3, f"{name}/secret", ann) == 200
     assert "there is no such grant" in run(cluster, "access", "revoke", ann[0],
                                            f"pull:{name}/secret", code=1)
-    assert "never themselves" in run(cluster, "group", "add", "in" + name, "--member",
-                                     "group:out" + name, code=1)
-    run(cluster, "group", "remove", "out" + name)
+    assert "never themselves" in run(cluster, "group", "update", "in" + name, "--add-member",
+                                     "group:out" + name, code=64)
+    run(cluster, "group", "delete", "out" + name)
     assert pull(cluster, 1, f"{name}/app", ann) == 403
     renamed = cluster.call(1, f"/api/v1/groups/in{name}", "PUT", {"name": "out" + name})
     assert renamed.status == 400 and "names do not change" in renamed.error()[1], renamed
@@ -124,7 +124,7 @@ def test_pipelines_name_groups(cluster, name):
     """The members of the group can approve; `pipeline apply` warns only of groups that do not exist."""
     ann = new_user(cluster, "ann" + name, ["pull", "approve"], f"{name}-*/**")
     bob = new_user(cluster, "bob" + name, ["pull", "approve"], f"{name}-*/**")
-    run(cluster, "group", "add", "in" + name, "--member", ann[0])
+    run(cluster, "group", "create", "in" + name, "--member", ann[0])
     cluster.push_image(1, f"{name}-dev/app", "1.0", name)
     document = {"pipeline": name, "groups": {"managers": ["group:in" + name]}, "stages": [
         {"name": "dev", "repos": name + "-dev/*", "write": "open"},
@@ -167,7 +167,7 @@ def test_explain_knows_other_rules_than_grants(cluster, name):
     run(cluster, "explain", "admin", "promote", dev)
 
     run(cluster, "explain", "admin", "delete", f"{dev}@{first}")
-    run(cluster, "lease", "put", dev, first, "--holder", "cluster/a", "--for", "1h")
+    run(cluster, "lease", "create", f"{dev}@{first}", "--holder", "cluster/a", "--for", "1h")
     assert "in use" in run(cluster, "explain", "admin", "delete", f"{dev}@{first}", code=2)
 
     quota = cluster.call(3, "/api/v1/quotas", "PUT", {"repositories": dev, "max_bytes": 1, "force": True})
@@ -209,14 +209,14 @@ def test_auditors_read_the_trail(cluster, name):
 def test_robots_have_grants_and_groups(cluster, name):
     ann = new_user(cluster, "ann" + name, ["pull"], name + "/none")
     robot = "ci" + name
-    key = run(cluster, "robot", "add", robot, "--person", ann[0], "--expires", "1d", "--grant",
+    key = run(cluster, "robot", "create", robot, "--person", ann[0], "--for", "1d", "--grant",
               f"pull:{name}/none").strip()
     cluster.push_image(1, name + "/app", "1.0", name)
     assert pull(cluster, 2, name + "/app", (robot, key)) == 403
     run(cluster, "access", "grant", robot, f"pull:{name}/app")
     assert pull(cluster, 3, name + "/app", (robot, key)) == 200
     run(cluster, "access", "revoke", robot, f"pull:{name}/app")
-    run(cluster, "group", "add", "in" + name, "--member", robot, "--grant", f"pull:{name}/*")
+    run(cluster, "group", "create", "in" + name, "--member", robot, "--grant", f"pull:{name}/*")
     assert pull(cluster, 1, name + "/app", (robot, key)) == 200
     assert "of group in" + name in run(cluster, "explain", robot, "pull", name + "/app")
     run(cluster, "access", "deny", robot, f"pull:{name}/app")

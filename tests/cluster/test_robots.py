@@ -45,7 +45,7 @@ def test_a_key_is_a_login(cluster, run, person):
     changed = cluster.call(2, "/api/v1/users/robot-ci", "PUT", {"bindings": []})
     assert changed.status == 200, changed
     assert cluster.call(1, "/api/v1/users/robot-ci", "PUT", {"password": "a long password"}).status == 400
-    assert run("robot", "remove", "robot-ci", env=admin_env(cluster, 2)).returncode == 0
+    assert run("robot", "delete", "robot-ci", env=admin_env(cluster, 2)).returncode == 0
     assert statuses(cluster, ("robot-ci", key)) == [401] * 3
 
 

@@ -31,7 +31,7 @@ def test_a_password_is_the_same_however_it_was_saved(cluster, run, ask, tmp_path
     saved.write_bytes(content)
     plain.write_text(PASSWORD, encoding="utf-8")
     user = f"saved-{name}"
-    added = ask("user", "add", user, "--new-password-file", saved, "--grant", "pull:dev/**")
+    added = ask("user", "create", user, "--new-password-file", saved, "--grant", "pull:dev/**")
     assert added.returncode == 0, added.stderr
     for file in (plain, saved):
         listed = run("pipeline", "list", "--server", cluster.url(2), "--user", user, "--password-file", file)
@@ -48,9 +48,9 @@ def test_a_password_is_the_same_however_it_was_saved(cluster, run, ask, tmp_path
 def test_a_password_that_cannot_be_read_names_the_cause(ask, tmp_path, name, content, words):
     saved = tmp_path / "saved"
     saved.write_bytes(content)
-    refused = ask("user", "add", f"bad-{name}", "--new-password-file", saved)
+    refused = ask("user", "create", f"bad-{name}", "--new-password-file", saved)
     assert refused.returncode != 0 and words in refused.stderr, refused.stderr
-    assert ask("user", "remove", f"bad-{name}").returncode != 0, "the user was made"
+    assert ask("user", "delete", f"bad-{name}").returncode != 0, "the user was made"
 
 
 def test_a_ca_file_that_openssl_would_pass_over_is_refused(run, tmp_path):

@@ -83,10 +83,10 @@ def test_what_was_exported_is_no_difference(filled, tmp_path):
 
 
 def test_times_for_the_history(filled, tmp_path):
-    assert "from 30d" in command.run(filled, "gc", "settings", "--promotions", "29d", "--force", code=1)
-    assert "whole cluster" in command.run(filled, "gc", "settings", "--audit", "90d", "--repositories", "a", code=1)
-    command.run(filled, "gc", "settings", "--tag-history", "90d")
-    assert "audit trail: 400d\nhistory of tags: 90d\nended promotions: forever" in command.run(filled, "gc", "settings")
+    assert "from 30d" in command.run(filled, "gc", "update", "--promotions", "29d", "--force", code=64)
+    assert "whole cluster" in command.run(filled, "gc", "update", "--audit", "90d", "--repositories", "a", code=64)
+    command.run(filled, "gc", "update", "--tag-history", "90d")
+    assert "audit trail: 400d\nhistory of tags: 90d\nended promotions: forever" in command.run(filled, "gc", "show")
     write(tmp_path, "history", [{"audit": "9600h"}])
     command.run(filled, "config", "apply", "-f", str(tmp_path))
     assert listed(filled, "history") == [{"audit": "400d", "tag_history": "forever", "promotions": "forever"}]
@@ -154,7 +154,7 @@ def test_a_removed_remote_is_gone_whole(filled, tmp_path):
 def test_what_somebody_else_changed_meanwhile_stays(filled):
     wanted = {"settings": {"quotas": [{"repositories": "mine/**", "max_tags": 1}]}}
     seen = filled.call(1, CONFIG, "POST", wanted).json()["revision"]
-    put(filled, "quotas", {"repositories": "dev/**", "max_bytes": 1 << 39})
+    put(filled, "quotas", {"repositories": "theirs/**", "max_bytes": 1 << 39})
     late = filled.call(2, CONFIG, "POST", {**wanted, "revision": seen})
     assert late.status == 409 and "meanwhile" in late.error()[1], late
     filled.push_image(1, "dev/web", "1.0", "pushes change no settings")
@@ -186,7 +186,7 @@ def test_only_administrators_see_all_settings(filled):
 
 def test_read_only_refuses_changes_with_its_text(nodes):
     digest = nodes.push_image(1, "still/web", "1.0", "before")
-    command.run(nodes, "settings", "read-only", "on", "--repositories", "still/**", "--text", "back at 9")
+    command.run(nodes, "read-only", "create", "still/**", "--reason", "back at 9")
     try:
         for node in (1, 2, 3):
             start = nodes.call(node, "/v2/still/web/blobs/uploads/", "POST", b"")
@@ -195,12 +195,12 @@ def test_read_only_refuses_changes_with_its_text(nodes):
             assert gone.status == 403 and "back at 9" in gone.error()[1], gone
             assert nodes.call(node, f"/v2/still/web/manifests/{digest}").status == 200
         nodes.push_image(2, "moving/web", "1.0", "elsewhere")
-        assert "back at 9" in command.run(nodes, "settings", "read-only")
-        assert "still/**" in command.run(nodes, "settings", "read-only")
+        assert "back at 9" in command.run(nodes, "read-only", "list")
+        assert "still/**" in command.run(nodes, "read-only", "list")
     finally:
-        command.run(nodes, "settings", "read-only", "off", "--repositories", "still/**")
+        command.run(nodes, "read-only", "delete", "still/**")
     nodes.push_image(3, "still/web", "1.1", "after")
-    assert "nothing is read-only" in command.run(nodes, "settings", "read-only")
+    assert "nothing is read-only" in command.run(nodes, "read-only", "list")
 
 
 # --- doctor -------------------------------------------------------------------------------------------------------

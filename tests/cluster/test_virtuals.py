@@ -216,7 +216,7 @@ def test_an_administrator_decides_while_a_remote_is_silent(nodes, hub):
     hub.mood.fail = 503
     pushed = nodes.push_image(1, f"{virtual.apps}/our/tool", "1.0", "our")
     assert virtual.get("our/tool/manifests/1.0").status == 503
-    command.run(nodes, "virtual", "put", virtual.name, "--claims", f"{virtual.apps}=our/tool")
+    command.run(nodes, "virtual", "update", virtual.name, "--add-claim", f"{virtual.apps}=our/tool")
     assert virtual.digest("our/tool", node=3) == pushed
 
 
@@ -257,7 +257,7 @@ def test_a_promotion_finds_the_image_behind_the_name(nodes):
     name = new_pipeline(nodes, [])
     nodes.push_image(1, f"dev/{name}/web", "1.0", name)
     virtual = f"virtual-{name}"
-    command.run(nodes, "virtual", "put", virtual, "--members", "dev")
+    command.run(nodes, "virtual", "create", virtual, "--member", "dev")
     out = command.run(nodes, "promote", f"{virtual}/{name}/web:1.0", "--to", "test")
     assert f"dev/{name}/web" in out, out
     assert nodes.call(2, f"/v2/test/{name}/web/manifests/1.0").status == 200
@@ -290,9 +290,9 @@ def test_the_command_line(nodes, hub):
     assert f"{apps} claims acme/**" in shown and f"{apps} claims tools/*" in shown, shown
     assert name in command.run(nodes, "virtual", "list")
     virtual.digest("library/nginx")
-    out = command.run(nodes, "virtual", "explain", f"{name}/library/nginx")
+    out = command.run(nodes, "virtual", "why", f"{name}/library/nginx")
     assert f"{name}/library/nginx is {remote}/library/nginx" in out, out
-    assert "acme" in command.run(nodes, "virtual", "explain", f"{name}/acme/web")
+    assert "acme" in command.run(nodes, "virtual", "why", f"{name}/acme/web")
     command.run(nodes, "virtual", "put", name, "--claims", f"{apps}=")
     assert "claims" not in command.run(nodes, "virtual", "show", name)
     assert "removed" in command.run(nodes, "virtual", "remove", name)

@@ -268,7 +268,7 @@ class Bucket:
         """Runs `bucket create` with these options, and sets --store for the cluster, which has node_keys."""
         must(cluster, "bucket", "create", *self.arguments, *options)
         if store:
-            must(cluster, "settings", "set", "--store", store)
+            must(cluster, "replication", "update", "--store", store)
 
     def get(self, key):
         """Returns None if there is no such object."""

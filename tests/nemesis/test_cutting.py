@@ -38,8 +38,8 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
 
     assert cluster.call(1, "/api/v1/pipelines/shop", "PUT", PIPELINE).status == 200
     releases = [release(cluster, number) for number in range(1, 7)]
-    says("gc", "settings", "--lease", "1s", "--force")
-    says("gc", "settings", "--untagged", "1s", "--force")
+    says("gc", "update", "--lease", "1s", "--force")
+    says("gc", "update", "--untagged", "1s", "--force")
     caisson.wait_until(lambda: all(cluster.call(1, f"/api/v1/gc/why/{digest}").status == 404
                                    for digest, _ in releases[:4]), 120, "the old images are collected")
     receipt = says("receipt", releases[4][1])
@@ -48,7 +48,7 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     says("retention", "run")  # It ends once the node watches its clock.
     set_days(path, 40)
     caisson.wait_until(lambda: 1 not in recent(), 60, "the clock is ahead")
-    says("gc", "settings", "--audit", "30d", "--tag-history", "30d", "--promotions", "30d")
+    says("gc", "update", "--audit", "30d", "--tag-history", "30d", "--promotions", "30d")
     copy = cluster.call(1, f"{TRAIL}?n={recent()[0] - 1}").json()["entries"]  # Collection adds entries at any time.
     caisson.let_pass(2)
     assert "cut" not in cluster.call(1, TRAIL).json()
@@ -82,9 +82,9 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     guarded = {**PIPELINE, "changes": {"users": ["admin", "ann"], "min": 2}}
     assert cluster.call(1, "/api/v1/users/ann", "PUT", {"password": "a long password of ann"}).status == 201
     assert cluster.call(1, "/api/v1/pipelines/shop", "PUT", guarded).status == 200
-    says("gc", "settings", "--audit", "forever")
-    says("gc", "settings", "--audit", "90d", code=3)
-    assert "90d" in says("pipeline", "change", "shop") and "audit trail: forever" in says("gc", "settings")
+    says("gc", "update", "--audit", "forever")
+    says("gc", "update", "--audit", "90d", code=3)
+    assert "90d" in says("pipeline", "change", "shop") and "audit trail: forever" in says("gc", "show")
     command.run(cluster, "pipeline", "approve", "shop", auth=("ann", "a long password of ann"), node=1)
     assert cluster.call(1, f"{TRAIL}?object=history%20audit").json()["entries"][-1]["after"] == {
         "milliseconds": 90 * 86400 * 1000}
@@ -108,8 +108,8 @@ def test_all_members_cut_alike_also_one_that_was_away(nodes, tmp_path):
 
     assert cluster.call(1, "/api/v1/pipelines/shop", "PUT", PIPELINE).status == 200
     releases = [release(cluster, number) for number in range(1, 6)]
-    command.run(cluster, "gc", "settings", "--lease", "1s", "--force", node=1)
-    command.run(cluster, "gc", "settings", "--untagged", "1s", "--force", node=1)
+    command.run(cluster, "gc", "update", "--lease", "1s", "--force", node=1)
+    command.run(cluster, "gc", "update", "--untagged", "1s", "--force", node=1)
     caisson.wait_until(lambda: all(cluster.call(1, f"/api/v1/gc/why/{digest}").status == 404
                                    for digest, _ in releases[:3]), 120, "the old images are collected")
     before = records(1)
@@ -118,7 +118,8 @@ def test_all_members_cut_alike_also_one_that_was_away(nodes, tmp_path):
         assert cluster.stop(node) == 0, cluster.logs()
     set_days(path, 40)
     start(1, 2)
-    command.run(cluster, "gc", "settings", "--audit", "30d", "--tag-history", "30d", "--promotions", "30d", node=1)
+    cluster.wait_ready((1, 2))  # The command asks the leader for the present settings.
+    command.run(cluster, "gc", "update", "--audit", "30d", "--tag-history", "30d", "--promotions", "30d", node=1)
     for node in (1, 2):  # After the restart, the log's own time has passed.
         assert cluster.stop(node) == 0, cluster.logs()
     start(1, 2)

@@ -37,7 +37,7 @@ def work(week, seconds):
 
 
 def live(week, seconds):
-    week.cli("gc", "settings", "--lease", f"{world.LEASE}s", "--force")
+    week.cli("gc", "update", "--lease", f"{world.LEASE}s", "--force")
     for make in ACTORS + ((storage.Storage,) if week.bucket else ()):
         week.actors.append(make(week))
     admin.apply_settings(week, week.random("first settings"))

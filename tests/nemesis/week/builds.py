@@ -64,5 +64,5 @@ class Builds(Actor):
 
     def clear_up(self):
         self.week.ask("DELETE", "/api/v1/mirrors/base")
-        self.week.cli("virtual", "remove", "all")
-        self.week.cli("remote", "remove", "hub")
+        self.week.cli("virtual", "delete", "all")
+        self.week.cli("remote", "delete", "hub")

@@ -51,7 +51,7 @@ class Faults(Actor):
         caisson.let_pass(seconds / 2)
 
     def renew_join_token(self):
-        said = self.week.cli("cluster", "token", "create", "--ttl", "30m")
+        said = self.week.cli("join-token", "create", "--for", "30m")
         (self.cluster.dir / "join-token").write_text(max(said.split(), key=len))
 
     @operation(2)
@@ -85,7 +85,7 @@ class Faults(Actor):
     @operation(1)
     def replace_node(self):
         def remove(node):
-            self.week.try_cli("cluster", "remove", f"node-{node}")
+            self.week.try_cli("node", "delete", f"node-{node}")
             self.wipe(node)
         self.kill_node(remove)
 
@@ -98,7 +98,7 @@ class Faults(Actor):
     @operation(1)
     def replace_ca(self):
         self.begin()
-        self.week.cli("cluster", "ca", "replace")
-        self.week.cli("cluster", "ca", "forget")
+        self.week.cli("ca", "rotate")
+        self.week.cli("ca", "forget")
         self.renew_join_token()
         self.end()

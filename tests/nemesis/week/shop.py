@@ -28,7 +28,7 @@ class Shop(Actor):
         self.entered = {(stage, app): [] for stage in KEPT for app in APPS}
         self.stable = {}  # By app.
         self.revisions = []  # Of prod: (number, self.stable then).
-        week.cli("pipeline", "apply", "-f", week.file("pipeline.yaml", pipeline()))
+        week.cli("apply", "-f", week.file("pipeline.yaml", pipeline()))
 
     def settings(self, rng):
         undo = f"{world.LEASE}s"
@@ -168,4 +168,4 @@ class Shop(Actor):
             assert newest <= images.tags(self.week, f"dev/shop/{app}", node), (app, newest)
 
     def clear_up(self):
-        self.week.cli("pipeline", "apply", "-f", self.week.file("pipeline.yaml", pipeline("none/")))
+        self.week.cli("apply", "-f", self.week.file("pipeline.yaml", pipeline("none/")))
