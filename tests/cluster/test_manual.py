@@ -1,4 +1,5 @@
 """The commands in the README and the manual work as printed: see manual.py."""
+import os
 import re
 import sys
 
@@ -20,6 +21,7 @@ PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYV
             "TRIVY": conda_tool.TRIVY, "GARAGE": conda_tool.GARAGE}
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, for the namespaces and mounts in which a page runs")
 @pytest.mark.parametrize("page", [pytest.param(page, marks=() if page in FIRST_STEPS else pytest.mark.long)
                                   for page in PAGES])
 def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
