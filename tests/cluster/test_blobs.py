@@ -18,7 +18,7 @@ OCTETS = {"Content-Type": "application/octet-stream"}
 
 
 def content(seed, size=SIZE):
-    return random.Random(f"blob {seed} {time.monotonic_ns()}").randbytes(size)
+    return random.Random(f"blob {seed}").randbytes(size)
 
 
 def start_upload(cluster, node, repository):
@@ -97,7 +97,7 @@ def test_out_of_order_is_416_and_the_session_stays(cluster):
 
 @pytest.mark.parametrize("through", [1, 2])
 def test_a_body_that_was_cut_is_sent_again(cluster, through):
-    data = content("cut")
+    data = content(f"cut {through}")
     location = start_upload(cluster, 1, "blobs/cut")
     assert patch(cluster, 1, location, data[:1000], 0).status == 202
     port = cluster.base_port + through

@@ -21,7 +21,7 @@ SIZES = {"tiny": 40, "small": 300_000, "chunks": 5 * MIB + 123, "large": 100 * M
 
 def content(seed, size):
     """Its first byte is not "{", by which kind_of() recognizes manifests."""
-    return b"\0" + random.Random(f"damage {seed} {time.monotonic_ns()}").randbytes(size - 1)
+    return b"\0" + random.Random(f"damage {seed}").randbytes(size - 1)
 
 
 def read(cluster, node, digest, repository="damage/all", kind="blobs"):

@@ -125,6 +125,7 @@ def test_docker_pulls_by_the_usual_name_and_in_an_outage(office, run):
 
 
 def test_the_port_for_docker_has_images_of_remotes_and_nothing_else(office):
+    push(office, "port-2")  # So that the list of tags has a second page.
     digest = push(office, "port")
 
     def get(path):

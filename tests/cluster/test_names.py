@@ -284,8 +284,7 @@ def test_a_remote_of_one_project_mirrors_only_that_part_of_its_host(nodes):
         assert f'[registry."{host}' not in command.run(nodes, "remote", "client-config", "buildkit")
 
 
-def test_without_a_majority_content_is_served_under_every_name(nodes, registry):
-    """The last test: it leaves the cluster without a majority."""
+def test_without_a_majority_content_is_served_under_every_name(nodes, registry, request):
     registry.push("acme/cached", "1", [b"cached"])
     expect(nodes.call(1, "/api/v1/remotes/near", "PUT", {"upstream": registry.url}), 200)
     digest = nodes.push_image(1, "alone/old", "1", "alone")
@@ -294,6 +293,7 @@ def test_without_a_majority_content_is_served_under_every_name(nodes, registry):
     layer = caisson.digest_of(nodes.image("alone")[1])
     for path in ("/v2/near/acme/cached/manifests/1", "/token?scope=repository:lone/new:pull"):
         expect(nodes.call(1, path), 200)
+    request.addfinalizer(nodes.start)  # The other tests of this file need a majority.
     nodes.kill(2)
     nodes.kill(3)
     for name in ("alone/old", "lone/new"):

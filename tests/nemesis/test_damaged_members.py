@@ -19,7 +19,8 @@ pytestmark = pytest.mark.long
 SMALL = "snapshot_threshold: 60\nsnapshot_trailing: 16\nlog_segment_size: 9MiB\nscrub_rate: 0"
 PATIENT = "\nelection_timeout_ms: 10000"  # A machine that stands still makes no election.
 ROUNDS = int(os.environ.get("CAISSON_DAMAGES", "1"))
-DICE = random.Random(int(os.environ.get("CAISSON_SEED", "20781")))
+SEED = int(os.environ.get("CAISSON_SEED", "20781"))
+DICE = random.Random()
 PAGE = 4096
 HEALED, REJOINED = "healed", "rejoined"
 
@@ -99,6 +100,13 @@ CLASSES = {
     "TLS key": (lambda d: anywhere(d / "tls" / "node.key"), False, {HEALED, REJOINED}),
     "certificate": (lambda d: change(d / "tls" / "node.crt", 300), False, {HEALED, REJOINED}),
 }
+
+
+@pytest.fixture(autouse=True)
+def _seed(request):
+    """A test draws the same numbers whether it runs alone or after others."""
+    print(f"CAISSON_SEED={SEED}")
+    DICE.seed(f"{SEED} {request.node.name}")
 
 
 @pytest.fixture(scope="module")

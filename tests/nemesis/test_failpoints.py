@@ -19,6 +19,7 @@ import workload
 SMALL = "snapshot_threshold: 60\nsnapshot_trailing: 16\nlog_segment_size: 9MiB\n" \
         "collect_interval_ms: 200"
 SAMPLE = int(os.environ.get("CAISSON_FAILPOINTS_SAMPLE", "3"))
+SEED = int(os.environ.get("CAISSON_SEED", "20781"))
 
 # Reached when a node starts, stops, joins or is mended, not by a client's request.
 AT_START = ("vote.", "bootstrap.", "identity.", "mend.", "shards.", "segment.", "catalog.before_un",
@@ -321,7 +322,7 @@ PROVOKE = {
 SLOW = ("log.before_seal", "log.after_seal", "segment.before_remove", "segment.after_remove")
 
 
-def provoke(cluster, work, name, victim):
+def provoke(cluster, work, name, victim, dice):
     for prefix, way in PROVOKE.items():
         if name.startswith(prefix):
             # The node dies under it.
@@ -330,7 +331,7 @@ def provoke(cluster, work, name, victim):
             return
     end = time.monotonic() + 12
     while all(cluster.is_up(node) for node in cluster.all()) and time.monotonic() < end:
-        work.round(random.choice((victim, victim % cluster.nodes + 1)))
+        work.round(dice.choice((victim, victim % cluster.nodes + 1)))
         work.push_image(victim)
 
 
@@ -360,7 +361,8 @@ def work_until_snapshot(cluster, work, node):
 
 def crash_at(cluster, work, name, victim):
     """Arm the point and do what reaches it. True: a node died there."""
-    action = random.choice(("exit", "kill"))
+    dice = random.Random(f"{SEED} {name}")
+    action = dice.choice(("exit", "kill"))
     marks = {node: cluster.log(node).count(FIRED) for node in cluster.all()}
     if name.startswith(FROM_SNAPSHOT):
         work_until_snapshot(cluster, work, victim)
@@ -375,14 +377,14 @@ def crash_at(cluster, work, name, victim):
         cluster.arm(victim, f"{name} {action}")
     if name.startswith(AT_STOP):
         cluster.signal(victim, signal.SIGTERM)
-    provoke(cluster, work, name, victim)
+    provoke(cluster, work, name, victim, dice)
     await_death(cluster, marks)
     dead = [node for node in cluster.all() if not cluster.is_up(node)]
     codes = [cluster.wait_exit(node) for node in dead]
     assert all(code in (harness.EXIT_FAILPOINT, -9, 0) for code in codes), cluster.logs()
     if len(dead) == 1:
         others = [node for node in cluster.all() if node not in dead]
-        caisson.wait_until(lambda: work.push_image(random.choice(others)), 30,
+        caisson.wait_until(lambda: work.push_image(dice.choice(others)), 30,
                            f"a write without node {dead}\n{cluster.logs()}")
     return dead != [] and any(f"failpoint {name}: {action}" in cluster.log(node) for node in dead)
 
@@ -402,13 +404,10 @@ def recover(cluster, work):
 
 def sample(names):
     """All of them, or some: the same ones each time, unless a seed is given (scripts/soak does)."""
-    if os.environ.get("CAISSON_FAILPOINTS_ALL") == "1":
-        return names
-    seed = int(os.environ.get("CAISSON_SEED", "20781"))
-    chosen = random.Random(seed).sample([name for name in names if name not in SLOW],
-                                        min(SAMPLE, len(names)))
-    print(f"CAISSON_SEED={seed}: {chosen}")
-    return chosen
+    if os.environ.get("CAISSON_FAILPOINTS_ALL") != "1":
+        names = random.Random(SEED).sample([name for name in names if name not in SLOW], min(SAMPLE, len(names)))
+    print(f"CAISSON_SEED={SEED}: {names}")
+    return names
 
 
 def test_failpoint__a_crash_there_loses_nothing(nodes):

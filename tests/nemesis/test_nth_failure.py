@@ -66,7 +66,9 @@ def prepare(cluster):
 def numbers(highest):
     if os.environ.get("CAISSON_NTH_ALL") == "1":
         return range(1, highest + 1)
-    dice = random.Random(int(os.environ.get("CAISSON_SEED", "20781")) + highest)
+    seed = int(os.environ.get("CAISSON_SEED", "20781"))
+    print(f"CAISSON_SEED={seed}")
+    dice = random.Random(seed + highest)
     return sorted({dice.randint(1, highest) for _ in range(SAMPLE)})
 
 

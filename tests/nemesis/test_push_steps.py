@@ -21,6 +21,7 @@ STEPS = ("upload.", "blob.", "copies.", "copy.", "propose.", "log.before_write",
          "manifest.")
 FIRED = "\nfailpoint "  # What a node's log says then.
 SAMPLE = int(os.environ.get("CAISSON_FAILPOINTS_SAMPLE", "4"))
+SEED = int(os.environ.get("CAISSON_SEED", "52021"))
 
 
 def steps():
@@ -31,10 +32,7 @@ def steps():
     every = list(itertools.product(names, ROLES))
     if os.environ.get("CAISSON_FAILPOINTS_ALL") == "1":
         return every
-    seed = int(os.environ.get("CAISSON_SEED", "52021"))
-    chosen = random.Random(seed).sample(every, SAMPLE)
-    print(f"CAISSON_SEED={seed}: {chosen}")
-    return chosen
+    return random.Random(SEED).sample(every, SAMPLE)
 
 
 class Push:
@@ -95,13 +93,14 @@ def test_failpoint__a_push_survives_a_death_at_each_step(nodes):
     cluster = nodes(binary=harness.DEBUG)
     died = []
     chosen = steps()
+    print(f"CAISSON_SEED={SEED}: {chosen}")
     for number, (name, role) in enumerate(chosen):
         leader = cluster.leader()
         receiver = leader if role == "leader" else leader % 3 + 1
         victim = receiver if role != "holder" else receiver % 3 + 1
         fired = cluster.log(victim).count(FIRED)
         cluster.arm(victim, f"{name} kill")
-        push = Push(cluster, f"{number}-{random.randrange(1 << 30)}")
+        push = Push(cluster, f"{number}-{SEED}")
         push.run(receiver)
         cluster.arm(victim)
         caisson.let_pass(0.2)  # From then on no point is fired any more; who said that it dies, does.
@@ -126,7 +125,7 @@ def test_killed_and_wiped_right_after_the_201(nodes):
     """I-1: the node that answered is gone with its disk in the same moment."""
     cluster = nodes()
     for node in cluster.all():
-        push = Push(cluster, f"wiped-{node}-{random.randrange(1 << 30)}")
+        push = Push(cluster, f"wiped-{node}")
         push.run(node)
         cluster.kill(node)
         cluster.wipe(node)

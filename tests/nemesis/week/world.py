@@ -27,6 +27,7 @@ class World:
         self.is_day = threading.Event()  # At night the actors rest, so that repair can come to an end.
         self.is_day.set()
         self.began = time.monotonic()
+        self.node_dice = self.random("nodes")
         self.images = {}  # All that were made, by digest.
         self.mounts = {}  # By the digest of a blob: a repository that had it.
         self.exits = contextlib.ExitStack()
@@ -55,7 +56,7 @@ class World:
             self.is_day.set()
 
     def some_node(self):
-        return random.choice([node for node in NODES if node not in self.down])
+        return self.node_dice.choice([node for node in NODES if node not in self.down])
 
     def ask(self, method, path, body=None, headers=None, node=None, auth=True, patience=PATIENCE):
         """Repeats a request, at any node unless one is named, until the answer is definite or the patience ends (then
