@@ -8,6 +8,7 @@ set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CAISSON_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= takes them")
 option(CAISSON_FUZZ "Build for libFuzzer (clang): the target fuzz is all of tests/fuzz" OFF)
+option(CAISSON_COVERAGE "Count the functions and lines that run (clang)" OFF)
 
 include(cmake/flags.cmake)
 include(cmake/dependencies.cmake)
@@ -19,6 +20,7 @@ function(add_library_of name)
     add_library(caisson_${name} STATIC ${sources})
     target_compile_options(caisson_${name} PUBLIC -iquote ${CMAKE_SOURCE_DIR}
         PRIVATE $<$<C_COMPILER_ID:Clang>:-Wreserved-identifier>) # Tests need names like __wrap_.
+    target_compile_options(caisson_${name} PRIVATE ${COVERAGE_OPTIONS})
     target_link_libraries(caisson_${name} PRIVATE caisson_warnings PUBLIC caisson_flags ${ARGN})
 endfunction()
 

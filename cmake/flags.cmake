@@ -17,8 +17,8 @@ target_link_options(caisson_flags INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:CAISSO
 
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
     target_compile_definitions(caisson_flags INTERFACE CAISSON_FAILPOINTS)
-    # -Og, except for sanitizers, which set their own level below.
-    if(NOT CAISSON_SANITIZE)
+    # -Og, except for sanitizers and coverage, which set their own level below.
+    if(NOT CAISSON_SANITIZE AND NOT CAISSON_COVERAGE)
         target_compile_options(caisson_flags INTERFACE -Og)
     endif()
 else()
@@ -46,6 +46,16 @@ if(CAISSON_SANITIZE MATCHES "address")
         cmake_path(GET runtime PARENT_PATH runtime)
         target_link_options(caisson_flags INTERFACE -shared-libsan -Wl,-rpath,${runtime})
     endif()
+endif()
+
+if(CAISSON_COVERAGE)
+    # Only the product's libraries are counted. The counters are in a mapped file (%c, which needs the relocation), so
+    # they survive SIGKILL. All processes of one program share that file (%m), so the updates must be atomic. The path
+    # is compiled in, because many tests start the program with an environment of their own.
+    set(COVERAGE_OPTIONS -fprofile-instr-generate=${CMAKE_BINARY_DIR}/counts/%m%c.profraw -fcoverage-mapping
+        -fprofile-update=atomic -mllvm=-runtime-counter-relocation)
+    target_compile_options(caisson_flags INTERFACE -O0 -g0)
+    target_link_options(caisson_flags INTERFACE -fprofile-instr-generate)
 endif()
 
 if(CAISSON_FUZZ)
