@@ -24,8 +24,7 @@
 #include "node/content/damage_report.h"
 #include "node/content/fetch_call.h"
 #include "node/content/holder_updates.h"
-#include "node/content/repair_progress.h"
-#include "node/content/repair_state.h"
+#include "node/content/repair_fetch.h"
 #include "node/content/transfer_rate.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
@@ -41,6 +40,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/machine/catalog.h"
+#include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
@@ -48,6 +48,65 @@
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <uv.h>
+
+#define REPAIR_TICK_MS     250
+#define REPAIR_QUEUE_MAX   256 /* Blobs waiting for a fetch. */
+#define REPAIR_FETCHES_MAX 16
+#define REPAIR_COUNT_MS    1000
+#define REPAIR_RETRY_MS    5000 /* Pause after a failed fetch. */
+/* Content to move at a time, so that content without enough copies does not wait long behind it. */
+#define MOVE_QUEUE_BYTES (32u * 1024 * 1024)
+
+struct want {
+    struct list link;
+    struct digest digest;
+    bool is_urgent;  /* Requested by a reader: fetch it even if the log lists this node. */
+    uint64_t due_ms; /* Just pushed: do not fetch it earlier. 0: all others. */
+};
+
+/* A state of the catalog, and the number of copies it was examined for. */
+struct repair_view {
+    uint64_t index;
+    unsigned copies; /* 0: not examined. */
+};
+
+struct fetch_slot {
+    struct repair *repair;
+    struct repair_fetch fetch;
+    bool is_busy;
+};
+
+struct repair {
+    struct worker *worker;
+    uint64_t interval_ms, free_min, next_walk_ms, next_count_ms;
+    uint64_t move_bytes_per_second;
+    struct transfer_limit repairing, moving;
+    uint64_t told_index; /* Index of the last reported facts; do not walk an older catalog. */
+    unsigned concurrency;
+    struct periodic job;
+    struct list queue; /* Wants, on the loop only. */
+    size_t n_queue;
+    enum placement_duty walked; /* The duty of the queue's content. */
+    struct table_key cursor, move_cursor;
+    struct repair_view idle;    /* State in which a walk found nothing to do. */
+    struct repair_view counted; /* State of the following counts: */
+    struct replication_count replication;
+    struct member_share share;
+    struct fetch_slot slots[REPAIR_FETCHES_MAX];
+    unsigned n_busy;
+    struct control_propose propose;
+    bool is_proposing;
+    atomic_bool is_quiet;
+    struct holder_updates notes;
+    struct damage_report damage;
+    struct transfer_rate rate;
+    struct digest unwritten; /* The content of status.write_failure; algorithm 0: none. */
+    uv_mutex_t lock;         /* Guards the fields below. */
+    struct list urgent;
+    size_t n_urgent;
+    struct repair_status status;
+};
 
 /* --- notes: reporting holders to the log ------------------------------------------------------ */
 
@@ -180,6 +239,113 @@ static void repair_tell(struct repair *repair)
     control_propose(repair->worker, &repair->propose, repair_propose_cb);
 }
 
+/* --- progress and rates ----------------------------------------------------------------------- */
+
+/* Bytes received by the running fetches; *coming: bytes that they still expect. */
+static uint64_t repair_bytes_in_flight(const struct repair *repair, uint64_t *coming)
+{
+    uint64_t received = 0, size = 0;
+
+    for (size_t i = 0; i < repair->concurrency; i++) {
+        received += repair->slots[i].is_busy ? repair->slots[i].fetch.received : 0;
+        size += repair->slots[i].is_busy ? repair->slots[i].fetch.size : 0;
+    }
+    *coming = size > received ? size - received : 0;
+    return received;
+}
+
+/* The rate for moving content. If other content lacks copies, it has to wait for the moves, which
+ * then run at the rate of repairs. */
+static uint64_t repair_move_rate(const struct repair *repair, bool lacks_copies)
+{
+    uint64_t rate = repair->move_bytes_per_second, most = repair->repairing.bytes_per_second;
+
+    return lacks_copies || rate == 0 || (most > 0 && most < rate) ? most : rate;
+}
+
+/* Update the catalog's counts, if they may have changed. */
+static void count_catalog(struct repair *repair)
+{
+    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    struct catalog_txn txn;
+
+    if (repair->counted.copies == copies &&
+        repair->counted.index == catalog_applied_index(repair->worker->catalog)) {
+        return;
+    }
+    catalog_read(repair->worker->catalog, &txn);
+    catalog_count_share(&txn, peers_self(repair->worker->peers), copies, &repair->share);
+    catalog_count_replication(&txn, copies, &repair->replication);
+    repair->counted = (struct repair_view){catalog_txn_index(&txn), copies};
+    catalog_read_end(&txn);
+}
+
+/* Log why the fetch failed. If it was this node's disk, the status tells too. */
+static void report_fetch_failure(struct repair *repair, const struct repair_fetch *fetch,
+                                 enum error error)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    digest_format(&fetch->digest, text);
+    if (fetch->write_failure.text[0] != '\0') {
+        LOG_WARN("%s could not be stored on this node: %s", text, fetch->write_failure.text);
+        repair_note_write_failure(repair, &fetch->digest, &fetch->write_failure);
+    } else {
+        LOG_WARN("%s could not be fetched from its holders: %s", text, error_text(error));
+    }
+}
+
+/* Will the filer or the repair try to write the content again? */
+static bool is_still_due(struct worker *worker, const struct digest *digest)
+{
+    unsigned copies = replication_setting_of(worker, BYTES_NONE).copies;
+    uint64_t self = peers_self(worker->peers);
+    struct placement placement;
+    struct blob_record blob;
+    struct catalog_txn txn;
+    bool is_due = false;
+
+    catalog_read(worker->catalog, &txn);
+    if (catalog_blob(&txn, digest, &blob) == OK &&
+        !members_contain(blob.holders, blob.n_holders, self)) {
+        catalog_placement(&txn, &placement);
+        is_due = blob.is_unfiled || blob_duty(&placement, &blob, copies, self) != DUTY_NONE;
+    }
+    catalog_read_end(&txn);
+    return is_due;
+}
+
+/* Update the status, about once a second, from the catalog. */
+static void update_status(struct repair *repair, uint64_t now)
+{
+    uint64_t coming, in_flight = repair_bytes_in_flight(repair, &coming), lost_before;
+    const struct member_share *share = &repair->share;
+
+    count_catalog(repair);
+    /* Other content that still fails says so at its next attempt. */
+    if (repair->unwritten.algorithm != 0 && !is_still_due(repair->worker, &repair->unwritten)) {
+        repair_note_write_failure(repair, &(struct digest){0}, &(struct reason){""});
+    }
+    repair->moving.bytes_per_second = repair_move_rate(repair, share->missing.blobs > 0);
+    uv_mutex_lock(&repair->lock);
+    transfer_rate_add(&repair->rate, now, repair->status.fetched_bytes + in_flight);
+    lost_before = repair->status.lost;
+    repair->status.missing = share->missing.blobs;
+    repair->status.missing_bytes =
+        share->missing.bytes > in_flight ? share->missing.bytes - in_flight : 0;
+    repair->status.moving = share->moving.blobs;
+    repair->status.moving_bytes = share->moving.bytes;
+    repair->status.is_full &= share->missing.blobs + share->moving.blobs > 0;
+    repair->status.lost = repair->replication.lost;
+    repair->status.bytes_per_second = transfer_rate_of(&repair->rate, now);
+    uv_mutex_unlock(&repair->lock);
+    if (repair->replication.lost > lost_before) {
+        LOG_ERROR("%" PRIu64 " blobs have no good copy left on any node: push them again, or bring "
+                  "back the disk of a node that had them",
+                  repair->replication.lost);
+    }
+}
+
 /* --- the walk -------------------------------------------------------------------------------- */
 
 /* Is the content queued, or being fetched? */
@@ -297,7 +463,7 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
     } else if (fetch->is_put_off) {
         repair_request_pushed(repair, &fetch->digest);
     } else {
-        repair_say_failure(repair, fetch, error);
+        report_fetch_failure(repair, fetch, error);
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
     }
     if (!periodic_end(&repair->job)) {
@@ -513,7 +679,7 @@ static void tick(struct periodic *job)
     walk_if_due(repair, now);
     if (now >= repair->next_count_ms) {
         repair->next_count_ms = now + REPAIR_COUNT_MS;
-        repair_count(repair, now);
+        update_status(repair, now);
     }
     repair_fill(repair);
     for (size_t i = 0; i < repair->concurrency; i++) {
