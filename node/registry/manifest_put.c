@@ -45,23 +45,57 @@
 
 #include <stdlib.h>
 
-/* PUT of a manifest:
+/* PUT of a manifest. In each state, the push waits for one operation; it skips the states in
+ * brackets if it does not need them:
  *
- *   body -> read and check -> digest -> durable on write_quorum nodes -> manifest.put in the log
+ *   READING_BODY --> [CATCHING_UP] --> FINDING_DATE --> [REPLICATING] --> PROPOSING
+ *                                                                             |
+ *                         CREATED <-- [CHECKING_COPY] <-- [SETTING_EXPIRY] <--'
  *
- * The last two are one step if the entry carries the manifest (node/content/small_content.h), and
- * run in parallel if the log knows of enough copies on other nodes. Meanwhile, the
- * image is searched for an expiry of its tags; if there is one, tag.expire follows. 201 means that
- * all succeeded; otherwise the first failure is the answer. The exchange owns the push, and is held
- * during each step. The entry sets the manifest and all tags at once, and its apply checks the
- * repository's write rule, the references and the conditions again: this node may have seen an
- * older state. */
+ * Only steps of the first row can end in FAILED. Once the entry is applied, the answer is 201. The
+ * entry sets the manifest and all tags at once, and its apply checks the repository's write rule,
+ * the references and the conditions again: this node may have seen an older state.
+ *
+ * Two operations start after FINDING_DATE and run beside the states, to save time:
+ *   - The image is searched for an expiry of its tags. If the search ends after PROPOSING, the
+ *     expiry is still set, but the answer does not wait for it.
+ *   - If the log knows of enough copies on other nodes, this node only checks its own copy. The
+ *     answer 201 waits for that check.
+ *
+ * The exchange owns the push. Each operation holds the exchange until its callback ends. */
 
 #define TAGS_MAX  100
 #define TRIES_MAX 100u /* Each try lets caches make room by removing some images. */
 
+enum push_state {
+    PUSH_READING_BODY,
+    PUSH_CATCHING_UP,    /* This node's catalog would refuse the manifest, but may be behind. */
+    PUSH_FINDING_DATE,   /* The date of the tags (node/registry/pushed_at.h). */
+    PUSH_REPLICATING,    /* Until write_quorum nodes have the content on disk. */
+    PUSH_PROPOSING,      /* manifest.put; repeated while caches make room within a quota. */
+    PUSH_SETTING_EXPIRY, /* tag.expire. */
+    PUSH_CHECKING_COPY,  /* Only the check of this node's copy is left. */
+    PUSH_CREATED,        /* Answered with 201. */
+    PUSH_FAILED,         /* Answered with an error. */
+    PUSH_STATE_N
+};
+
+#define TO(state) (1u << (state))
+
+static const unsigned transitions[PUSH_STATE_N] = {
+    [PUSH_READING_BODY] = TO(PUSH_CATCHING_UP) | TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
+    [PUSH_CATCHING_UP] = TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
+    [PUSH_FINDING_DATE] = TO(PUSH_REPLICATING) | TO(PUSH_PROPOSING),
+    [PUSH_REPLICATING] = TO(PUSH_PROPOSING) | TO(PUSH_FAILED),
+    [PUSH_PROPOSING] = TO(PUSH_PROPOSING) | TO(PUSH_SETTING_EXPIRY) | TO(PUSH_CHECKING_COPY) |
+                       TO(PUSH_CREATED) | TO(PUSH_FAILED),
+    [PUSH_SETTING_EXPIRY] = TO(PUSH_CHECKING_COPY) | TO(PUSH_CREATED),
+    [PUSH_CHECKING_COPY] = TO(PUSH_CREATED),
+};
+
 struct push {
     struct exchange *exchange;
+    enum push_state state;
     struct reference_name reference;
     struct bytes tags[TAGS_MAX];
     size_t n_tags;
@@ -77,11 +111,9 @@ struct push {
     struct expiry expiry;
     struct control_propose expire;
     bool is_in_log; /* The entry has the content, which is durable with it. */
-    bool is_durable, is_answered;
-    bool has_expiry_result; /* The expiry is known. */
-    bool is_expiry_done;    /* The tags do not expire, or the log has their expiry. */
-    bool is_only_new;       /* The caller may not move the tag, so this node added the condition. */
-    uint64_t index;         /* Of the entry; 0: not applied yet. */
+    bool is_checking_copy, is_finding_expiry; /* The operations beside the states. */
+    bool is_only_new; /* The caller may not move the tag, so this node added the condition. */
+    uint64_t index;   /* Of the entry; 0: not applied yet. */
     unsigned n_tries;
 };
 
@@ -91,6 +123,18 @@ static void push_free(void *data)
 
     manifest_release(&push->manifest);
     free(push);
+}
+
+static void push_enter(struct push *push, enum push_state state)
+{
+    PRE((transitions[push->state] & TO(state)) != 0);
+    push->state = state;
+}
+
+static void push_fail(struct push *push, enum error error, const struct reason *why)
+{
+    push_enter(push, PUSH_FAILED);
+    exchange_fail(push->exchange, error, why);
 }
 
 /* --- the answer ------------------------------------------------------------------------------- */
@@ -103,7 +147,7 @@ static void answer_created(struct push *push)
     struct buffer tags;
     size_t i;
 
-    PRE(push->is_durable && push->index > 0);
+    PRE(push->state == PUSH_CREATED && push->index > 0);
     digest_format(&push->digest, text);
     exchange_set_header(exchange, "Location", "/v2/" BYTES_FMT "/manifests/%s", BYTES_ARG(name),
                         text);
@@ -128,22 +172,24 @@ static void answer_created(struct push *push)
     exchange_answer(exchange, 201, NULL, BYTES_NONE);
 }
 
-/* Answer once all steps are done. */
-static void answer_if_done(struct push *push)
+/* The log has everything. Answer now, or when this node's copy has been checked. */
+static void finish(struct push *push)
 {
-    if (push->is_durable && push->index > 0 && push->is_expiry_done && !push->is_answered) {
-        push->is_answered = true;
-        FAILPOINT("manifest.before_answer");
-        answer_created(push);
-        FAILPOINT("manifest.after_answer");
+    if (push->is_checking_copy) {
+        push_enter(push, PUSH_CHECKING_COPY);
+        return;
     }
+    push_enter(push, PUSH_CREATED);
+    FAILPOINT("manifest.before_answer");
+    answer_created(push);
+    FAILPOINT("manifest.after_answer");
 }
 
-static void propose(struct push *push);
+/* --- the expiry of the tags ------------------------------------------------------------------- */
 
 /* The push succeeded in any case: an image that stays too long does no harm. */
-static void expire_cb(struct control_propose *request, enum error error,
-                      const struct command_result *result)
+static void expiry_applied_cb(struct control_propose *request, enum error error,
+                              const struct command_result *result)
 {
     struct push *push = request->data;
 
@@ -153,20 +199,24 @@ static void expire_cb(struct control_propose *request, enum error error,
         LOG_WARN("the tags of a pushed image do not expire as requested: %s",
                  error != OK ? error_text(error) : result->why.text);
     }
-    push->is_expiry_done = true;
-    answer_if_done(push);
+    if (push->state == PUSH_SETTING_EXPIRY) {
+        finish(push);
+    } else {
+        CHECK(push->state == PUSH_CHECKING_COPY || push->state == PUSH_CREATED);
+    }
     exchange_release(push->exchange);
 }
 
-/* True: tags expire, and the log is being told. */
-static bool expire_tags(struct push *push)
+/* Returns false if no tag is to expire, so that nothing was proposed. */
+static bool propose_expiry(struct push *push)
 {
     struct exchange *exchange = push->exchange;
     struct bytes tags[TAGS_MAX];
     struct command_id id;
     size_t n;
 
-    if (push->index == 0 || !push->has_expiry_result || push->expiry.in_ms == 0) {
+    PRE(push->index > 0 && !push->is_finding_expiry);
+    if (push->expiry.in_ms == 0) {
         return false;
     }
     n = expiry_allowed_tags(exchange, push->tags, push->n_tags, push->index, tags);
@@ -181,7 +231,7 @@ static bool expire_tags(struct push *push)
     job_origin_add(exchange, &push->expire.bytes);
     push->expire.data = push;
     exchange_hold(exchange);
-    exchange_propose(exchange, &push->expire, expire_cb);
+    exchange_propose(exchange, &push->expire, expiry_applied_cb);
     return true;
 }
 
@@ -191,50 +241,67 @@ static void expiry_found_cb(struct expiry *expiry)
 {
     struct push *push = expiry->data;
 
-    push->has_expiry_result = true;
-    (void)expire_tags(push);
+    PRE(push->is_finding_expiry);
+    push->is_finding_expiry = false;
+    if (push->index > 0) {
+        (void)propose_expiry(push);
+    }
     exchange_release(push->exchange);
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
-                        const struct command_result *result)
+static void find_expiry(struct push *push)
+{
+    struct exchange *exchange = push->exchange;
+
+    push->is_finding_expiry = true;
+    push->expiry.data = push;
+    exchange_hold(exchange);
+    expiry_find(exchange_worker(exchange), &push->expiry, exchange_parameter(exchange, "name"),
+                &push->manifest, expiry_found_cb);
+}
+
+/* --- onto the disks and into the log ---------------------------------------------------------- */
+
+static void propose_manifest(struct push *push);
+
+static void manifest_applied_cb(struct control_propose *request, enum error error,
+                                const struct command_result *result)
 {
     struct push *push = request->data;
     struct exchange *exchange = push->exchange;
 
-    if (error == OK && result->error == OK) {
+    PRE(push->state == PUSH_PROPOSING);
+    if (error != OK) {
+        push_fail(push, error, NULL);
+    } else if (result->error == OK) {
         push->index = result->index;
-        if (!expire_tags(push)) {
-            push->is_expiry_done = true;
-            answer_if_done(push);
+        if (!push->is_finding_expiry && propose_expiry(push)) {
+            push_enter(push, PUSH_SETTING_EXPIRY);
+        } else {
+            finish(push);
         }
         commit_note(exchange, &push->digest, &push->manifest);
-    } else if (error == OK && result->error == ERROR_CANCELED && !push->is_answered &&
-               ++push->n_tries < TRIES_MAX) {
-        propose(push); /* Caches have freed space within the quota. */
-    } else if (!push->is_answered) {
-        push->is_answered = true;
-        if (error != OK) {
-            exchange_fail(exchange, error, NULL);
-        } else if (push->is_only_new && result->error == ERROR_CONFLICT) {
-            exchange_fail(exchange, ERROR_DENIED,
-                          &(struct reason){"the tag exists, and moving it takes the action retag"});
-        } else {
-            exchange_fail_write(exchange, result);
-        }
+    } else if (result->error == ERROR_CANCELED && ++push->n_tries < TRIES_MAX) {
+        propose_manifest(push); /* Caches have freed space within the quota. */
+    } else if (result->error == ERROR_CONFLICT && push->is_only_new) {
+        push_fail(push, ERROR_DENIED,
+                  &(struct reason){"the tag exists, and moving it takes the action retag"});
+    } else {
+        push_enter(push, PUSH_FAILED);
+        exchange_fail_write(exchange, result);
     }
     exchange_release(exchange);
 }
 
-/* --- into the log ----------------------------------------------------------------------------- */
-
-static void propose(struct push *push)
+static void propose_manifest(struct push *push)
 {
     struct exchange *exchange = push->exchange;
     struct manifest_put put = manifest_put_of(&push->manifest, &push->digest, push->content.size);
     struct command_id id;
 
-    PRE(push->index == 0 && (push->is_durable || push->replicate.is_known));
+    /* REPLICATING may be skipped only if the content is durable without it. */
+    ERGO(push->state == PUSH_FINDING_DATE, push->is_in_log || push->replicate.is_known);
+    push_enter(push, PUSH_PROPOSING);
     put.repository = exchange_parameter(exchange, "name");
     put.tags = push->tags;
     put.n_tags = push->n_tags;
@@ -252,7 +319,7 @@ static void propose(struct push *push)
     job_origin_add(exchange, &push->propose.bytes);
     if (buffer_status(&push->propose.bytes) != OK) {
         buffer_release(&push->propose.bytes);
-        push->is_answered = true;
+        push_enter(push, PUSH_FAILED);
         exchange_fail_as(exchange, 413, "MANIFEST_INVALID", NULL,
                          "the manifest refers to too much for one entry of the log");
         return;
@@ -260,30 +327,75 @@ static void propose(struct push *push)
     push->propose.data = push;
     exchange_hold(exchange);
     FAILPOINT("manifest.before_propose");
-    exchange_propose(exchange, &push->propose, proposed_cb);
+    exchange_propose(exchange, &push->propose, manifest_applied_cb);
 }
 
 static void replicated_cb(struct replicate *request, enum error error, const struct reason *why)
 {
     struct push *push = request->data;
-    struct exchange *exchange = push->exchange;
 
-    push->is_durable = error == OK;
-    if (error != OK) {
-        push->is_answered = true;
-        exchange_fail(exchange, error, why);
-    } else if (request->is_known) {
-        answer_if_done(push);
+    if (push->is_checking_copy) {
+        CHECK(error == OK); /* The other nodes' copies suffice, whatever the check found. */
+        push->is_checking_copy = false;
+        if (push->state == PUSH_CHECKING_COPY) {
+            finish(push);
+        }
     } else {
-        propose(push);
+        CHECK(push->state == PUSH_REPLICATING);
+        if (error == OK) {
+            propose_manifest(push);
+        } else {
+            push_fail(push, error, why);
+        }
     }
-    exchange_release(exchange);
+    exchange_release(push->exchange);
+}
+
+/* Make the content durable: inside the entry if it is small (node/content/small_content.h), and
+ * otherwise as files, unless enough other nodes have it already. */
+static void store_content(struct push *push)
+{
+    struct worker *worker = exchange_worker(push->exchange);
+    struct bytes name = exchange_parameter(push->exchange, "name");
+
+    push->is_in_log = small_content_goes_in_log(worker, name, &push->digest, push->content.size);
+    if (push->is_in_log) {
+        propose_manifest(push);
+        return;
+    }
+    push->replicate.data = push;
+    exchange_hold(push->exchange);
+    replicate_start(worker, &push->replicate, name, &push->digest, push->content, replicated_cb);
+    if (push->replicate.is_known) {
+        push->is_checking_copy = true;
+        propose_manifest(push);
+    } else {
+        push_enter(push, PUSH_REPLICATING);
+    }
+}
+
+static void date_found_cb(struct pushed_at *pushed)
+{
+    struct push *push = container_of(pushed, struct push, pushed);
+
+    PRE(push->state == PUSH_FINDING_DATE);
+    find_expiry(push);
+    store_content(push);
+    exchange_release(push->exchange);
+}
+
+static void find_date(struct push *push)
+{
+    push_enter(push, PUSH_FINDING_DATE);
+    exchange_hold(push->exchange);
+    pushed_at_settle(push->exchange, &push->pushed, &push->manifest, date_found_cb);
 }
 
 /* --- checks ----------------------------------------------------------------------------------- */
 
-/* The digest is named by the reference or ?digest=, or else the body's sha256. */
-static bool settle_digest(struct push *push)
+/* Compute the body's digest, and compare it with the one that the reference or ?digest= names.
+ * Without one, it is a sha256. False: an error was answered. */
+static bool check_digest(struct push *push)
 {
     struct exchange *exchange = push->exchange;
     struct digest wanted = push->reference.digest;
@@ -291,16 +403,30 @@ static bool settle_digest(struct push *push)
 
     if (push->reference.is_tag && exchange_query(exchange, "digest", 0, &text) &&
         digest_parse(text, &wanted) != OK) {
+        push_enter(push, PUSH_FAILED);
         exchange_fail_as(exchange, 400, "DIGEST_INVALID", NULL, "?digest= is not a digest");
         return false;
     }
     digest_of(wanted.algorithm == 0 ? DIGEST_SHA256 : (enum digest_algorithm)wanted.algorithm,
               push->content, &push->digest);
     if (wanted.algorithm != 0 && !digest_equal(&wanted, &push->digest)) {
-        exchange_fail(exchange, ERROR_DIGEST, NULL);
+        push_fail(push, ERROR_DIGEST, NULL);
         return false;
     }
     return true;
+}
+
+/* False: an error was answered. */
+static bool parse_body(struct push *push)
+{
+    struct bytes type = exchange_header(push->exchange, "Content-Type");
+    struct reason why;
+    enum error error = manifest_parse(push->content, type, &push->manifest, &why);
+
+    if (error != OK) {
+        push_fail(push, error, &why);
+    }
+    return error == OK;
 }
 
 /* Check sizes and quotas before the manifest is written to any disk, so that a refusal leaves
@@ -383,7 +509,7 @@ static bool may_put(struct push *push)
         error = exchange_check_action(push->exchange, ACTION_ADD, name, &why);
     }
     if (error != OK) {
-        exchange_fail(push->exchange, error, &why);
+        push_fail(push, error, &why);
         return false;
     }
     /* Another node may set the tag meanwhile, and this push would then move it, so the log checks
@@ -397,36 +523,7 @@ static bool may_put(struct push *push)
     return true;
 }
 
-static void dated_cb(struct pushed_at *pushed)
-{
-    struct push *push = container_of(pushed, struct push, pushed);
-    struct exchange *exchange = push->exchange;
-
-    push->expiry.data = push;
-    exchange_hold(exchange);
-    expiry_find(exchange_worker(exchange), &push->expiry, exchange_parameter(exchange, "name"),
-                &push->manifest, expiry_found_cb);
-    if (small_content_goes_in_log(exchange_worker(exchange), exchange_parameter(exchange, "name"),
-                                  &push->digest, push->content.size)) {
-        push->is_in_log = push->is_durable = true;
-        propose(push);
-        exchange_release(exchange);
-        return;
-    }
-    push->replicate.data = push;
-    replicate_start(exchange_worker(exchange), &push->replicate,
-                    exchange_parameter(exchange, "name"), &push->digest, push->content,
-                    replicated_cb);
-    if (push->replicate.is_known) {
-        propose(push);
-    }
-}
-
-/* Write to disks and propose the entry. The exchange must be held. */
-static void store_content(struct push *push)
-{
-    pushed_at_settle(push->exchange, &push->pushed, &push->manifest, dated_cb);
-}
+/* --- the request ------------------------------------------------------------------------------ */
 
 static void caught_up_cb(struct control_read *read, enum error status)
 {
@@ -434,43 +531,42 @@ static void caught_up_cb(struct control_read *read, enum error status)
     struct reason why;
     enum error error = check_catalog(push, &why);
 
+    PRE(push->state == PUSH_CATCHING_UP);
     (void)status; /* Without a quorum, the push fails later. */
     /* If references are still missing, the log refuses them with a list of all digests, unless gaps
      * are allowed. */
     if (error == OK || error == ERROR_MANIFEST_BLOB_UNKNOWN) {
-        store_content(push);
+        find_date(push);
     } else {
-        exchange_fail(push->exchange, error, &why);
-        exchange_release(push->exchange);
+        push_fail(push, error, &why);
     }
+    exchange_release(push->exchange);
 }
 
-static void body_cb(struct exchange *exchange, struct bytes body)
+/* This node's catalog may be behind: meanwhile there may be more space or content. */
+static void catch_up(struct push *push)
+{
+    push_enter(push, PUSH_CATCHING_UP);
+    push->read.data = push;
+    exchange_hold(push->exchange);
+    control_read(exchange_worker(push->exchange), &push->read, caught_up_cb);
+}
+
+static void body_read_cb(struct exchange *exchange, struct bytes body)
 {
     struct push *push = exchange_data(exchange);
     struct reason why;
-    enum error error;
 
+    PRE(push->state == PUSH_READING_BODY);
     push->content = body;
-    if (!settle_digest(push)) {
+    if (!check_digest(push) || !parse_body(push) || !may_put(push)) {
         return;
     }
-    error = manifest_parse(body, exchange_header(exchange, "Content-Type"), &push->manifest, &why);
-    if (error != OK) {
-        exchange_fail(exchange, error, &why);
-        return;
-    }
-    if (!may_put(push)) {
-        return;
-    }
-    exchange_hold(exchange);
     if (check_catalog(push, &why) == OK) {
-        store_content(push);
-        return;
+        find_date(push);
+    } else {
+        catch_up(push);
     }
-    /* This node's catalog may be behind: meanwhile there may be more space or content. */
-    push->read.data = push;
-    control_read(exchange_worker(exchange), &push->read, caught_up_cb);
 }
 
 static bool add_tag(struct push *push, struct bytes tag)
@@ -539,10 +635,11 @@ void manifest_put_handler(struct exchange *exchange)
     struct push *push = memory_zero(sizeof *push);
 
     push->exchange = exchange;
+    push->state = PUSH_READING_BODY;
     exchange_set_data(exchange, push, push_free);
     if (write_rule_allows(exchange) && reference_read(exchange, &push->reference) &&
         read_tags(push) && read_condition(push) &&
         (push->n_tags == 0 || pushed_at_read(exchange, &push->pushed))) {
-        exchange_read_body(exchange, MANIFEST_SIZE_MAX, body_cb);
+        exchange_read_body(exchange, MANIFEST_SIZE_MAX, body_read_cb);
     }
 }
