@@ -239,6 +239,7 @@ def test_an_image_that_no_disk_has_is_like_any_other(bucket, fresh_cluster, tmp_
 
     wait_cold(cluster, cold)
     caisson.wait_until(lambda: cluster.status(1)["can_lose_a_node"]["yes"], 30, "a node may go")
+    cluster.expect_exit(3)
     must(cluster, "node", "delete", "node-3", "--force", "--yes")
     assert cluster.call(1, "/api/v1/lost").json()["blobs"] == 0 == cluster.status(1)["repair"]["lost_blobs"]
     caisson.wait_until(lambda: pull(cluster, 2, "prod/web", cold), 30, "a pull")

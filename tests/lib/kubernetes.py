@@ -29,6 +29,7 @@ import conda_tool
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
 import caisson  # noqa: E402 pylint: disable=wrong-import-position
+import crashes  # noqa: E402 pylint: disable=wrong-import-position
 
 KUBE = pathlib.Path(__file__).with_name("kube")
 CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
@@ -210,6 +211,19 @@ class Cluster:
                 for pod in ask("get", "pods", "-o", "name").split() if pod.startswith("pod/")]
         return "\n".join([ask("get", "pods,pvc", "-o", "wide"), *ask("events").splitlines()[-30:], *logs])
 
+    def find_crashes(self, namespace):
+        """Kubernetes restarts a container that has crashed, and only the status of its pod tells."""
+        done = self.run("kubectl", "-n", namespace, "get", "pods", "-o", "json", check=False)
+        for pod in json.loads(done.stdout)["items"] if done.returncode == 0 else ():
+            name, status = pod["metadata"]["name"], pod["status"]
+            for container in status.get("initContainerStatuses", []) + status.get("containerStatuses", []):
+                for state in ("state", "lastState"):
+                    code = 128 - container.get(state, {}).get("terminated", {}).get("exitCode", 0)
+                    if code in crashes.CRASH_CODES:
+                        log = self.run("kubectl", "-n", namespace, "logs", name, "-c", container["name"], "--tail=35",
+                                       f"--previous={state == 'lastState'}", check=False).stdout
+                        crashes.add_finding(f"the pod {name} ended unexpectedly with {crashes.describe(code)}\n{log}")
+
     @contextlib.contextmanager
     def namespace(self):
         """Gives the name of a new namespace. Objects of the whole cluster, such as a ClusterRole, outlast it."""
@@ -222,6 +236,7 @@ class Cluster:
             print(self.describe(name))
             raise
         finally:
+            self.find_crashes(name)
             self.namespaces.remove(name)
             # The pods end at once; nobody waits for the rest.
             self.kubectl("delete", "namespace", name, "--wait=false")

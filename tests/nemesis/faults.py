@@ -138,6 +138,7 @@ def delay(run):
 
 def power_cut(run):
     node = some(run)
+    run.expect_exit(node)
     run.disks[node].cut_power()
     run.cluster.kill(node)
     run.disks[node].repower()
@@ -147,6 +148,7 @@ def power_cut(run):
 
 def power_cut_all(run):
     for node in run.cluster.all():
+        run.expect_exit(node)
         run.disks[node].cut_power()
     for node in run.cluster.all():
         run.cluster.kill(node)
@@ -158,6 +160,7 @@ def power_cut_all(run):
 
 def full_disk(run):
     node = some(run)
+    run.expect_exit(node)
     run.disks[node].fill()
     yield f"node {node}"
     run.disks[node].free()
@@ -165,6 +168,7 @@ def full_disk(run):
 
 def no_inodes(run):
     node = some(run)
+    run.expect_exit(node)
     run.disks[node].fill_inodes()
     yield f"node {node}"
     run.disks[node].free()
@@ -186,6 +190,7 @@ def clock(run):
 def eio(run):
     """The disk begins to fail: one call, or all from then on. The node goes on, or stops itself."""
     node = some(run)
+    run.expect_exit(node)
     faults = run.faults_of(node)
     faults.disarm()
     faults.io_errno, faults.io_from_then_on = errno.EIO, run.dice.random() < 0.5
@@ -219,6 +224,7 @@ def rot(run):
             what = str(path.relative_to(directory))
     yield f"node {node}, {what}"
     run.cluster.launch(node)
+    run.expect_exit(node)
     run.wait_voters()
 
 

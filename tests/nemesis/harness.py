@@ -135,6 +135,7 @@ class Nodes(caisson.ChildCluster):
                  str(self.dir / f"node-{node}.yaml")],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables,
                 start_new_session=True)
+        self.expect_planned_end(node)
 
     def wait_answering(self, node, seconds=60):
         def check():
@@ -207,6 +208,13 @@ class Nodes(caisson.ChildCluster):
         fresh = path.with_suffix(".new")
         fresh.write_text("".join(line + "\n" for line in lines))
         fresh.rename(path)
+        self.expect_planned_end(node)
+
+    def expect_planned_end(self, node):
+        """A plan with the action exit, kill or cut asks the node to end in that way."""
+        path = self.plan_path(node)
+        if path.exists() and re.search(r"^\S+ (exit|kill|cut)\b", path.read_text(), re.M):
+            self.processes[node].node.expected_codes |= {EXIT_FAILPOINT, -signal.SIGKILL}
 
     def seen(self):
         names = set()

@@ -27,6 +27,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "cluster"), str(HERE.parent / "lib"
 
 # pylint: disable=wrong-import-position
 import caisson  # noqa: E402
+import crashes  # noqa: E402
 import clocks  # noqa: E402
 import disks as disks_module  # noqa: E402
 import fault_io  # noqa: E402
@@ -205,6 +206,7 @@ class Run:
         self.stop = threading.Event()
         self.recorder = history.Recorder(record)
         self.surprises = []
+        self.damaged = set()  # Nodes whose disks have had a fault.
         self.full = 0
         self.lock = threading.Lock()
         self.faketime = str(clocks.faketime() or "")
@@ -285,13 +287,18 @@ class Run:
         caisson.let_pass(rest)
         self.revive()
 
+    def expect_exit(self, node):
+        """A fault of its disk may stop this node. Any other node that ends is a finding."""
+        self.damaged.add(node)
+        self.cluster.expect_exit(node)
+
     def revive(self):
         """A node that stopped itself, as it must when its disk fails, is started again."""
         for node in self.cluster.all():
             if not self.cluster.is_up(node):
                 code = self.cluster.wait_exit(node)
-                if code not in (harness.EXIT_FAIL_STOP, -9, 1):
-                    self.surprises.append(f"node {node} ended with {code}")
+                if node not in self.damaged or code not in (harness.EXIT_FAIL_STOP, 1):
+                    crashes.add_finding(f"node {node} ended unexpectedly with {crashes.describe(code)}")
                 self.cluster.launch(node)
 
     def heal(self):

@@ -73,8 +73,8 @@ class Named(harness.Nodes):
         self.moved[node] = new
         self.urls[node - 1] = f"http://{self.address(node, 0)}"
 
-    def close(self):
-        super().close()
+    def release(self):
+        super().release()
         self.net.close()
 
 

@@ -453,7 +453,7 @@ def serve_until_ready(binary, directory, plan):
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                                stderr=subprocess.DEVNULL,
                                env={**os.environ, "CAISSON_FAILPOINTS": str(plan)})
-    process.node.may_exit = True
+    process.node.expected_codes.add(harness.EXIT_FAILPOINT)
     try:
         def check():
             return process.poll() is not None or caisson.request(

@@ -42,6 +42,7 @@ def files(directory):
 
 def cut_power(cluster, disks, nodes):
     for node in disks.keys() & nodes:
+        cluster.expect_exit(node)  # It may notice the dead disk before it is killed.
         disks[node].cut_power()
     for node in nodes:
         cluster.kill(node)
