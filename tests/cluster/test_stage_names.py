@@ -1,8 +1,5 @@
 """A promotion-only stage owns its names, also where an earlier version let others answer for them."""
-import subprocess
 import sys
-
-import pytest
 
 import caisson
 import command
@@ -11,21 +8,9 @@ import versions
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
 
-pytestmark = pytest.mark.long
-LEVEL_6 = "394b4900e99d3b0142f774e267c5207378083b52"
 # The first part of each stage's names, and the command that frees it.
 REMEDIES = {"virt": "virtual delete virt", "old": "alias delete old/web", "hub": "remote delete hub",
             "short": "remote delete short"}
-
-
-@pytest.fixture(name="level_6")
-def _level_6():
-    done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", LEVEL_6], capture_output=True, text=True,
-                          timeout=1800, check=False)
-    if done.returncode == 77:
-        pytest.skip(done.stderr.strip().splitlines()[-1])
-    assert done.returncode == 0, done.stderr[-4000:]
-    return done.stdout.strip()
 
 
 def run(cluster, words, code=0):
@@ -43,6 +28,7 @@ def served(cluster, repository, reference="1"):
 
 
 def make_overlaps(cluster, upstream):
+    """Returns what each name served before it became a stage's."""
     caisson.wait_until(lambda: put(cluster, "virtuals/virt", {"members": ["dev"], "push": "dev"}).status == 200, 20,
                        "the cluster has its level")
     cluster.push_image(1, "old/web", "1", "never approved")
@@ -52,17 +38,18 @@ def make_overlaps(cluster, upstream):
     upstream.push("library/web", "1")
     caisson.expect(put(cluster, "remotes/hub", {"upstream": upstream.url}), 200)
     caisson.expect(put(cluster, "remotes/short", {"upstream": upstream.url, "preset": "docker-hub"}), 200)
+    before = {name: served(cluster, f"{name}/web") for name in REMEDIES}
     stages = [{"name": name, "repos": f"{name}/*", "write": "promotion-only", "from": "dev"} for name in REMEDIES]
     caisson.expect(put(cluster, "pipelines/shop", {
         "stages": [{"name": "dev", "repos": "dev/*", "write": "open"}, *stages]}), 200)
+    return before
 
 
-def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster, level_6):
-    with versions.binary(level_6):
+def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster):
+    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="6"):
         cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     with Upstream() as upstream:
-        make_overlaps(cluster, upstream)
-        before = {name: served(cluster, f"{name}/web") for name in REMEDIES}
+        before = make_overlaps(cluster, upstream)
         assert all(isinstance(digest, str) for digest in before.values()), before
 
         versions.run_version(cluster, 1, caisson.BINARY)

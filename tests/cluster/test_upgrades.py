@@ -198,7 +198,7 @@ def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, rel
         pushes.wait_for(20)
         versions.run_version(cluster, third, caisson.BINARY)
         level = caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves")
-        assert level >= 7, level
+        assert level >= 8, level
         pushes.wait_for(20)
     pushes.check()
     cluster.wait_same_state()

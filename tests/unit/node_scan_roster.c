@@ -120,7 +120,6 @@ static int set_up(void **state)
 {
     shop_setup(state);
     fixture = *state;
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
     scanner_cover(fixture, "**");
     database_ms = 1000;
     version = "1";

@@ -52,7 +52,6 @@ static struct catalog_fixture *begin(void **state, struct retention_rule keep)
     struct catalog_fixture *fixture = *state;
 
     fixture->time_ms += DAY_MS; /* All dates are in the past. */
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
     put_rule(fixture, "builds", "dev/**", "*", keep);
     return fixture;
 }
@@ -144,7 +143,6 @@ static void test_dates__a_later_rule_sees_restored_tags_as_they_were(void **stat
     struct catalog_fixture *fixture = *state;
     struct digest digests[4];
 
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
     for (size_t i = 0; i < 4; i++) {
         digests[i] = push(fixture, tags[i]);
     }
