@@ -62,7 +62,8 @@ bool digest_set_add(struct digest_set *set, const struct digest *digest)
 
 bool digest_set_has(const struct digest_set *set, const struct digest *digest)
 {
-    return set->capacity > 0 &&
+    /* A digest of zeros, which anybody can write into a tag or an index, equals an empty slot. */
+    return set->capacity > 0 && memcmp(digest->raw, empty, SLOT_SIZE) != 0 &&
            memcmp(set->slots[find(set, digest->raw)], digest->raw, SLOT_SIZE) == 0;
 }
 
