@@ -60,8 +60,9 @@ static enum standing judge(struct catalog_txn *txn, const struct receipted_image
         catalog_manifest(txn, image->repository, &image->root, &manifest) != OK) {
         return IMAGE_GONE;
     }
-    if (table_count(txn, TABLE_HOLDS) > 0) {
-        (void)image_walk(txn, image->repository, &image->root, hold_visit, &search);
+    if (table_count(txn, TABLE_HOLDS) > 0 &&
+        !image_search(txn, image->repository, &image->root, hold_visit, &search)) {
+        return IMAGE_HELD; /* A hold may cover a part that was not reached. */
     }
     return search.is_held ? IMAGE_HELD : IMAGE_ADMITTED;
 }

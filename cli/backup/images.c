@@ -1,13 +1,16 @@
 #include "cli/backup/images.h"
 
+#include "base/assert.h"
+#include "base/digest_set.h"
 #include "base/memory.h"
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"
-#include "cli/backup/repair.h"
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
+#include "cli/progress.h"
 #include "cli/report.h"
 #include "cli/transfer/copy.h"
+#include "cli/transfer/image_copy.h"
 #include "cli/transfer/import.h"
 #include "cli/transfer/names.h"
 #include "cli/transfer/outcome.h"
@@ -15,8 +18,10 @@
 #include "cli/transfer/record.h"
 #include "cli/transfer/release.h"
 #include "cli/transfer/target.h"
+#include "cli/transfer/thread_pool.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,15 +42,102 @@ static size_t count_images(const struct plan *plan)
     return n;
 }
 
+/* --- content that the cluster has lost -------------------------------------------------------- */
+
+struct repair_result {
+    uint64_t n;              /* Blobs and manifests that came back. */
+    _Atomic size_t n_failed; /* Images whose content could not be restored; stderr says why. */
+};
+
+struct repair {
+    struct thread_pool *pool;
+    struct image_copier *copier;
+    struct repair_result *result;
+    const struct plan_repository *repository; /* The one whose tags are being listed. */
+    struct digest_set listed;                 /* Its images so far. */
+};
+
+struct repair_job {
+    struct thread_pool_job job;
+    struct repair *repair;
+    struct image_order order;
+    char tag[TAG_MAX_SIZE + 1];
+};
+
+static void run_repair(struct thread_pool_job *job)
+{
+    struct repair_job *self = container_of(job, struct repair_job, job);
+    struct repair *repair = self->repair;
+
+    if (image_copier_status(repair->copier, NULL) == OK) {
+        struct reason why = {""};
+        enum error error = image_copy_repair(repair->copier, &self->order, &why);
+
+        image_copier_count(repair->copier, error, &why);
+        if (error != OK) {
+            cli_note("%s:%s lacks content: %s", self->order.target, self->tag, why.text);
+            repair->result->n_failed++;
+        }
+    }
+    free(self);
+}
+
+static bool add_repair(void *data, const struct source_image *image)
+{
+    struct repair *repair = data;
+
+    if (image->tag != NULL && digest_set_add(&repair->listed, &image->digest)) {
+        struct repair_job *job = memory_alloc(sizeof *job);
+
+        *job = (struct repair_job){.job.run = run_repair,
+                                   .repair = repair,
+                                   .order = {.source = repair->repository->source,
+                                             .target = repair->repository->target,
+                                             .digest = image->digest}};
+        snprintf(job->tag, sizeof job->tag, "%s", image->tag);
+        thread_pool_add(repair->pool, THREAD_POOL_IMAGE, &job->job, NULL);
+    }
+    return true;
+}
+
+/* Repair the tagged images of the plan that the cluster has. copy_plan() copies the others. */
+static enum error repair_images(struct source *source, struct target *target,
+                                const struct plan *plan, struct repair_result *out,
+                                struct reason *why)
+{
+    struct repair repair = {.pool = thread_pool_new(), .result = out};
+    struct progress progress;
+    enum error error = OK;
+    uint64_t bytes;
+
+    progress_begin(&progress, "Checking", 0);
+    repair.copier = image_copier_new(source, target, repair.pool, &progress);
+    for (size_t i = 0; i < plan->n && error == OK; i++) {
+        repair.repository = &plan->items[i];
+        error = source->kind->images(source, repair.repository->source, add_repair, &repair, why);
+        digest_set_release(&repair.listed);
+    }
+    thread_pool_run(repair.pool, IMAGE_COPY_THREADS);
+    thread_pool_free(repair.pool);
+    progress_end(&progress);
+    image_copier_sent(repair.copier, &out->n, &bytes);
+    error = error != OK ? error : image_copier_status(repair.copier, why);
+    image_copier_free(repair.copier);
+    return error;
+}
+
 /* Printed on stderr, because stdout may be JSON. */
 static int report_repaired(const struct repair_result *repaired, bool is_dry_run, int code)
 {
     if (repaired->n > 0) {
         cli_note("the cluster had lost content, and %s it again: %zu blob%s",
-                 is_dry_run ? "would have" : "has", repaired->n, cli_plural((int64_t)repaired->n));
+                 is_dry_run ? "would have" : "has", (size_t)repaired->n,
+                 cli_plural((int64_t)repaired->n));
     }
     return repaired->n_failed > 0 ? CLI_FAILED : code;
 }
+
+/* --- copying ---------------------------------------------------------------------------------- */
 
 static int copy_images(const struct job *job, const struct copy_options *options)
 {

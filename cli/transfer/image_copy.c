@@ -7,6 +7,7 @@
 #include "cli/progress.h"
 #include "node/content/manifest_parse.h"
 #include "node/http/exchange.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 
 #include <stdio.h>
@@ -14,7 +15,9 @@
 #include <string.h>
 #include <uv.h>
 
-#define DEPTH_MAX   16u     /* For an index in an index, or a signature of a signature. */
+/* The cluster judges the depth of indexes. This only bounds the recursion, and leaves room for the
+ * signatures of the deepest platform, and for theirs. */
+#define STEPS_MAX   (2 * IMAGE_DEPTH_MAX)
 #define DIGESTS_MAX 100000u /* Referrers of one image. */
 
 struct image_copier {
@@ -26,8 +29,9 @@ struct image_copier {
     uv_cond_t free;  /* Signalled when a thread has finished a blob. */
     const struct digest *busy[IMAGE_COPY_THREADS];
     uint64_t n_blobs, bytes;
-    unsigned n_silent; /* Failures in a row because one side did not answer. */
-    enum error error;  /* Stops all jobs. */
+    struct digest_set repaired; /* Content that a repair has already dealt with. */
+    unsigned n_silent;          /* Failures in a row because one side did not answer. */
+    enum error error;           /* Stops all jobs. */
     struct reason why;
 };
 
@@ -35,6 +39,7 @@ struct image_copier {
 struct image {
     struct image_copier *copier;
     struct image_order *order;
+    bool is_repair;         /* See image_copy_repair(). */
     struct digest_set seen; /* Visited manifests: lists of referrers may be circular. */
     /* While its blobs are copied, the copier's lock guards these, and order->has_changed. */
     enum error error;
@@ -60,6 +65,7 @@ struct image_copier *image_copier_new(struct source *source, struct target *targ
 
 void image_copier_free(struct image_copier *copier)
 {
+    digest_set_release(&copier->repaired);
     uv_cond_destroy(&copier->free);
     uv_mutex_destroy(&copier->lock);
     free(copier);
@@ -202,6 +208,17 @@ static bool source_lacks(const struct image *image, const struct reference *laye
     return error == ERROR_NOT_FOUND;
 }
 
+/* A repair checks each blob once, even if several images share it. */
+static bool needs_check(struct image_copier *copier, const struct reference *blob)
+{
+    bool is_needed;
+
+    uv_mutex_lock(&copier->lock);
+    is_needed = !blob->external && digest_set_add(&copier->repaired, &blob->digest);
+    uv_mutex_unlock(&copier->lock);
+    return is_needed;
+}
+
 static enum error copy_blobs(struct image *image, const struct manifest *manifest,
                              struct reason *why)
 {
@@ -212,7 +229,8 @@ static enum error copy_blobs(struct image *image, const struct manifest *manifes
         const struct reference *reference = &manifest->references[i];
         struct blob_job *job;
 
-        if (reference->kind == REFERENCE_MANIFEST || is_double(manifest, i)) {
+        if (reference->kind == REFERENCE_MANIFEST || is_double(manifest, i) ||
+            (image->is_repair && !needs_check(copier, reference))) {
             continue;
         }
         if (reference->external && source_lacks(image, reference)) {
@@ -240,6 +258,8 @@ static enum error copy_blobs(struct image *image, const struct manifest *manifes
 
 static enum error copy_manifest(struct image *image, const struct digest *digest, unsigned depth,
                                 struct reason *why);
+static enum error repair_manifest(struct image *image, const struct digest *digest, unsigned depth,
+                                  struct reason *why);
 
 /* The "mediaType" in the body counts. If the body has none, the type that a registry states may be
  * missing or wrong: then the members decide. */
@@ -279,15 +299,16 @@ static enum error copy_part(struct image *image, const struct digest *digest, co
     if (!digest_set_add(&image->seen, digest)) {
         return OK;
     }
-    error = depth < DEPTH_MAX ? copy_manifest(image, digest, depth + 1, why)
-                              : fail(why, ERROR_TOO_LARGE, "it is nested too deeply");
+    error = depth >= STEPS_MAX ? image_fail_too_deep(why)
+            : image->is_repair ? repair_manifest(image, digest, depth + 1, why)
+                               : copy_manifest(image, digest, depth + 1, why);
     if (error == OK) {
         add_part(image, digest);
     } else if (error == ERROR_NOT_FOUND) {
         /* The cluster decides whether it takes an index without a platform. */
         note_lack(image, what, digest);
         error = OK;
-    } else {
+    } else if (depth < 2) { /* A longer path would push the cause out of the sentence. */
         char text[DIGEST_TEXT_MAX];
 
         digest_format(digest, text);
@@ -534,6 +555,60 @@ enum error image_copy_news(struct image_copier *copier, struct image_order *orde
     enum error error = copy_news(
         &image, order->substitute.algorithm != 0 ? &order->substitute : &order->digest, 0, why);
 
+    digest_set_release(&image.seen);
+    return error;
+}
+
+/* --- repairs ---------------------------------------------------------------------------------- */
+
+/* The source may be far away, so a manifest is read there only if the cluster cannot provide it. */
+static enum error repair_manifest(struct image *image, const struct digest *digest, unsigned depth,
+                                  struct reason *why)
+{
+    struct image_copier *copier = image->copier;
+    struct source_manifest body = {0};
+    char text[DIGEST_TEXT_MAX];
+    struct manifest manifest;
+    enum error error = OK;
+    bool is_here;
+
+    digest_format(digest, text);
+    buffer_init(&body.body, MANIFEST_SIZE_MAX);
+    is_here = target_can_read(copier->target, image->order->target, digest, &body.body);
+    if (!is_here || parse(buffer_view(&body.body), "", &manifest, NULL) != OK) {
+        buffer_release(&body.body);
+        error = fetch(image, text, &body, &manifest, why);
+    }
+    if (error == OK) {
+        error = copy_content(image, &manifest, depth, why);
+        manifest_release(&manifest);
+    }
+    if (error == OK && !is_here) {
+        error = target_put_manifest(copier->target, image->order->target, text, &body, NULL, why);
+        error = error == ERROR_NOT_FOUND ? ERROR_DENIED : error; /* Not a gap in the source. */
+        uv_mutex_lock(&copier->lock);
+        copier->n_blobs += error == OK && digest_set_add(&copier->repaired, digest);
+        uv_mutex_unlock(&copier->lock);
+    }
+    buffer_release(&body.body);
+    return error == OK ? copy_referrers(image, digest, depth, why) : error;
+}
+
+enum error image_copy_repair(struct image_copier *copier, struct image_order *order,
+                             struct reason *why)
+{
+    struct image image = {.copier = copier, .order = order, .is_repair = true};
+    char text[DIGEST_TEXT_MAX];
+    struct digest here;
+    enum error error;
+
+    digest_format(&order->digest, text);
+    error = target_resolve(copier->target, order->target, text, &here, why);
+    if (error != OK) {
+        return error == ERROR_NOT_FOUND ? OK : error;
+    }
+    digest_set_add(&image.seen, &order->digest);
+    error = repair_manifest(&image, &order->digest, 0, why);
     digest_set_release(&image.seen);
     return error;
 }

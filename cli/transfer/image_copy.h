@@ -58,5 +58,11 @@ bool image_copy_is_substitute(struct image_copier *copier, struct image_order *o
  * because images can be signed later. */
 enum error image_copy_news(struct image_copier *copier, struct image_order *order,
                            struct reason *why) MUST_USE;
+/* For an image that the cluster has: send the blobs and manifests that it has lost, including those
+ * of referrers. Unlike image_copy(), this asks for each of them, because old nodes report a damaged
+ * image as whole (node/registry/stored.h). It sets no tag, and image_copier_sent() counts these
+ * manifests as blobs. Does nothing if the cluster does not have the image. */
+enum error image_copy_repair(struct image_copier *copier, struct image_order *order,
+                             struct reason *why) MUST_USE;
 
 #endif

@@ -12,10 +12,10 @@
 #include "node/content/manifest_parse.h"
 #include "node/http/exchange.h"
 #include "node/remotes/images/image_platforms.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/remotes/remote_settings.h"
 
-#define DEPTH_MAX         8u /* Of indexes in indexes. */
 #define LACKS_MAX         4096u
 #define EMPTY_CONFIG_SIZE 2u /* "{}", which artifacts share. */
 
@@ -229,7 +229,8 @@ static enum error visit(struct search *search, const struct digest *digest, unsi
     struct manifest manifest;
     enum error error;
 
-    if (depth > DEPTH_MAX || !digest_set_add(&search->seen, digest)) {
+    /* No gap is recorded further down, so layout_check() refuses whatever is missing there. */
+    if (depth > IMAGE_DEPTH_MAX || !digest_set_add(&search->seen, digest)) {
         return OK;
     }
     if (!is_there(layout, digest)) {

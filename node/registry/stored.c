@@ -5,9 +5,9 @@
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 
-#define DEPTH_MAX 8u
 #define PARTS_MAX 20000u
 
 bool exchange_wants_stored(const struct exchange *exchange)
@@ -29,27 +29,25 @@ bool stored_refuses_remote(struct exchange *exchange)
     return true;
 }
 
-/* *left: the number of parts that may still be looked at. */
-static bool is_whole(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                     unsigned depth, unsigned *left)
+/* Are the manifest's own content and its blobs stored? *left: the number of references that may
+ * still be looked at. */
+static bool has_content(struct catalog_txn *txn, struct bytes repository,
+                        const struct image_frame *manifest, unsigned *left)
 {
-    struct manifest_record manifest;
     struct reference reference;
     struct blob_record blob;
 
-    if (depth > DEPTH_MAX || catalog_manifest(txn, repository, digest, &manifest) != OK ||
-        catalog_blob(txn, digest, &blob) != OK || catalog_blob_is_lost(txn, &blob)) {
+    if (catalog_blob(txn, &manifest->digest, &blob) != OK || catalog_blob_is_lost(txn, &blob)) {
         return false;
     }
-    REFERENCE_FOR_EACH (reference, &manifest) {
+    REFERENCE_FOR_EACH (reference, &manifest->record) {
         if (*left == 0) {
             return false;
         }
         --*left;
-        if (reference.kind == REFERENCE_MANIFEST
-                ? !is_whole(txn, repository, &reference.digest, depth + 1, left)
-                : catalog_linked_blob(txn, repository, &reference.digest, &blob) != OK ||
-                      catalog_blob_is_lost(txn, &blob)) {
+        if (reference.kind != REFERENCE_MANIFEST &&
+            (catalog_linked_blob(txn, repository, &reference.digest, &blob) != OK ||
+             catalog_blob_is_lost(txn, &blob))) {
             return false;
         }
     }
@@ -58,7 +56,13 @@ static bool is_whole(struct catalog_txn *txn, struct bytes repository, const str
 
 bool stored_is_whole(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
 {
+    struct image_cursor cursor;
     unsigned left = PARTS_MAX;
+    bool is_whole = true;
 
-    return is_whole(txn, repository, digest, 0, &left);
+    image_cursor_open(&cursor, txn, repository, digest, 0);
+    while (is_whole && image_cursor_next(&cursor)) {
+        is_whole = has_content(txn, repository, cursor.at, &left);
+    }
+    return image_cursor_close(&cursor, NULL) == OK && is_whole && !cursor.has_missing;
 }

@@ -2,6 +2,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/log.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
@@ -9,11 +11,6 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stage_rules.h"
-
-/* Indexes may name each other many times over. Images beyond these limits are still scanned once,
- * as manifests of their repository. */
-#define DEPTH_MAX     4u
-#define MANIFESTS_MAX 2000u
 
 const char *scan_reason_name(enum scan_reason reason)
 {
@@ -33,43 +30,28 @@ const char *scan_reason_name(enum scan_reason reason)
 
 /* --- the images of a manifest ----------------------------------------------------------------- */
 
-struct descent {
-    struct catalog_txn *txn;
-    void (*visit)(void *data, const struct scan_image *image);
-    void *data;
-    size_t n;
-};
-
-/* NOLINTNEXTLINE(misc-no-recursion): at most DEPTH_MAX deep. */
-static void descend(struct descent *descent, const struct scan_image *image, unsigned depth)
+static void visit_images(struct image_cursor *cursor, struct bytes repository,
+                         void (*visit)(void *data, const struct scan_image *image), void *data)
 {
-    struct manifest_record manifest;
-    struct reference child;
-
-    descent->n++;
-    if (catalog_manifest(descent->txn, image->repository, image->digest, &manifest) != OK) {
-        return;
-    }
-    if (manifest_is_runnable(&manifest)) {
-        descent->visit(descent->data, image);
-        return;
-    }
-    REFERENCE_FOR_EACH (child, &manifest) {
-        if (child.kind == REFERENCE_MANIFEST && depth < DEPTH_MAX && descent->n < MANIFESTS_MAX) {
-            descend(descent, &(struct scan_image){image->repository, &child.digest, child.platform},
-                    depth + 1);
+    while (image_cursor_next(cursor)) {
+        if (manifest_is_runnable(&cursor->at->record)) {
+            visit(data,
+                  &(struct scan_image){repository, &cursor->at->digest, cursor->at->platform});
+            image_cursor_skip(cursor);
         }
     }
 }
 
-size_t scan_images_each(struct catalog_txn *txn, struct bytes repository,
-                        const struct digest *digest,
-                        void (*visit)(void *data, const struct scan_image *image), void *data)
+enum error scan_images_each(struct catalog_txn *txn, struct bytes repository,
+                            const struct digest *digest,
+                            void (*visit)(void *data, const struct scan_image *image), void *data,
+                            struct reason *why)
 {
-    struct descent descent = {.txn = txn, .visit = visit, .data = data};
+    struct image_cursor cursor;
 
-    descend(&descent, &(struct scan_image){repository, digest, ""}, 0);
-    return descent.n;
+    image_cursor_open(&cursor, txn, repository, digest, 0);
+    visit_images(&cursor, repository, visit, data);
+    return image_cursor_close(&cursor, why);
 }
 
 /* --- one image -------------------------------------------------------------------------------- */
@@ -187,11 +169,21 @@ size_t scan_needs_each(const struct scan_context *context, struct bytes reposito
 {
     struct judgement judgement = {.context = context, .visit = visit, .data = data};
     struct manifest_record manifest;
+    struct image_cursor cursor;
+    struct reason why;
 
     if (catalog_manifest(context->txn, repository, digest, &manifest) != OK) {
         return 1;
     }
     judgement.use = use_of(context, repository, of_tags, digest);
     judgement.is_new = manifest.since_ms + SCAN_NEW_MS > context->now_ms;
-    return scan_images_each(context->txn, repository, digest, judge, &judgement);
+    image_cursor_open(&cursor, context->txn, repository, digest, 0);
+    visit_images(&cursor, repository, judge, &judgement);
+    /* The images that were left out are still scanned as manifests of their repository, and the
+     * summary of the index says that it is incomplete. */
+    if (image_cursor_close(&cursor, &why) != OK) {
+        LOG_DEBUG("an index in " BYTES_FMT " is scanned only in part: %s", BYTES_ARG(repository),
+                  why.text);
+    }
+    return 1 + cursor.n_entries;
 }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -54,11 +55,12 @@ struct scan_context {
     uint64_t database_ms; /* Of its workers' newest database; 0: unknown. */
 };
 
-/* Visit the manifest if it is runnable, or else those of an index that are here. Returns the number
- * of manifests that it has looked for. */
-size_t scan_images_each(struct catalog_txn *txn, struct bytes repository,
-                        const struct digest *digest,
-                        void (*visit)(void *data, const struct scan_image *image), void *data);
+/* Visit the manifest if it is runnable, or else those of an index that are here. ERROR_TOO_LARGE:
+ * some were left out, and why names the limit. */
+enum error scan_images_each(struct catalog_txn *txn, struct bytes repository,
+                            const struct digest *digest,
+                            void (*visit)(void *data, const struct scan_image *image), void *data,
+                            struct reason *why) MUST_USE;
 
 /* The need for this reason, by the image's row. False: there is none, unless somebody waits. */
 bool scan_need_for(const struct scan_context *context, const struct scan_image *image,
@@ -69,7 +71,7 @@ bool scan_need_for(const struct scan_context *context, const struct scan_image *
 enum scan_reason scan_reason_of_tags(struct catalog_txn *txn, struct bytes repository);
 
 /* Visit the needs of a manifest's images, except those of promotions and requests. The scanner must
- * cover the repository. Returns as scan_images_each(). */
+ * cover the repository. Returns the number of manifests that it has looked for. */
 size_t scan_needs_each(const struct scan_context *context, struct bytes repository,
                        enum scan_reason of_tags, const struct digest *digest,
                        void (*visit)(void *data, const struct scan_need *need), void *data);

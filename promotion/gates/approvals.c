@@ -190,8 +190,10 @@ static struct role role_of(struct catalog_txn *txn, const struct promotion *prom
     size_t i;
 
     for (i = 0; i < promotion->n_items && !search.is_found; i++) {
-        (void)image_walk(txn, promotion->items[i].source, &promotion->items[i].root, visit_built,
-                         &search);
+        if (!image_search(txn, promotion->items[i].source, &promotion->items[i].root, visit_built,
+                          &search)) {
+            search.is_found = true; /* The actor may have built a part that was not reached. */
+        }
     }
     role.is_builder = search.is_found;
     return role;

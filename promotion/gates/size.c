@@ -126,8 +126,12 @@ static void check_growth(const struct gate_input *input, const struct promotion_
     for (i = 0; i < item->n_tags && out->result == GATE_PASS; i++) {
         struct largest current = {0};
 
-        if (item->tags[i].expect.algorithm == 0 ||
-            !image_walk(input->txn, item->target, &item->tags[i].expect, measure, &current)) {
+        if (item->tags[i].expect.algorithm == 0) {
+            continue;
+        }
+        /* A partial walk gives a lower bound, which makes the comparison stricter. */
+        if (!image_walk(input->txn, item->target, &item->tags[i].expect, measure, &current) &&
+            catalog_level(input->txn) < LEVEL_VERIFIED) {
             continue;
         }
         if (size > current.image &&

@@ -9,6 +9,8 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
@@ -96,7 +98,9 @@ static bool follow(struct search *search, const struct digest *digest)
 
 static bool enqueue(struct search *search, size_t entry)
 {
-    if (search->depth > CLOSURE_DEPTH_MAX) {
+    _Static_assert(IMAGE_DEPTH_MAX == 8, "old logs and the sentence below rely on this limit");
+
+    if (search->depth > IMAGE_DEPTH_MAX) {
         search_fail(search, ERROR_TOO_LARGE, &search->closure->entries[entry].digest,
                     "is more than 8 steps away from the image that would move");
         return false;
@@ -354,6 +358,9 @@ enum error closure_check_images(struct catalog_txn *txn, struct bytes source, st
     size_t i;
 
     if (root != NULL) {
+        /* The closure has only measured the shortest path to each manifest. */
+        error = image_check_depth(txn, source, root, why);
+        /* Images that the walk does not reach count as unchecked, and are refused below. */
         (void)image_walk(txn, source, root, visit_gated, &images);
     }
     for (i = 0; i < closure->n && error == OK; i++) {

@@ -22,7 +22,6 @@ struct catalog_txn;
 #define CLOSURE_DIGESTS_MAX 60000
 /* The limit below LEVEL_GUARANTEES. */
 #define CLOSURE_DIGESTS_BEFORE 5000
-#define CLOSURE_DEPTH_MAX      8
 /* The limit on references to follow, however few digests they lead to: all other commands wait
  * while apply follows them. The images of a promotion share the limit. */
 #define CLOSURE_EDGES_MAX 100000
@@ -70,7 +69,8 @@ void closure_release(struct closure *closure);
 
 /* Gates check only the images that the root names. Everything else in the closure must be evidence,
  * not runnable images; otherwise ERROR_INVALID with a sentence. Content that the target already
- * holds is allowed. root NULL: gates check none of it. */
+ * holds is allowed. root NULL: gates check none of it. ERROR_TOO_LARGE: as for
+ * image_check_depth(). */
 enum error closure_check_images(struct catalog_txn *txn, struct bytes source, struct bytes target,
                                 const struct digest *root, const struct closure *closure,
                                 struct reason *why) MUST_USE;

@@ -3,11 +3,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 
-#define LEVELS_MAX       4
+#define DEPTH_BEFORE     3              /* The depth limit below LEVEL_VERIFIED. */
 #define MANIFESTS_MAX    REFERENCES_MAX /* The largest index, and its images. */
 #define MANIFESTS_BEFORE 1000           /* Below LEVEL_GUARANTEES. */
 #define EDGES_MAX        100000         /* In all manifests. Each costs a look-up, also in apply. */
@@ -17,7 +18,6 @@ struct walk {
     struct bytes repository;
     image_visit visit;
     void *data;
-    unsigned level;
     bool skips_absent;
     size_t n, n_max, n_references;
 };
@@ -60,41 +60,36 @@ static bool measure(struct walk *walk, struct image_manifest *manifest)
     return true;
 }
 
-static bool is_skipped(const struct walk *walk, const struct digest *child)
+static bool has_gap(const struct walk *walk, const struct image_cursor *cursor)
 {
-    struct manifest_record record;
-
-    return walk->skips_absent &&
-           catalog_manifest(walk->txn, walk->repository, child, &record) != OK;
+    return cursor->is_too_deep || (cursor->has_missing && !walk->skips_absent);
 }
 
-/* False: a part is missing, or a limit is exceeded. */
-static bool walk_manifest(struct walk *walk, const struct manifest_record *index,
-                          const struct digest *digest, const char *platform)
+/* Ends at the first gap, and returns false then: a part is missing, or a limit is exceeded. */
+static bool walk_image(struct walk *walk, const struct digest *root)
 {
-    struct manifest_record record;
-    struct image_manifest manifest = {.digest = digest,
-                                      .record = &record,
-                                      .index = index,
-                                      .platform = platform,
-                                      .is_root = walk->n == 0};
-    struct reference ref;
+    struct image_cursor cursor;
+    bool is_whole = false;
 
-    if (walk->level == LEVELS_MAX || ++walk->n > walk->n_max ||
-        catalog_manifest(walk->txn, walk->repository, digest, &record) != OK ||
-        !measure(walk, &manifest)) {
-        return false;
-    }
-    walk->visit(walk->data, &manifest);
-    walk->level++;
-    REFERENCE_FOR_EACH (ref, &record) {
-        if (ref.kind == REFERENCE_MANIFEST && !is_skipped(walk, &ref.digest) &&
-            !walk_manifest(walk, &record, &ref.digest, ref.platform)) {
-            return false;
+    image_cursor_open(&cursor, walk->txn, walk->repository, root, IMAGE_EVERY_PATH);
+    image_cursor_keep_old_limit(&cursor, DEPTH_BEFORE);
+    while (image_cursor_next(&cursor)) {
+        struct image_manifest manifest = {.digest = &cursor.at->digest,
+                                          .record = &cursor.at->record,
+                                          .index = cursor.depth > 0 ? &cursor.parent->record : NULL,
+                                          .platform = cursor.at->platform,
+                                          .is_root = cursor.depth == 0};
+
+        is_whole = !has_gap(walk, &cursor) && ++walk->n <= walk->n_max && measure(walk, &manifest);
+        if (!is_whole) {
+            break;
+        }
+        walk->visit(walk->data, &manifest);
+        if (!manifest.is_index) {
+            image_cursor_skip(&cursor);
         }
     }
-    walk->level--;
-    return true;
+    return image_cursor_close(&cursor, NULL) == OK && is_whole && !has_gap(walk, &cursor);
 }
 
 bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
@@ -103,7 +98,7 @@ bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct d
     struct walk walk = {.txn = txn, .repository = repository, .visit = visit, .data = data};
 
     walk.n_max = catalog_level(txn) >= LEVEL_GUARANTEES ? MANIFESTS_MAX : MANIFESTS_BEFORE;
-    return walk_manifest(&walk, NULL, root, "");
+    return walk_image(&walk, root);
 }
 
 bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
@@ -115,7 +110,24 @@ bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const 
 
     catalog_write_rule(txn, repository, &rule);
     walk.skips_absent = rule.remote.size > 0;
-    return walk_manifest(&walk, NULL, root, "");
+    return walk_image(&walk, root);
+}
+
+bool image_search(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
+                  image_visit visit, void *data)
+{
+    struct image_cursor cursor;
+
+    if (catalog_level(txn) < LEVEL_VERIFIED) {
+        (void)image_walk(txn, repository, root, visit, data);
+        return true;
+    }
+    image_cursor_open(&cursor, txn, repository, root, 0);
+    while (image_cursor_next(&cursor)) {
+        visit(data,
+              &(struct image_manifest){.digest = &cursor.at->digest, .record = &cursor.at->record});
+    }
+    return image_cursor_close(&cursor, NULL) == OK;
 }
 
 bool image_is_attestation(const struct image_manifest *manifest)

@@ -2,6 +2,7 @@
 #define PROMOTION_RECORD_IMAGE_WALK_H
 
 #include "base/bytes.h"
+#include "base/error.h"
 
 /* The manifests that make up an image: its root and, if that is an index, its children down to the
  * images. Attachments are left out: promotion/record/closure.h finds all content that moves. */
@@ -36,15 +37,21 @@ uint64_t image_reference_size(struct catalog_txn *txn, struct bytes repository,
 
 typedef void (*image_visit)(void *data, const struct image_manifest *manifest);
 
-/* Visit the root first, then each manifest once for each path to it; at most 4 levels, 10,000
- * manifests and 100,000 references. Returns false if a part of the image is missing, or it exceeds
- * these limits. */
+/* Visit the root first, then each manifest once for each path to it; down to IMAGE_DEPTH_MAX,
+ * and at most 10,000 manifests and 100,000 references. Returns false if a part of the image is
+ * missing, or it exceeds these limits. */
 bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
                 image_visit visit, void *data);
 
 /* The same, but in the repository of a remote it skips the children that nobody has fetched. */
 bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
                         image_visit visit, void *data);
+
+/* For questions of the form "does any manifest ...?": visit each one that the repository has, once,
+ * with only digest and record set. Returns false if the walk stopped short, so that the answer is
+ * unknown. Below LEVEL_VERIFIED it visits what image_walk() does, and returns true. */
+bool image_search(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
+                  image_visit visit, void *data) MUST_USE;
 
 /* True for a manifest of BuildKit's attestations, which an index lists like images. */
 bool image_is_attestation(const struct image_manifest *manifest);

@@ -10,6 +10,7 @@
 #include "promotion/policy_load.h"
 #include "promotion/record/attachment.h"
 #include "promotion/retention/explain.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/pins.h"
@@ -32,6 +33,9 @@
 /* Pins of a repository to search for indexes, and manifests in these. */
 #define PINS_MAX  10000u
 #define PARTS_MAX 10000u
+/* Below LEVEL_VERIFIED, the references of manifests are searched only down to these depths. */
+#define PIN_DEPTH_BEFORE  0u
+#define HOLD_DEPTH_BEFORE 1u
 
 /* --- the repository --------------------------------------------------------------------------- */
 
@@ -137,23 +141,28 @@ static enum protection_reason first_pin(const struct protection *protection,
 
 /* A lease names the digest of the index or of one platform's image. */
 static enum protection_reason find_pin(const struct protection *protection,
-                                       const struct digest *digest,
-                                       const struct manifest_record *manifest, struct reason *why)
+                                       const struct digest *digest, struct reason *why)
 {
     enum protection_reason reason;
+    struct image_cursor cursor;
     struct reference reference;
 
     if (!protection->has_pins) {
         return PROTECTION_NONE;
     }
     reason = first_pin(protection, digest, why);
-    REFERENCE_FOR_EACH (reference, manifest) {
-        if (reason != PROTECTION_NONE) {
-            break;
+    image_cursor_open(&cursor, protection->txn, protection->repository, digest, 0);
+    image_cursor_keep_old_limit(&cursor, PIN_DEPTH_BEFORE);
+    while (reason == PROTECTION_NONE && image_cursor_next(&cursor)) {
+        REFERENCE_FOR_EACH (reference, &cursor.at->record) {
+            if (reason == PROTECTION_NONE && reference.kind == REFERENCE_MANIFEST) {
+                reason = first_pin(protection, &reference.digest, why);
+            }
         }
-        if (reference.kind == REFERENCE_MANIFEST) {
-            reason = first_pin(protection, &reference.digest, why);
-        }
+    }
+    if (image_cursor_close(&cursor, NULL) != OK && reason == PROTECTION_NONE) {
+        explain(why, "it is too deeply nested or too large to look for leases on all its parts");
+        return PROTECTION_HOLD;
     }
     return reason;
 }
@@ -174,18 +183,22 @@ static int by_digest(const void *a, const void *b)
 
 static void add_parts(struct protection *protection, const struct digest *index)
 {
-    struct manifest_record manifest;
+    struct image_cursor cursor;
     struct reference reference;
 
-    if (catalog_manifest(protection->txn, protection->repository, index, &manifest) != OK) {
-        return;
-    }
-    REFERENCE_FOR_EACH (reference, &manifest) {
-        const struct part part = {reference.digest, *index};
+    image_cursor_open(&cursor, protection->txn, protection->repository, index, 0);
+    image_cursor_keep_old_limit(&cursor, PIN_DEPTH_BEFORE);
+    while (image_cursor_next(&cursor)) {
+        REFERENCE_FOR_EACH (reference, &cursor.at->record) {
+            const struct part part = {reference.digest, *index};
 
-        if (reference.kind == REFERENCE_MANIFEST) {
-            buffer_append(&protection->parts, bytes_of(&part, sizeof part));
+            if (reference.kind == REFERENCE_MANIFEST) {
+                buffer_append(&protection->parts, bytes_of(&part, sizeof part));
+            }
         }
+    }
+    if (image_cursor_close(&cursor, NULL) != OK) {
+        protection->has_all_parts = false;
     }
 }
 
@@ -314,23 +327,22 @@ static bool find_channel(const struct protection *protection, const struct diges
 
 /* --- holds ------------------------------------------------------------------------------------ */
 
-/* Does the manifest refer to the digest, itself or through at most this many levels of others? */
-static bool contains(const struct protection *protection, const struct manifest_record *manifest,
-                     const struct digest *digest, unsigned levels)
+/* Does a manifest of the image refer to the digest? Also true if the walk stopped short. */
+static bool may_contain(const struct protection *protection, const struct digest *image,
+                        const struct digest *digest)
 {
-    struct manifest_record platform;
+    struct image_cursor cursor;
     struct reference reference;
+    bool is_found = false;
 
-    REFERENCE_FOR_EACH (reference, manifest) {
-        if (digest_equal(&reference.digest, digest) ||
-            (levels > 0 && reference.kind == REFERENCE_MANIFEST &&
-             catalog_manifest(protection->txn, protection->repository, &reference.digest,
-                              &platform) == OK &&
-             contains(protection, &platform, digest, levels - 1))) {
-            return true;
+    image_cursor_open(&cursor, protection->txn, protection->repository, image, 0);
+    image_cursor_keep_old_limit(&cursor, HOLD_DEPTH_BEFORE);
+    while (!is_found && image_cursor_next(&cursor)) {
+        REFERENCE_FOR_EACH (reference, &cursor.at->record) {
+            is_found = is_found || digest_equal(&reference.digest, digest);
         }
     }
-    return false;
+    return image_cursor_close(&cursor, NULL) != OK || is_found;
 }
 
 static bool covers_repository(const struct hold *hold, const struct protection *protection)
@@ -345,7 +357,7 @@ static bool covers_repository(const struct hold *hold, const struct protection *
 }
 
 static bool find_hold(const struct protection *protection, const struct digest *digest,
-                      const struct manifest_record *manifest, struct reason *why)
+                      struct reason *why)
 {
     struct hold hold;
     char text[200];
@@ -353,7 +365,7 @@ static bool find_hold(const struct protection *protection, const struct digest *
     HOLD_FOR_EACH (hold, protection->txn, protection->now_ms) {
         if (covers_repository(&hold, protection) &&
             (hold.digest.algorithm == 0 || digest_equal(&hold.digest, digest) ||
-             contains(protection, manifest, &hold.digest, 1))) {
+             may_contain(protection, digest, &hold.digest))) {
             letters_copy(text, sizeof text, (const char *)hold.reason.data, hold.reason.size);
             explain(why, "a hold covers it (%s): %s", hold_kind_name(hold.kind), text);
             return true;
@@ -371,7 +383,7 @@ enum protection_reason protection_find(struct protection *protection, struct byt
     if (catalog_manifest(protection->txn, protection->repository, digest, &manifest) != OK) {
         return PROTECTION_NONE;
     }
-    reason = find_pin(protection, digest, &manifest, why);
+    reason = find_pin(protection, digest, why);
     reason = reason != PROTECTION_NONE ? reason : find_index_pin(protection, digest, why);
     if (reason != PROTECTION_NONE) {
         return reason;
@@ -385,7 +397,7 @@ enum protection_reason protection_find(struct protection *protection, struct byt
                                          : "the pipeline that it belongs to cannot be read");
         return PROTECTION_HOLD;
     }
-    if (protection->has_holds && find_hold(protection, digest, &manifest, why)) {
+    if (protection->has_holds && find_hold(protection, digest, why)) {
         return PROTECTION_HOLD;
     }
     return find_revision(protection, tag, why) ? PROTECTION_REVISION : PROTECTION_NONE;

@@ -51,6 +51,16 @@ class Sender:
     def layers(self, n):
         return self.push("dev/limits", "layers", json.dumps(self.image(n)).encode())
 
+    def nested_indexes(self, levels):
+        media_type, body = caisson.MANIFEST, json.dumps(self.image()).encode()
+        answer = self.push("dev/limits", "nested", body)
+        for _ in range(levels):
+            child = {"mediaType": media_type, "digest": caisson.digest_of(body), "size": len(body)}
+            media_type = caisson.INDEX
+            body = json.dumps({"schemaVersion": 2, "mediaType": media_type, "manifests": [child]}).encode()
+            answer = self.cluster.put_manifest(1, "dev/limits", "nested", body, media_type, auth=None)
+        return answer
+
     def push(self, repository, tag, manifest):
         return self.ask("PUT", f"/v2/{repository}/manifests/{tag}", manifest, {"Content-Type": caisson.MANIFEST})
 
@@ -142,6 +152,7 @@ class Sender:
 SENDERS = {
     "bytes of a manifest": Sender.manifest,
     "layers of an image, or manifests in an index": Sender.layers,
+    "levels of nested indexes": Sender.nested_indexes,
     "characters of a repository's name": Sender.repository,
     "characters of a tag": Sender.tag,
     "bytes of the headers of a request": Sender.header_bytes,

@@ -12,6 +12,7 @@
 #include "promotion/retention/sweep_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -109,20 +110,24 @@ static uint64_t tags_of(struct search *search, const struct digest *digest)
 
 static void add_parts(struct search *search, const struct digest *digest)
 {
-    struct manifest_record manifest;
+    struct image_cursor cursor;
     struct reference part;
 
-    if (catalog_manifest(search->txn, repository_of(search), digest, &manifest) != OK) {
-        return;
-    }
-    REFERENCE_FOR_EACH (part, &manifest) {
-        loss_add(search, &search->parts, &part.digest, part.size);
-        /* A platform that only this index refers to, and no tag. */
-        if (part.kind == REFERENCE_MANIFEST &&
-            reference_count(search->txn, repository_of(search), &part.digest) == 1 &&
-            tags_of(search, &part.digest) == 0) {
-            add_parts(search, &part.digest);
+    image_cursor_open(&cursor, search->txn, repository_of(search), digest, 0);
+    while (image_cursor_next(&cursor)) {
+        /* A platform stays if another index refers to it, or a tag. */
+        if (cursor.depth > 0 &&
+            (reference_count(search->txn, repository_of(search), &cursor.at->digest) > 1 ||
+             tags_of(search, &cursor.at->digest) > 0)) {
+            image_cursor_skip(&cursor);
+            continue;
         }
+        REFERENCE_FOR_EACH (part, &cursor.at->record) {
+            loss_add(search, &search->parts, &part.digest, part.size);
+        }
+    }
+    if (image_cursor_close(&cursor, NULL) != OK) {
+        search->preview->is_counted = false;
     }
 }
 

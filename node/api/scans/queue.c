@@ -318,16 +318,19 @@ static enum error request_post(struct api_call *call)
                              request.scans = json_array());
     scan_queue_enter(call->worker->upkeep->scans, &visit);
     SCANNER_FOR_EACH (scanner, &visit.txn) {
-        if (scanner_covers(&visit.txn, &scanner, request.repository) &&
+        if (error == OK && scanner_covers(&visit.txn, &scanner, request.repository) &&
             scan_visit_desk(&visit, scanner.name, &request.desk)) {
             is_covered = true;
-            scan_images_each(&visit.txn, request.repository, &request.digest, request_image,
-                             &request);
+            error = scan_images_each(&visit.txn, request.repository, &request.digest, request_image,
+                                     &request, call->why);
         }
     }
     scan_queue_leave(&visit);
     if (!visit.is_leader) {
         return not_leader(call);
+    }
+    if (error != OK) {
+        return error;
     }
     if (!is_covered) {
         return fail(call->why, ERROR_NOT_FOUND,

@@ -28,6 +28,7 @@
 #include "promotion/record/closure.h"
 #include "store/catalog/cached/cached.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -86,10 +87,20 @@ static void fetch_fail(struct image_fetch *fetch, enum error error, const struct
 static void add_manifest(struct image_fetch *fetch, const struct digest *digest, unsigned depth,
                          bool is_image)
 {
-    if (fetch->n_manifests == CLOSURE_DIGESTS_MAX || depth > CLOSURE_DEPTH_MAX) {
-        return; /* The plan of the promotion will report the excess. */
-    }
+    struct reason why;
+
     if (!digest_set_add(&fetch->listed_manifests, digest)) {
+        return;
+    }
+    if (depth > IMAGE_DEPTH_MAX) {
+        note_error(fetch, image_fail_too_deep(&why), &why, 0);
+        return;
+    }
+    if (fetch->n_manifests == CLOSURE_DIGESTS_MAX) {
+        note_error(fetch,
+                   fail(&why, ERROR_TOO_LARGE, "the image has more than %d manifests",
+                        CLOSURE_DIGESTS_MAX),
+                   &why, 0);
         return;
     }
     if (fetch->n_manifests == fetch->manifests_capacity) {

@@ -22,6 +22,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/evictable.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -39,7 +40,6 @@
 
 #define SUBJECT_TAG  "sha256-"
 #define SUBJECT_SIZE (sizeof SUBJECT_TAG - 1 + 64)
-#define DEPTH_MAX    4u  /* Nested indexes whose size is counted. */
 #define CACHE_SPARE  16u /* A full cache frees this fraction of its size. */
 
 /* --- the parts of an image -------------------------------------------------------------------- */
@@ -92,29 +92,30 @@ static bool may_go(struct catalog_txn *txn, struct bytes repository, const struc
 
 /* --- the size of an image --------------------------------------------------------------------- */
 
-/* A lower bound for the space that removing the manifest frees in the repository: content shared by
- * several images does not count. */
-static uint64_t own_bytes(struct catalog_txn *txn, struct bytes repository,
-                          const struct digest *digest, unsigned depth)
+/* Add a lower bound for the space that removing the image frees in the repository: content shared
+ * by several images does not count. ERROR_TOO_LARGE: only a part of the image was counted. */
+static enum error add_own_bytes(struct catalog_txn *txn, struct bytes repository,
+                                const struct digest *digest, uint64_t *bytes)
 {
-    struct manifest_record manifest;
+    struct image_cursor cursor;
     struct reference reference;
-    uint64_t bytes = 0;
 
-    if (depth > DEPTH_MAX || catalog_manifest(txn, repository, digest, &manifest) != OK) {
-        return 0;
-    }
-    REFERENCE_FOR_EACH (reference, &manifest) {
-        if (reference_count(txn, repository, &reference.digest) > 1) {
+    image_cursor_open(&cursor, txn, repository, digest, 0);
+    while (image_cursor_next(&cursor)) {
+        if (reference_count(txn, repository, &cursor.at->digest) > 1) {
+            image_cursor_skip(&cursor);
             continue;
         }
-        if (reference.kind == REFERENCE_MANIFEST) {
-            bytes += own_bytes(txn, repository, &reference.digest, depth + 1);
-        } else if (catalog_link(txn, repository, &reference.digest) == OK) {
-            bytes += reference.size;
+        *bytes += cursor.at->record.size;
+        REFERENCE_FOR_EACH (reference, &cursor.at->record) {
+            if (reference.kind != REFERENCE_MANIFEST &&
+                reference_count(txn, repository, &reference.digest) <= 1 &&
+                catalog_link(txn, repository, &reference.digest) == OK) {
+                *bytes += reference.size;
+            }
         }
     }
-    return bytes + manifest.size;
+    return image_cursor_close(&cursor, NULL);
 }
 
 /* --- choosing --------------------------------------------------------------------------------- */
@@ -159,8 +160,10 @@ static bool choose(struct choosing *choosing, const struct last_pull *pull)
     image->digest = pull->digest;
     image->pulled_ms = pull->pulled_ms;
     choosing->n++;
-    if (goal->bytes > 0) {
-        choosing->bytes += own_bytes(choosing->txn, repository, &pull->digest, 0);
+    if (goal->bytes > 0 &&
+        add_own_bytes(choosing->txn, repository, &pull->digest, &choosing->bytes) != OK) {
+        /* This image may be enough. Evict no other for space until the next round has measured. */
+        choosing->bytes = goal->bytes;
     }
     return true;
 }

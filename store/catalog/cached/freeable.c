@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/digest_set.h"
 #include "base/error.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/catalog_read.h"
@@ -10,6 +11,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/evictable.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
@@ -20,69 +22,61 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#include <jansson.h>
-
-/* Deeper manifests count as freeable, like everything uncertain: the estimate must never refuse a
- * push that would fit. */
-#define DEPTH_MAX 8u
+#define DEPTH_BEFORE 7u /* The depth limit below LEVEL_VERIFIED. */
 
 /* What stays in one repository. */
 struct staying {
     struct catalog_txn *txn;
     struct bytes repository;
-    json_t *manifests, *blobs; /* Sets of digests: images share content, which counts once. */
-    unsigned depth;
+    struct digest_set manifests, blobs; /* Images share content, which counts once. */
+    bool has_manifests;
+    bool is_partial; /* A walk stopped short, so more may stay than usage says. */
     struct usage usage;
 };
 
-/* False: it was in the set before. */
-static bool set_add(json_t *set, const struct digest *digest)
-{
-    char text[DIGEST_TEXT_MAX];
-    size_t n = json_object_size(set);
-
-    digest_format(digest, text);
-    json_object_set_new(set, text, json_null());
-    return json_object_size(set) > n;
-}
-
-static void keep_manifest(struct staying *staying, const struct digest *digest);
-
-static void keep_reference(struct staying *staying, const struct reference *reference)
+static void keep_blob(struct staying *staying, const struct digest *digest)
 {
     struct blob_record blob;
 
-    if (reference->kind == REFERENCE_MANIFEST) {
-        keep_manifest(staying, &reference->digest);
-    } else if (reference_count(staying->txn, staying->repository, &reference->digest) > 0 &&
-               catalog_linked_blob(staying->txn, staying->repository, &reference->digest, &blob) ==
-                   OK &&
-               set_add(staying->blobs, &reference->digest)) {
+    if (reference_count(staying->txn, staying->repository, digest) > 0 &&
+        catalog_linked_blob(staying->txn, staying->repository, digest, &blob) == OK &&
+        digest_set_add(&staying->blobs, digest)) {
         staying->usage.bytes += blob.size;
     }
 }
 
 static void keep_manifest(struct staying *staying, const struct digest *digest)
 {
-    struct manifest_record manifest;
+    struct image_cursor cursor;
     struct reference reference;
-    struct digest referrer;
 
-    if (staying->depth == DEPTH_MAX ||
-        catalog_manifest(staying->txn, staying->repository, digest, &manifest) != OK ||
-        !set_add(staying->manifests, digest)) {
-        return;
+    image_cursor_open(&cursor, staying->txn, staying->repository, digest, IMAGE_WITH_REFERRERS);
+    image_cursor_keep_old_limit(&cursor, DEPTH_BEFORE);
+    while (image_cursor_next(&cursor)) {
+        if (!digest_set_add(&staying->manifests, &cursor.at->digest)) {
+            image_cursor_skip(&cursor);
+            continue;
+        }
+        staying->has_manifests = true;
+        staying->usage.bytes += cursor.at->record.size;
+        staying->usage.tags +=
+            catalog_count_tags(staying->txn, staying->repository, &cursor.at->digest, SIZE_MAX);
+        REFERENCE_FOR_EACH (reference, &cursor.at->record) {
+            if (reference.kind != REFERENCE_MANIFEST) {
+                keep_blob(staying, &reference.digest);
+            }
+        }
     }
-    staying->usage.bytes += manifest.size;
-    staying->usage.tags += catalog_count_tags(staying->txn, staying->repository, digest, SIZE_MAX);
-    staying->depth++;
-    REFERENCE_FOR_EACH (reference, &manifest) {
-        keep_reference(staying, &reference);
+    staying->is_partial |= image_cursor_close(&cursor, NULL) != OK;
+}
+
+static void keep_reference(struct staying *staying, const struct reference *reference)
+{
+    if (reference->kind == REFERENCE_MANIFEST) {
+        keep_manifest(staying, &reference->digest);
+    } else {
+        keep_blob(staying, &reference->digest);
     }
-    REFERRER_FOR_EACH (referrer, manifest, staying->txn, staying->repository, digest) {
-        keep_manifest(staying, &referrer);
-    }
-    staying->depth--;
 }
 
 /* Keep the images of a remote's mirrored tags or, while it is frozen, of all its ordinary tags. */
@@ -108,17 +102,13 @@ static void keep_tagged(struct staying *staying)
 /* Keep what tags attach to the manifests that stay. */
 static void keep_attached(struct staying *staying)
 {
-    char text[DIGEST_TEXT_MAX];
     struct tag_record record;
     struct digest subject;
     struct bytes tag;
 
     TAG_RECORD_FOR_EACH (tag, record, staying->txn, staying->repository) {
-        if (tag_subject(tag, &subject)) {
-            digest_format(&subject, text);
-            if (json_object_get(staying->manifests, text) != NULL) {
-                keep_manifest(staying, &record.digest);
-            }
+        if (tag_subject(tag, &subject) && digest_set_has(&staying->manifests, &subject)) {
+            keep_manifest(staying, &record.digest);
         }
     }
 }
@@ -126,15 +116,14 @@ static void keep_attached(struct staying *staying)
 static struct usage staying_usage(struct catalog_txn *txn, struct bytes repository,
                                   const struct arrival *arrival, uint64_t now_ms)
 {
-    struct staying staying = {
-        .txn = txn, .repository = repository, .manifests = json_object(), .blobs = json_object()};
+    struct staying staying = {.txn = txn, .repository = repository};
     struct pin pin;
 
     PIN_FOR_EACH (pin, txn, repository, NULL, now_ms) {
         keep_manifest(&staying, &pin.digest);
     }
     keep_tagged(&staying);
-    if (json_object_size(staying.manifests) > 0) {
+    if (staying.has_manifests) {
         keep_attached(&staying);
     }
     if (arrival != NULL && bytes_equal(arrival->repository, repository)) {
@@ -142,8 +131,11 @@ static struct usage staying_usage(struct catalog_txn *txn, struct bytes reposito
             keep_reference(&staying, &arrival->references[i]);
         }
     }
-    json_decref(staying.manifests);
-    json_decref(staying.blobs);
+    digest_set_release(&staying.manifests);
+    digest_set_release(&staying.blobs);
+    if (staying.is_partial) { /* Nothing is evicted for room that may not exist. */
+        catalog_usage(txn, repository, &staying.usage);
+    }
     return staying.usage;
 }
 

@@ -15,6 +15,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/tags.h"
@@ -31,7 +33,7 @@
 #define GAPS_SIZE      (REFERENCES_MAX * (DIGEST_RAW_MAX + 4u) + 8u)
 #define RECORD_SIZE                                                                                \
     (TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX + ORIGIN_SIZE_MAX + 64u)
-#define DEPTH_MAX     4u  /* Indexes in indexes. */
+#define DEPTH_BEFORE  4u  /* The depth limit below LEVEL_VERIFIED. */
 #define INTERVALS_MAX 16u /* Of a tag's history, searched for its former place. */
 
 /* --- records ---------------------------------------------------------------------------------- */
@@ -345,7 +347,11 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
     struct buffer record, references;
     struct bytes value;
 
-    if (restoring->depth > DEPTH_MAX ||
+    if (restoring->depth > IMAGE_DEPTH_MAX) {
+        restoring->outcome->error = image_fail_too_deep(&restoring->outcome->why);
+        return false;
+    }
+    if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_VERIFIED) ||
         table_get(context->txn, TABLE_DELETED, table_key_view(&key), &value) != OK) {
         (void)outcome_fail(restoring->outcome, ERROR_MANIFEST_UNKNOWN,
                            "repository " BYTES_FMT " has had no such image, or its content was "
@@ -365,6 +371,11 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
         facts.origin = deleted.origin;
         manifest_make(context->txn, restoring->repository, digest, &facts, context->time_ms);
         (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
+    }
+    /* The recursion has not entered the children that were still there. */
+    if (restoring->outcome->error == OK && restoring->depth == 0) {
+        restoring->outcome->error = image_check_depth(context->txn, restoring->repository, digest,
+                                                      &restoring->outcome->why);
     }
     buffer_release(&references);
     buffer_release(&record);

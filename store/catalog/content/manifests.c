@@ -14,6 +14,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
@@ -433,8 +434,7 @@ bool catalog_force_put(const struct command_context *context, struct bytes repos
                   placement_slot_of_digest(&made->digest),
                   &(struct claim){made->holders, made->n_holders, made->as_of_ms, BYTES_NONE},
                   context->time_ms);
-    manifest_make(context->txn, repository, &made->digest, &made->facts, context->time_ms);
-    return true;
+    return manifest_admit(context, repository, &made->digest, &made->facts, outcome);
 }
 
 /* --- loops ----------------------------------------------------------------------------------- */

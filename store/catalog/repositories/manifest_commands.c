@@ -14,6 +14,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -294,7 +295,9 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     put.facts.origin = context->origin;
     blob_register(context->txn, &put.digest, put.facts.size, placement_slot_of_digest(&put.digest),
                   &put.claim, context->time_ms);
-    manifest_make(context->txn, put.repository, &put.digest, &put.facts, context->time_ms);
+    if (!manifest_admit(context, put.repository, &put.digest, &put.facts, outcome)) {
+        return;
+    }
     for (i = 0; i < put.n_tags; i++) {
         struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);
 
