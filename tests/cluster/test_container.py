@@ -126,6 +126,8 @@ def place():
 @pytest.fixture(scope="module")
 def layout(place, binary):
     """An image for this machine, made from the present program."""
+    if not (caisson.ROOT / ".git").exists():
+        pytest.skip("scripts/image takes the date and the revision from git, and this tree has no .git")
     (place / "build").mkdir()
     done = subprocess.run([caisson.ROOT / "scripts" / "image", "--no-build", "--platform", "amd64",
                            place / "build" / "image"], capture_output=True, text=True, timeout=600, check=False)
