@@ -1,6 +1,7 @@
 #include "cli/change.h"
 
 #include "base/assert.h"
+#include "base/reason_code.h"
 #include "cli/answers.h"
 #include "cli/difference.h"
 #include "cli/output.h"
@@ -45,12 +46,6 @@ static const json_t *first_error(const struct cli_reply *reply)
     return json_array_get(json_object_get(reply->body, "errors"), 0);
 }
 
-static bool lacks_route(const struct cli_reply *reply)
-{
-    return reply->status == 404 &&
-           strcmp(cli_text(first_error(reply), "message"), "there is nothing at this path") == 0;
-}
-
 /* Like cli_fetch(), but the call keeps its body. is_stale: as in struct cli_change. */
 static int send_call(const struct cli_client *client, const struct cli_call *call, bool *is_stale,
                      json_t **out)
@@ -64,7 +59,7 @@ static int send_call(const struct cli_client *client, const struct cli_call *cal
         strcmp(cli_text(first_error(&reply), "code"), "SETTINGS_CHANGED") == 0) {
         *is_stale = true;
         code = CLI_CONFLICT;
-    } else if (code == CLI_OK && lacks_route(&reply)) {
+    } else if (code == CLI_OK && reply.why.code == REASON_ROUTE_UNKNOWN) {
         code = cli_fail(CLI_FAILED,
                         "%s runs an earlier version than this command needs: upgrade it, or use "
                         "the caisson of its version",

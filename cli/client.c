@@ -17,6 +17,7 @@
 #include "cli/respell.h"
 #include "cli/server.h"
 #include "node/core/peers/blocking.h"
+#include "node/http/error_reason.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -209,6 +210,19 @@ static int read_answer(const struct cli_client *client, const struct cli_call *c
     return error == OK ? CLI_OK : unreadable(client, call, why.text, reply);
 }
 
+static enum reason_code reason_of(struct blocking *http, const struct cli_reply *reply)
+{
+    const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
+    unsigned status = (unsigned)reply->status;
+
+    if (error != NULL) {
+        return error_reason_of(status, error);
+    }
+    return error_reason_read(status,
+                             bytes_of_string(blocking_answer_header(http, REASON_HEADER, 0)),
+                             bytes_of_string(reply->text));
+}
+
 /* Run the request that has begun. */
 static int perform(struct blocking *http, const struct cli_client *client,
                    const struct cli_call *call, struct cli_reply *reply)
@@ -227,6 +241,7 @@ static int perform(struct blocking *http, const struct cli_client *client,
         reply->index = strtoull(blocking_answer_header(http, "X-Raft-Index", 0), NULL, 10);
         code = read_answer(client, call, blocking_answer_header(http, "Content-Type", 0),
                            buffer_view(&text), reply);
+        reply->why.code = reason_of(http, reply);
     } else {
         code = transport_failed(client, call, http, &reply->why);
     }

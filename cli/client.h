@@ -72,7 +72,7 @@ struct cli_reply {
     long status;
     uint64_t index;    /* X-Raft-Index: of the state that was read, or of the change; 0: none. */
     bool blames_input; /* Of the client. */
-    struct reason why; /* Why there is no answer; empty if there is one. */
+    struct reason why; /* Text: why there is no answer, or empty. Code: a refusal's reason. */
     json_t *body;      /* NULL for a 204, a text, or a refusal that is not JSON. */
     char *text;        /* The answer as received, NUL-terminated. */
     const char *wants_login_at;     /* The client's server, if `caisson login` there would help. */

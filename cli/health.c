@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/reason_code.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
@@ -55,13 +56,14 @@ static enum error url_of_config(const char *path, char url[LOCAL_URL_MAX], struc
 
 static int judge(const struct cli_client *client, const struct cli_reply *reply)
 {
-    bool has_quorum = strncmp(reply->text, "no quorum", 9) != 0;
+    enum reason_code reason = reply->why.code != REASON_NONE ? reply->why.code : REASON_UNAVAILABLE;
 
     if (cli_wants_data()) {
         json_t *result =
             json_pack("{s:s, s:b}", "server", client->server, "ready", reply->status == 200);
 
         if (reply->status == 503) {
+            json_object_set_new(result, "reason", json_string(reason_code_name(reason)));
             json_object_set_new(result, "why",
                                 json_stringn(reply->text, strcspn(reply->text, "\r\n")));
         }
@@ -77,8 +79,9 @@ static int judge(const struct cli_client *client, const struct cli_reply *reply)
         return cli_fail(CLI_FAILED, "%s answers %ld: is that the port for clients?", client->server,
                         reply->status);
     }
-    return cli_fail(has_quorum ? CLI_FAILED : CLI_NO_QUORUM, "%s is not ready: %.*s",
-                    client->server, (int)strcspn(reply->text, "\r\n"), reply->text);
+    return cli_fail(reason == REASON_NO_QUORUM ? CLI_NO_QUORUM : CLI_FAILED,
+                    "%s is not ready: %.*s", client->server, (int)strcspn(reply->text, "\r\n"),
+                    reply->text);
 }
 
 /* Silent: the check that follows says why the node is not ready. */

@@ -4992,7 +4992,28 @@ components:
           items:
             type: object
             required: [code, message]
-            properties: {code: {type: string}, message: {type: string}, detail: {}}
+            properties:
+              code: {type: string}
+              message: {type: string, description: For people; the wording may change}
+              detail:
+                anyOf:
+                  - type: object
+                    required: [reason]
+                    properties:
+                      reason: {$ref: '#/components/schemas/ErrorReason'}
+                      hint: {type: string}
+                  - type: object
+                    description: The promotion that was stopped; its reason is the requester's text
+                    required: [plan_hash]
+    ErrorReason:
+      type: string
+      description: Why a request failed (reference/errors.md). Later releases may add values
+      enum: [BLOB_UNKNOWN, BLOB_UPLOAD_INVALID, BLOB_UPLOAD_UNKNOWN, BUSY, CONFLICT, CROSS_SITE, CURSOR_UNKNOWN,
+             DENIED, DIGEST_INVALID, EXISTS, FETCHING, FIELD_UNKNOWN, FOREIGN, GATE_FAILED, IDEMPOTENCY_MISMATCH,
+             INVALID, MANIFEST_BLOB_UNKNOWN, MANIFEST_INVALID, MANIFEST_UNKNOWN, NAME_INVALID, NAME_TAKEN,
+             NAME_UNKNOWN, NOT_ELIGIBLE, NOT_FOUND, NO_QUORUM, NO_SPACE, PROMOTION_ONLY, QUARANTINED, RANGE,
+             ROUTE_UNKNOWN, SETTINGS_CHANGED, SIZE_INVALID, TOOMANYREQUESTS, TOO_LARGE, UNAUTHORIZED, UNAVAILABLE,
+             UNKNOWN, UNKNOWN_OR_HIDDEN, UNSUPPORTED]
     Origin:
       type: object
       description: A job as described by the issuer of its token; fields that the token lacks are left out

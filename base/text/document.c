@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/nearest.h"
+#include "base/reason_code.h"
 #include "base/text/byte_size.h"
 #include "base/text/duration.h"
 
@@ -40,9 +41,11 @@ enum error document_check_members(const json_t *object, const char *place,
         append_names(allowed, list, sizeof list);
         append_names(others, list, sizeof list);
         meant = nearest_name(key, allowed, others);
-        return fail(why, ERROR_INVALID, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s",
-                    place, key, list, meant != NULL ? "; is it " : "", meant != NULL ? meant : "",
-                    meant != NULL ? " that you mean?" : "");
+        (void)fail(why, ERROR_INVALID, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s", place,
+                   key, list, meant != NULL ? "; is it " : "", meant != NULL ? meant : "",
+                   meant != NULL ? " that you mean?" : "");
+        reason_set_code(why, REASON_FIELD_UNKNOWN);
+        return ERROR_INVALID;
     }
     return OK;
 }

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/reason_code.h"
 #include "base/text/duration.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
@@ -138,10 +139,9 @@ static void take_answer(struct sync *sync, json_t *lease)
 }
 
 /* The request's fields are fixed, so only an earlier version finds one of them unknown. */
-static int check_reply(const struct cli_client *client, const struct cli_reply *reply,
-                       const json_t *error)
+static int check_reply(const struct cli_client *client, const struct cli_reply *reply)
 {
-    return reply->status == 400 && strstr(cli_text(error, "message"), "unknown field") != NULL
+    return reply->why.code == REASON_FIELD_UNKNOWN
                ? cli_fail(CLI_FAILED,
                           "%s runs an earlier version than this command needs: upgrade it",
                           client->server)
@@ -168,7 +168,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
     if (code == CLI_OK && reply.status == 403) {
         leave_out(sync, use, CLI_BLOCKED, cli_text_or(error, "message", "it was refused"));
     } else if (!is_missing) {
-        code = code != CLI_OK ? code : check_reply(sync->args->client, &reply, error);
+        code = code != CLI_OK ? code : check_reply(sync->args->client, &reply);
         if (code == CLI_OK) {
             take_answer(sync, reply.body);
         } else {

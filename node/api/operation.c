@@ -109,17 +109,23 @@ static void run_fail(const struct run *run, enum error error)
 {
     const struct api_operation *operation = run->operation;
     struct oci_error answer = oci_error_of(error, false);
+    json_t *detail;
 
     if (error == ERROR_CONFLICT) {
         answer.status = operation->conflict_status != 0 ? operation->conflict_status : 409;
     } else if (error == operation->as_conflict) {
-        answer = (struct oci_error){409, "CONFLICT"};
+        answer = (struct oci_error){409, "CONFLICT", REASON_CONFLICT};
     } else if (run->call.detail == NULL) {
         exchange_fail(run->call.exchange, error, &run->why);
         return;
     }
-    exchange_fail_as(run->call.exchange, answer.status, answer.code, json_incref(run->call.detail),
-                     "%s", run->why.text[0] != '\0' ? run->why.text : error_text(error));
+    answer.reason = reason_code_or(&run->why, answer.reason);
+    detail = oci_error_detail(answer.code);
+    if (run->call.detail != NULL) {
+        json_object_update(detail, run->call.detail);
+    }
+    exchange_fail_with(run->call.exchange, &answer, detail,
+                       run->why.text[0] != '\0' ? run->why.text : error_text(error));
 }
 
 /* False: the step failed, and its error was answered. */

@@ -83,19 +83,12 @@ static void answer(struct visit *visit, unsigned status, bool has_body, json_t *
     json_decref(body_taken);
 }
 
-static json_t *error_of(const char *code, const char *text)
-{
-    json_t *message = json_string(text); /* NULL if it was cut inside a character. */
-
-    return json_pack("{s:[{s:s, s:o?}]}", "errors", "code", code, "message", message);
-}
-
 static json_t *waiting(struct vacancy *vacancy)
 {
     json_t *body;
 
     uv_mutex_lock(&vacancy->lock);
-    body = error_of("UNAVAILABLE", vacancy->text);
+    body = oci_error_body("UNAVAILABLE", REASON_NONE, vacancy->text, NULL);
     uv_mutex_unlock(&vacancy->lock);
     return body;
 }
@@ -155,7 +148,7 @@ static void received_cb(struct stream *stream, struct bytes bytes)
                                   vacancy->config->http_prefix, &status, &why);
     }
     if (error != OK) {
-        answer(visit, status, true, error_of("UNSUPPORTED", why.text));
+        answer(visit, status, true, oci_error_body("UNSUPPORTED", REASON_NONE, why.text, NULL));
         return;
     }
     answer_request(visit, &request);

@@ -24,6 +24,7 @@
 #include "node/download/fetch_owner.h"
 #include "node/download/origin.h"
 #include "node/download/private.h"
+#include "node/http/error_reason.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/placement.h"
@@ -103,17 +104,20 @@ static bool asks_for_held_only(const struct source *source)
     return source->next > source->first_held_only;
 }
 
-/* Read the message of an error answer (node/http/error.h). */
+/* Read the message and the reason of an error answer (node/http/error.h). */
 static void read_refusal(const struct source *source, struct reason *why)
 {
     json_t *body = NULL;
-    const char *text = NULL;
+    const json_t *error = NULL;
+    const char *text;
 
     if (json_parse(buffer_view(&source->error_body), ERROR_BODY_MAX, &body, NULL) == OK) {
-        text = json_member_string(json_array_get(json_object_get(body, "errors"), 0), "message");
+        error = json_array_get(json_object_get(body, "errors"), 0);
     }
-    snprintf(why->text, sizeof why->text, "%s",
-             text != NULL ? text : "the node that downloads this blob cannot get it");
+    text = json_member_string(error, "message");
+    (void)fail(why, ERROR_PEER, "%s",
+               text != NULL ? text : "the node that downloads this blob cannot get it");
+    why->code = error_reason_of(peer_status(&source->peer), error);
     json_decref(body);
 }
 

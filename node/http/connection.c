@@ -455,10 +455,10 @@ static void drained_cb(struct stream *stream)
 static struct bytes not_tls_cb(struct stream *stream)
 {
     static const char answer[] =
-        "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nContent-Length: 129\r\n"
+        "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nContent-Length: 151\r\n"
         "Docker-Distribution-API-Version: registry/2.0\r\nConnection: close\r\n\r\n"
         "{\"errors\":[{\"code\":\"UNSUPPORTED\",\"message\":\"a plain HTTP request was sent to a "
-        "port that speaks TLS: use https://\",\"detail\":{}}]}";
+        "port that speaks TLS: use https://\",\"detail\":{\"reason\":\"UNSUPPORTED\"}}]}";
     struct connection *c = stream->data;
 
     listener_tell(c->listener, "plain HTTP", "TLS", stream);

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/reason_code.h"
 #include "node/core/route.h"
 #include "node/http/cors.h"
 #include "node/http/dry_run.h"
@@ -43,7 +44,8 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
         return fail(why, ERROR_NOT_FOUND, "this port is a mirror: it only has images, below /v2/");
     }
     if (error == ERROR_NOT_FOUND) {
-        return fail(why, error, "there is nothing at this path");
+        (void)fail(why, error, "there is nothing at this path");
+        reason_set_code(why, REASON_ROUTE_UNKNOWN);
     }
     return error;
 }

@@ -2,54 +2,61 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/json.h"
 
 #include <string.h>
 
 struct row {
     unsigned status;
     const char *oci, *api;
+    enum reason_code reason;
 };
 
 /* In the order of ERROR_LIST, one row each (checked by tests/unit/node_oci_error.c). */
 static const struct row rows[ERROR_N] = {
-    [ERROR_INVALID] = {400, "UNSUPPORTED", "INVALID"},
-    [ERROR_UNSUPPORTED] = {400, "UNSUPPORTED", "UNSUPPORTED"},
-    [ERROR_TOO_LARGE] = {413, "MANIFEST_INVALID", "TOO_LARGE"},
+    [ERROR_INVALID] = {400, "UNSUPPORTED", "INVALID", REASON_INVALID},
+    [ERROR_UNSUPPORTED] = {400, "UNSUPPORTED", "UNSUPPORTED", REASON_UNSUPPORTED},
+    [ERROR_TOO_LARGE] = {413, "MANIFEST_INVALID", "TOO_LARGE", REASON_TOO_LARGE},
     /* A number or a duration; for bytes of content, handlers answer 416 themselves. */
-    [ERROR_RANGE] = {400, "BLOB_UPLOAD_INVALID", "INVALID"},
-    [ERROR_NOT_FOUND] = {404, "NAME_UNKNOWN", "NOT_FOUND"},
-    [ERROR_EXISTS] = {409, "DENIED", "EXISTS"},
-    [ERROR_CONFLICT] = {412, "DENIED", "CONFLICT"},
-    [ERROR_BUSY] = {409, "BLOB_UPLOAD_INVALID", "BUSY"},
-    [ERROR_UNAUTHORIZED] = {401, "UNAUTHORIZED", "UNAUTHORIZED"},
-    [ERROR_DENIED] = {403, "DENIED", "DENIED"},
-    [ERROR_REPOSITORY_UNKNOWN] = {404, "NAME_UNKNOWN", "NAME_UNKNOWN"},
-    [ERROR_MANIFEST_UNKNOWN] = {404, "MANIFEST_UNKNOWN", "MANIFEST_UNKNOWN"},
-    [ERROR_BLOB_UNKNOWN] = {404, "BLOB_UNKNOWN", "BLOB_UNKNOWN"},
-    [ERROR_UPLOAD_UNKNOWN] = {404, "BLOB_UPLOAD_UNKNOWN", "BLOB_UPLOAD_UNKNOWN"},
-    [ERROR_MANIFEST_BLOB_UNKNOWN] = {400, "MANIFEST_BLOB_UNKNOWN", "MANIFEST_BLOB_UNKNOWN"},
-    [ERROR_MANIFEST_INVALID] = {400, "MANIFEST_INVALID", "MANIFEST_INVALID"},
-    [ERROR_DIGEST] = {400, "DIGEST_INVALID", "DIGEST_INVALID"},
-    [ERROR_PROMOTION_ONLY] = {403, "DENIED", "DENIED"},
-    [ERROR_GATE] = {412, "DENIED", "GATE_FAILED"},
-    [ERROR_NOT_ELIGIBLE] = {403, "DENIED", "NOT_ELIGIBLE"},
-    [ERROR_IDEMPOTENCY] = {422, "DENIED", "IDEMPOTENCY_MISMATCH"},
-    [ERROR_UNAVAILABLE] = {503, "UNAVAILABLE", "UNAVAILABLE"},
-    [ERROR_TIMEOUT] = {503, "UNAVAILABLE", "UNAVAILABLE"},
-    [ERROR_CANCELED] = {503, "UNAVAILABLE", "UNAVAILABLE"},
-    [ERROR_PEER] = {503, "UNAVAILABLE", "UNAVAILABLE"},
-    [ERROR_FULL] = {507, "UNAVAILABLE", "NO_SPACE"},
-    [ERROR_IO] = {500, "UNKNOWN", "UNKNOWN"},
-    [ERROR_CORRUPT] = {500, "UNKNOWN", "UNKNOWN"},
-    [ERROR_FOREIGN] = {500, "UNKNOWN", "FOREIGN"},
-    [ERROR_NAME_TAKEN] = {403, "DENIED", "NAME_TAKEN"},
+    [ERROR_RANGE] = {400, "BLOB_UPLOAD_INVALID", "INVALID", REASON_INVALID},
+    [ERROR_NOT_FOUND] = {404, "NAME_UNKNOWN", "NOT_FOUND", REASON_NOT_FOUND},
+    [ERROR_EXISTS] = {409, "DENIED", "EXISTS", REASON_EXISTS},
+    [ERROR_CONFLICT] = {412, "DENIED", "CONFLICT", REASON_CONFLICT},
+    [ERROR_BUSY] = {409, "BLOB_UPLOAD_INVALID", "BUSY", REASON_BUSY},
+    [ERROR_UNAUTHORIZED] = {401, "UNAUTHORIZED", "UNAUTHORIZED", REASON_UNAUTHORIZED},
+    [ERROR_DENIED] = {403, "DENIED", "DENIED", REASON_DENIED},
+    [ERROR_REPOSITORY_UNKNOWN] = {404, "NAME_UNKNOWN", "NAME_UNKNOWN", REASON_NAME_UNKNOWN},
+    [ERROR_MANIFEST_UNKNOWN] = {404, "MANIFEST_UNKNOWN", "MANIFEST_UNKNOWN",
+                                REASON_MANIFEST_UNKNOWN},
+    [ERROR_BLOB_UNKNOWN] = {404, "BLOB_UNKNOWN", "BLOB_UNKNOWN", REASON_BLOB_UNKNOWN},
+    [ERROR_UPLOAD_UNKNOWN] = {404, "BLOB_UPLOAD_UNKNOWN", "BLOB_UPLOAD_UNKNOWN",
+                              REASON_BLOB_UPLOAD_UNKNOWN},
+    [ERROR_MANIFEST_BLOB_UNKNOWN] = {400, "MANIFEST_BLOB_UNKNOWN", "MANIFEST_BLOB_UNKNOWN",
+                                     REASON_MANIFEST_BLOB_UNKNOWN},
+    [ERROR_MANIFEST_INVALID] = {400, "MANIFEST_INVALID", "MANIFEST_INVALID",
+                                REASON_MANIFEST_INVALID},
+    [ERROR_DIGEST] = {400, "DIGEST_INVALID", "DIGEST_INVALID", REASON_DIGEST_INVALID},
+    [ERROR_PROMOTION_ONLY] = {403, "DENIED", "DENIED", REASON_PROMOTION_ONLY},
+    [ERROR_GATE] = {412, "DENIED", "GATE_FAILED", REASON_GATE_FAILED},
+    [ERROR_NOT_ELIGIBLE] = {403, "DENIED", "NOT_ELIGIBLE", REASON_NOT_ELIGIBLE},
+    [ERROR_IDEMPOTENCY] = {422, "DENIED", "IDEMPOTENCY_MISMATCH", REASON_IDEMPOTENCY_MISMATCH},
+    [ERROR_UNAVAILABLE] = {503, "UNAVAILABLE", "UNAVAILABLE", REASON_UNAVAILABLE},
+    [ERROR_TIMEOUT] = {503, "UNAVAILABLE", "UNAVAILABLE", REASON_UNAVAILABLE},
+    [ERROR_CANCELED] = {503, "UNAVAILABLE", "UNAVAILABLE", REASON_UNAVAILABLE},
+    [ERROR_PEER] = {503, "UNAVAILABLE", "UNAVAILABLE", REASON_UNAVAILABLE},
+    [ERROR_FULL] = {507, "UNAVAILABLE", "NO_SPACE", REASON_NO_SPACE},
+    [ERROR_IO] = {500, "UNKNOWN", "UNKNOWN", REASON_UNKNOWN},
+    [ERROR_CORRUPT] = {500, "UNKNOWN", "UNKNOWN", REASON_UNKNOWN},
+    [ERROR_FOREIGN] = {500, "UNKNOWN", "FOREIGN", REASON_FOREIGN},
+    [ERROR_NAME_TAKEN] = {403, "DENIED", "NAME_TAKEN", REASON_NAME_TAKEN},
 };
 
 struct oci_error oci_error_of(enum error error, bool is_oci)
 {
     PRE(error != OK && error < ERROR_N);
     CHECK(rows[error].status != 0);
-    return (struct oci_error){rows[error].status, is_oci ? rows[error].oci : rows[error].api};
+    return (struct oci_error){rows[error].status, is_oci ? rows[error].oci : rows[error].api,
+                              rows[error].reason};
 }
 
 /* Hints for the specification's errors. The message has the problem of this request; 5xx codes and
@@ -90,23 +97,43 @@ const char *oci_error_hint(const char *code)
     return NULL;
 }
 
-json_t *oci_error_body(const char *code, const char *message, json_t *detail_taken)
+json_t *oci_error_detail(const char *code)
 {
-    const char *hint = oci_error_hint(code);
+    return json_pack("{s:s*}", "hint", oci_error_hint(code));
+}
+
+void oci_error_add_reason(json_t *error, enum reason_code reason)
+{
+    json_t *detail;
+
+    if (reason == REASON_NONE) {
+        reason = reason_code_parse(json_member_bytes(error, "code"));
+    }
+    if (json_object_get(error, "detail") == NULL) {
+        json_object_set_new(error, "detail", json_object());
+    }
+    detail = json_object_get(error, "detail");
+    if (json_object_get(detail, "reason") == NULL) {
+        json_object_set_new(
+            detail, "reason",
+            json_string(reason_code_name(reason != REASON_NONE ? reason : REASON_UNKNOWN)));
+    }
+}
+
+json_t *oci_error_body(const char *code, enum reason_code reason, const char *message,
+                       json_t *detail_taken)
+{
     json_t *text = json_string(message);
     json_t *error = json_object();
 
-    if (detail_taken == NULL && hint != NULL) {
-        detail_taken = json_pack("{s:s}", "hint", hint);
-    }
     if (text == NULL) { /* The sentence quotes bytes that are not UTF-8. */
         text = json_string("invalid input (the detailed message is not valid UTF-8)");
     }
     json_object_set_new(error, "code", json_string(code));
     json_object_set_new(error, "message", text);
-    if (detail_taken != NULL) {
-        json_object_set_new(error, "detail", detail_taken);
-    }
+    json_object_set_new(error, "detail",
+                        detail_taken != NULL ? detail_taken : oci_error_detail(code));
+    oci_error_add_reason(error, reason);
     return json_pack("{s:[o]}", "errors", error);
 }
 

@@ -107,7 +107,6 @@ static void remember(struct exchange *exchange, const char *message)
 json_t *refusal_note(struct exchange *exchange, const char *code, const char *message,
                      json_t *detail_taken)
 {
-    const char *hint = oci_error_hint(code);
     json_t *text = json_string(message);
 
     if (text == NULL) { /* It quotes bytes that are not UTF-8, which JSON cannot contain. */
@@ -118,10 +117,7 @@ json_t *refusal_note(struct exchange *exchange, const char *code, const char *me
         remember(exchange, message);
     }
     if (detail_taken == NULL) {
-        detail_taken = json_object();
-        if (hint != NULL) {
-            json_object_set_new(detail_taken, "hint", json_string(hint));
-        }
+        detail_taken = oci_error_detail(code);
     }
     if (json_is_object(detail_taken)) {
         json_object_set_new(detail_taken, "request", json_string(exchange->request.id));

@@ -366,20 +366,18 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
 /* Has room for the reason of a gate with its remedy. */
 #define MESSAGE_SIZE 4096
 
-void exchange_fail_as(struct exchange *exchange, unsigned status, const char *code,
-                      json_t *detail_taken, const char *format, ...)
+void exchange_fail_with(struct exchange *exchange, const struct oci_error *answer,
+                        json_t *detail_taken, const char *text)
 {
+    unsigned status = answer->status;
     char message[MESSAGE_SIZE];
-    va_list args;
 
     /* The refusal may be about a repository that the request no longer means. */
     if (status < 429 && status != 401 && exchange_refuses_old_names(exchange)) {
         json_decref(detail_taken);
         return;
     }
-    va_start(args, format);
-    vsnprintf(message, sizeof message, format, args);
-    va_end(args);
+    snprintf(message, sizeof message, "%s", text);
     names_hide(exchange, message, sizeof message);
     names_hide_in(exchange, detail_taken);
     exchange_record_why(exchange, message);
@@ -388,14 +386,29 @@ void exchange_fail_as(struct exchange *exchange, unsigned status, const char *co
     } else if (status == 503) {
         exchange_set_header(exchange, "Retry-After", "1");
     } else if (status == 403 && !exchange_is_gone(exchange)) {
-        detail_taken = refusal_note(exchange, code, message, detail_taken);
+        detail_taken = refusal_note(exchange, answer->code, message, detail_taken);
     }
-    exchange_answer_json(exchange, status, oci_error_body(code, message, detail_taken));
+    exchange_answer_json(exchange, status,
+                         oci_error_body(answer->code, answer->reason, message, detail_taken));
+}
+
+void exchange_fail_as(struct exchange *exchange, unsigned status, const char *code,
+                      json_t *detail_taken, const char *format, ...)
+{
+    char message[MESSAGE_SIZE];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(message, sizeof message, format, args);
+    va_end(args);
+    exchange_fail_with(exchange, &(struct oci_error){status, code, REASON_NONE}, detail_taken,
+                       message);
 }
 
 void exchange_fail(struct exchange *exchange, enum error error, const struct reason *why)
 {
     struct oci_error answer = oci_error_of(error, exchange_is_v2(exchange));
+    struct reason without_owner;
 
     /* The log's reason would tell the new name of a renamed repository. */
     if (error == ERROR_UNAVAILABLE && exchange_refuses_old_names(exchange)) {
@@ -404,14 +417,15 @@ void exchange_fail(struct exchange *exchange, enum error error, const struct rea
     /* The reason names the owner. */
     if (error == ERROR_NAME_TAKEN && exchange->named != NULL &&
         !exchange_may(exchange, ACTION_ADMIN, BYTES_NONE)) {
-        exchange_fail_as(exchange, answer.status, answer.code, NULL,
-                         "the name %s is taken in a virtual repository: choose another one, or ask "
-                         "an administrator for it (caisson virtual update --add-claim)",
-                         exchange->named->used);
-        return;
+        (void)fail(&without_owner, error,
+                   "the name %s is taken in a virtual repository: choose another one, or ask "
+                   "an administrator for it (caisson virtual update --add-claim)",
+                   exchange->named->used);
+        why = &without_owner;
     }
-    exchange_fail_as(exchange, answer.status, answer.code, NULL, "%s",
-                     why != NULL && why->text[0] != '\0' ? why->text : error_text(error));
+    answer.reason = reason_code_or(why, answer.reason);
+    exchange_fail_with(exchange, &answer, NULL,
+                       why != NULL && why->text[0] != '\0' ? why->text : error_text(error));
 }
 
 void exchange_fail_later(struct exchange *exchange, unsigned seconds, const struct reason *why)
@@ -422,13 +436,16 @@ void exchange_fail_later(struct exchange *exchange, unsigned seconds, const stru
     names_hide(exchange, message.text, sizeof message.text);
     exchange_record_why(exchange, message.text);
     exchange_set_header(exchange, "Retry-After", "%u", seconds > 0 ? seconds : 1);
-    exchange_answer_json(exchange, answer.status, oci_error_body(answer.code, message.text, NULL));
+    exchange_answer_json(
+        exchange, answer.status,
+        oci_error_body(answer.code, reason_code_or(why, answer.reason), message.text, NULL));
 }
 
 void response_refuse(struct connection *connection, unsigned status, const char *code,
                      const char *text)
 {
-    json_t *value = oci_error_body(code, text, NULL);
+    json_t *value =
+        oci_error_body(code, status == 429 ? REASON_TOOMANYREQUESTS : REASON_NONE, text, NULL);
     struct buffer body, head;
     char id[17];
 

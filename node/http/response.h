@@ -10,6 +10,7 @@
 
 struct connection;
 struct exchange;
+struct oci_error;
 
 /* Set the headers first, then answer. Values with control bytes are omitted (and logged). */
 void exchange_set_header(struct exchange *exchange, const char *name, const char *format, ...)
@@ -29,8 +30,12 @@ void exchange_answer(struct exchange *exchange, unsigned status, const char *con
 void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *value_taken);
 /* {"errors":[{code,message,detail}]} with the status for the code (node/http/error.h). */
 void exchange_fail(struct exchange *exchange, enum error error, const struct reason *why);
+/* The same with a given status, code and detail (NULL: the usual one). */
+void exchange_fail_with(struct exchange *exchange, const struct oci_error *answer,
+                        json_t *detail_taken, const char *text);
 /* 503: the client may retry after this many seconds; 0: after one. */
 void exchange_fail_later(struct exchange *exchange, unsigned seconds, const struct reason *why);
+/* An error whose reason has the name of its code. */
 void exchange_fail_as(struct exchange *exchange, unsigned status, const char *code,
                       json_t *detail_taken, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

@@ -47,6 +47,7 @@ static void answer_missing(struct exchange *exchange, const struct command_resul
                               json_pack("{s:s, s:s, s:{s:s, s:s}}", "code", "MANIFEST_BLOB_UNKNOWN",
                                         "message", result->why.text, "detail", "digest", text,
                                         "hint", oci_error_hint("MANIFEST_BLOB_UNKNOWN")));
+        oci_error_add_reason(json_array_get(errors, i), REASON_MANIFEST_BLOB_UNKNOWN);
     }
     exchange_answer_json(exchange, 400, json_pack("{s:o}", "errors", errors));
 }

@@ -17,9 +17,6 @@
 /* Size of an answer between members, including its content. */
 #define REMOTE_ANSWER_MAX (9u * 1024 * 1024)
 
-/* In the reason of an unknown name that may as well be a private one. Members pass reasons on. */
-#define REMOTE_OR_HIDDEN "or hides it from the remote"
-
 struct remote_answer {
     enum error error; /* As in node/remotes/tags.h. */
     struct reason why;

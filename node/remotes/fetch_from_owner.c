@@ -14,6 +14,8 @@
 #include "node/core/peers/request.h"
 #include "node/core/worker.h"
 #include "node/download/fetch_owner.h"
+#include "node/http/error.h"
+#include "node/http/error_reason.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
 #include "node/remotes/lookups.h"
@@ -58,6 +60,19 @@ static void fetch_owner_piece(struct peer_request *request, struct bytes piece)
     buffer_append(&fetch->bytes, piece);
 }
 
+/* The code that the owner had set in the reason of a failed lookup. A general one is left out, as
+ * it is at the owner, because the caller may answer with another error. */
+static enum reason_code specific_reason(const struct peer_request *request,
+                                        const struct remote_answer *answer)
+{
+    struct oci_error general = oci_error_of(answer->error, true);
+    enum reason_code reason = error_reason_read(
+        general.status, bytes_of_string(peer_answer_header(request, REASON_HEADER)),
+        bytes_of_string(answer->why.text));
+
+    return reason != general.reason ? reason : REASON_NONE;
+}
+
 static void fetch_owner_done(struct peer_request *request, enum error error,
                              const struct reason *why)
 {
@@ -68,6 +83,7 @@ static void fetch_owner_done(struct peer_request *request, enum error error,
     fetch->is_asking = false;
     if (error == OK && peer_status(request) == 200 && buffer_status(&fetch->bytes) == OK &&
         remote_answer_read(buffer_view(&fetch->bytes), &answer) == OK) {
+        answer->why.code = answer->error != OK ? specific_reason(request, answer) : REASON_NONE;
         fetch_over(fetch, answer);
     } else if (fetch->is_canceled) {
         fetch_over(fetch, remote_answer_fail(ERROR_UNAVAILABLE,
@@ -89,6 +105,8 @@ static void own_answer(struct remote_ask *ask, const struct remote_answer *answe
     if (remote_answer_read(buffer_view(&bytes), &copy) != OK) {
         copy = remote_answer_fail(ERROR_UNAVAILABLE, &(struct reason){"the answer is too long"},
                                   REMOTE_RETRY_S);
+    } else {
+        copy->why.code = answer->why.code;
     }
     buffer_release(&bytes);
     fetch_over(fetch, copy);

@@ -16,6 +16,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/reason_code.h"
 #include "base/text/wildcard.h"
 #include "node/content/manifest_load.h"
 #include "node/content/manifest_parse.h"
@@ -107,12 +108,14 @@ static void answer_unknown(struct upstream_fetch *fetch)
     enum error error = lookup->kind == REMOTE_ASK_TAGS ? ERROR_REPOSITORY_UNKNOWN
                                                        : ERROR_MANIFEST_UNKNOWN;
 
+    /* Members of earlier releases look for the words "or hides it from the remote". */
     fail(&why, error, "%s: its registry has no such %s", fetch->remote,
-         fetch->request.answer.is_hidden   ? "repository, " REMOTE_OR_HIDDEN
+         fetch->request.answer.is_hidden   ? "repository, or hides it from the remote"
          : lookup->kind == REMOTE_ASK_TAGS ? "repository"
          : lookup->kind == REMOTE_ASK_TAG  ? "tag"
          : lookup->kind == REMOTE_ASK_BLOB ? "blob"
                                            : "manifest");
+    why.code = fetch->request.answer.is_hidden ? REASON_UNKNOWN_OR_HIDDEN : REASON_NONE;
     fetch_fail(fetch, error, &why, 0, UNKNOWN_MS);
 }
 

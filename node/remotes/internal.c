@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/core/route.h"
+#include "node/http/error.h"
+#include "node/http/error_reason.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "node/remotes/answer.h"
@@ -30,6 +32,12 @@ static void answered_cb(struct remote_ask *ask, const struct remote_answer *answ
 
     buffer_init(&bytes, REMOTE_ANSWER_MAX + 4096);
     remote_answer_write(&bytes, answer, age_ms);
+    if (answer->error != OK) { /* Earlier releases would refuse another field in the body. */
+        enum reason_code general = oci_error_of(answer->error, true).reason;
+
+        exchange_set_header(exchange, REASON_HEADER, "%s",
+                            reason_code_name(reason_code_or(&answer->why, general)));
+    }
     if (buffer_status(&bytes) == OK) {
         exchange_answer(exchange, 200, "application/octet-stream", buffer_view(&bytes));
     } else {

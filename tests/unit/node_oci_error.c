@@ -41,17 +41,16 @@ test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(v
 
 static void test_oci_error__body(void **state)
 {
-    json_t *value = oci_error_body("DENIED", "no", json_pack("{s:i}", "a", 1));
+    json_t *value = oci_error_body("DENIED", REASON_NONE, "no", json_pack("{s:i}", "a", 1));
     struct buffer out;
 
     (void)state;
     buffer_init(&out, 1000);
     json_write(&out, value);
-    assert_string_equal(
-        buffer_string(&out),
-        "{\"errors\":[{\"code\":\"DENIED\",\"detail\":{\"a\":1},\"message\":\"no\"}]}");
+    assert_string_equal(buffer_string(&out), "{\"errors\":[{\"code\":\"DENIED\",\"detail\":{\"a\":"
+                                             "1,\"reason\":\"DENIED\"},\"message\":\"no\"}]}");
     json_decref(value);
-    value = oci_error_body("DENIED", "\xff", NULL);
+    value = oci_error_body("DENIED", REASON_NONE, "\xff", NULL);
     assert_non_null(value);
     json_decref(value);
     buffer_release(&out);

@@ -16,6 +16,7 @@
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "node/http/error_reason.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
@@ -240,22 +241,23 @@ void readiness_release(struct readiness *readiness)
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
-/* out: the answer's line. */
+/* out: the answer's line, and its code if the node is not ready. */
 static bool has_reached(struct worker *worker, enum stage wanted, struct reason *out)
 {
     struct readiness *readiness = worker->upkeep->readiness;
     struct consensus_status log;
     const char *text;
-    bool is_good = false;
+    bool is_good = false, is_stopping = worker->self->is_stopping;
 
     control_status(worker->control, &log);
-    text = worker->self->is_stopping ? "stopping" : missing_of_log(&log);
+    text = is_stopping ? "stopping" : missing_of_log(&log);
     uv_mutex_lock(&readiness->lock);
     if (text == NULL) {
         is_good = readiness->stage >= wanted || readiness->missing.text[0] == '\0';
         text = readiness->stage >= wanted ? READY : is_good ? STANDING_IN : readiness->missing.text;
     }
     snprintf(out->text, sizeof out->text, "%s", text);
+    out->code = is_stopping || log.has_quorum ? REASON_UNAVAILABLE : REASON_NO_QUORUM;
     uv_mutex_unlock(&readiness->lock);
     return is_good;
 }
@@ -271,6 +273,9 @@ void readiness_answer(struct exchange *exchange)
         status = has_reached(exchange_worker(exchange), STAGE_READY, &said) ? 200 : 503;
     } else if (bytes_equal_string(safe, "true")) {
         status = has_reached(exchange_worker(exchange), STAGE_SAFE, &said) ? 200 : 503;
+    }
+    if (status == 503) {
+        exchange_set_header(exchange, REASON_HEADER, "%s", reason_code_name(said.code));
     }
     snprintf(line, sizeof line, "%s\n", said.text);
     exchange_answer(exchange, status, "text/plain; charset=utf-8", bytes_of_string(line));

@@ -158,6 +158,7 @@ static enum error make_plan(struct api_call *call, struct config_plan *plan)
         error = config_plan_make(call->txn, json_object_get(call->body, "settings"),
                                  json_is_true(json_object_get(call->body, "prune")), call->actor,
                                  plan, call->why);
+        call->detail = json_incref(plan->refused);
     }
     revision = json_object_get(call->body, "revision");
     if (error != OK || revision == NULL) {
@@ -215,6 +216,7 @@ static enum error config_refused(struct api_call *call, const struct command_res
         return result->error;
     }
     config_plan_step_name(&plan->steps[place], &what);
+    call->detail = config_plan_step_detail(&plan->steps[place]);
     return fail(call->why, result->error, "%.240s: %.260s", what.text, text);
 }
 

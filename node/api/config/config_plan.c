@@ -50,6 +50,7 @@ void config_plan_release(struct config_plan *plan)
         step_release(&plan->steps[i]);
     }
     free(plan->steps);
+    json_decref(plan->refused);
     *plan = (struct config_plan){0};
 }
 
@@ -58,6 +59,11 @@ void config_plan_step_name(const struct config_step *step, struct reason *out)
     snprintf(out->text, sizeof out->text, "the %s %.*s", step->kind->one,
              step->name.size > 0 ? (int)step->name.size : 14,
              step->name.size > 0 ? (const char *)step->name.data : "of the cluster");
+}
+
+json_t *config_plan_step_detail(const struct config_step *step)
+{
+    return json_pack("{s:s, s:o}", "kind", step->kind->name, "name", json_of_text(step->name));
 }
 
 /* --- one object ------------------------------------------------------------------------------- */
@@ -136,6 +142,7 @@ static enum error add_step(struct planning *planning, enum config_action action,
     if (error != OK) {
         config_plan_step_name(&step, &what);
         reason_prefix(planning->why, "%s", what.text);
+        plan->refused = config_plan_step_detail(&step);
     } else if (step.command.size > 0 && plan->n == BUNDLE_MAX) {
         error = refuse_more(planning->why);
     }

@@ -32,6 +32,7 @@ struct config_plan {
     uint64_t seen; /* catalog_settings_index() of the view. */
     struct config_step *steps;
     size_t n;
+    json_t *refused; /* config_plan_step_detail() of the object that caused an error, or NULL. */
 };
 
 /* wanted: {"groups": [...], ...}, with the names of setting_kinds[]. Kinds without a list stay
@@ -46,6 +47,8 @@ void config_plan_release(struct config_plan *plan);
 json_t *config_plan_json(const struct config_plan *plan, bool as_documents);
 /* "the group web", for sentences. */
 void config_plan_step_name(const struct config_step *step, struct reason *out);
+/* {"kind", "name"}, for the detail of an error. The caller owns it. */
+json_t *config_plan_step_detail(const struct config_step *step);
 
 /* All settings: {"groups": [...], ...}. */
 json_t *config_export(struct catalog_txn *txn);

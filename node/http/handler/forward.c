@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "node/core/peers/body.h"
 #include "node/core/peers/peers.h"
@@ -16,6 +17,8 @@
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/caller.h"
+#include "node/http/error.h"
+#include "node/http/error_reason.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/away.h"
 #include "node/http/handler/cut_upload.h"
@@ -50,10 +53,25 @@ static const char *const answer_headers[] = {
     "Location",    "Range",        "Docker-Upload-UUID",   "Docker-Content-Digest",
     "Retry-After", "X-Raft-Index", "X-Caisson-Consistency"};
 
+/* A member of an earlier release sends its errors without reasons. */
+static void add_reasons(unsigned status, json_t *errors)
+{
+    json_t *error;
+    size_t i;
+
+    json_array_foreach(errors, i, error)
+    {
+        oci_error_add_reason(error, error_reason_of(status, error));
+    }
+}
+
 static void proxy_answer(struct proxy *proxy)
 {
     struct exchange *exchange = proxy->exchange;
     const char *type = peer_answer_header(&proxy->request, "Content-Type");
+    unsigned status = peer_status(&proxy->request);
+    struct bytes body = buffer_view(&proxy->answer);
+    json_t *refusal;
 
     for (size_t i = 0; i < sizeof answer_headers / sizeof answer_headers[0]; i++) {
         const char *value = peer_answer_header(&proxy->request, answer_headers[i]);
@@ -62,8 +80,12 @@ static void proxy_answer(struct proxy *proxy)
             exchange_set_header(exchange, answer_headers[i], "%s", value);
         }
     }
-    exchange_answer(exchange, peer_status(&proxy->request), type[0] != '\0' ? type : NULL,
-                    buffer_view(&proxy->answer));
+    if (status >= 400 && json_parse(body, body.size, &refusal, NULL) == OK) {
+        add_reasons(status, json_object_get(refusal, "errors"));
+        exchange_answer_json(exchange, status, refusal);
+    } else {
+        exchange_answer(exchange, status, type[0] != '\0' ? type : NULL, body);
+    }
 }
 
 static void proxy_done(struct peer_request *request, enum error error, const struct reason *why)

@@ -1,5 +1,6 @@
 #include "node/http/handler/pull_rule.h"
 
+#include "base/reason_code.h"
 #include "node/core/log_time.h"
 #include "promotion/holds.h"
 #include "store/catalog/content/caches.h"
@@ -19,9 +20,12 @@ static enum error quarantine_check(struct worker *worker, struct catalog_txn *tx
         return OK;
     }
     digest_format(&hold.digest, text);
-    return fail(why, ERROR_DENIED, "%s is quarantined: %.*s; ask an admin, or pull another image",
-                text, hold.reason.size > 200 ? 200 : (int)hold.reason.size,
-                (const char *)hold.reason.data);
+    /* Mirrors of earlier releases look for the words " is quarantined: ". */
+    (void)fail(why, ERROR_DENIED, "%s is quarantined: %.*s; ask an admin, or pull another image",
+               text, hold.reason.size > 200 ? 200 : (int)hold.reason.size,
+               (const char *)hold.reason.data);
+    reason_set_code(why, REASON_QUARANTINED);
+    return ERROR_DENIED;
 }
 
 static void keep_live_holders(struct catalog_txn *txn, struct blob_record *blob)

@@ -5,6 +5,7 @@
 #include "node/access/decision.h"
 #include "node/access/explain.h"
 #include "node/core/worker.h"
+#include "node/http/error.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "store/catalog/access/rights.h"
@@ -42,6 +43,7 @@ static json_t *rule_detail(struct catalog_txn *txn, struct bytes repository,
 
 void write_rule_refuse(struct exchange *exchange, const char *text)
 {
+    const struct oci_error answer = oci_error_of(ERROR_PROMOTION_ONLY, exchange_is_v2(exchange));
     struct bytes repository = exchange_parameter(exchange, "name");
     struct write_rule rule;
     struct catalog_txn txn;
@@ -51,7 +53,7 @@ void write_rule_refuse(struct exchange *exchange, const char *text)
     catalog_write_rule(&txn, repository, &rule);
     detail = rule_detail(&txn, repository, &rule);
     catalog_read_end(&txn);
-    exchange_fail_as(exchange, 403, "DENIED", detail, "%s", text);
+    exchange_fail_with(exchange, &answer, detail, text);
 }
 
 bool write_rule_lets_change(struct exchange *exchange)

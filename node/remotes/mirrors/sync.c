@@ -17,6 +17,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/reason_code.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
 #include "node/remotes/answer.h"
@@ -446,7 +447,7 @@ static void tags_cb(struct remote_list *request)
     struct sync *sync = request->data;
     struct reason why = request->why;
 
-    if (request->error == ERROR_REPOSITORY_UNKNOWN && strstr(why.text, REMOTE_OR_HIDDEN) == NULL &&
+    if (request->error == ERROR_REPOSITORY_UNKNOWN && why.code != REASON_UNKNOWN_OR_HIDDEN &&
         !is_named_itself(&sync->settings, bytes_of_string(sync->plan.repository))) {
         sync->list = json_array(); /* Some registries list repositories without any tags, too. */
     } else if (request->error != OK || request->list == NULL) {

@@ -3,16 +3,14 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/peers/hop.h"
+#include "node/http/error_reason.h"
 #include "node/remotes/upstream/answers.h"
 #include "node/remotes/upstream/challenge.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/presets.h"
 #include "node/remotes/upstream/registry.h"
-#include "node/remotes/upstream/reply.h"
 #include "node/remotes/upstream/transfer.h"
 #include "node/remotes/upstream/upstream.h"
-
-#include <string.h>
 
 #define LOGINS_MAX 3u /* Of one request, if each challenge asks for another scope. */
 
@@ -106,13 +104,21 @@ static void judge_last(struct upstream_transfer *transfer, const struct challeng
     }
 }
 
-/* Is it the sentence of pullable_find() (node/http/handler/pull_rule.h) at another Caisson? */
+/* Does another Caisson refuse it because of a quarantine? */
 static bool says_quarantined(const struct upstream_transfer *transfer)
 {
-    char text[REPLY_LINE_MAX];
+    return hop_status(transfer->hop) == 403 &&
+           error_reason_of_body(403, buffer_view(&transfer->body)) == REASON_QUARANTINED;
+}
 
-    reply_line(buffer_view(&transfer->body), text);
-    return hop_status(transfer->hop) == 403 && strstr(text, " is quarantined: ") != NULL;
+static void end_quarantined(struct upstream_transfer *transfer)
+{
+    struct reason why;
+
+    transfer->is_well = transfer->request->answer.is_quarantined = true;
+    answer_explain(transfer, "blocks it", &why);
+    why.code = REASON_QUARANTINED; /* This registry may be the upstream of a third one. */
+    transfer_end(transfer, ERROR_DENIED, 0, &why);
 }
 
 static void take_challenge(struct upstream_transfer *transfer, struct challenge *out)
@@ -158,8 +164,7 @@ void refusal_judge(struct upstream_transfer *transfer)
         return;
     }
     if (says_quarantined(transfer)) {
-        transfer->is_well = transfer->request->answer.is_quarantined = true;
-        answer_refuse(transfer, ERROR_DENIED, "blocks it");
+        end_quarantined(transfer);
         return;
     }
     take_challenge(transfer, &challenge);

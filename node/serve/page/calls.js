@@ -21,9 +21,11 @@ export class Refusal extends Error {
     }
 }
 
-/* A node's message for an unknown call (find_route() in node/http/dispatch.c). During an upgrade, it may have an older
- * version than the node that sent this page, and the next node may know the call. */
-const NO_SUCH_PATH = 'there is nothing at this path';
+/* During an upgrade, a node may have an older version than the one that sent this page, and the next node may know the
+ * call. Releases up to feature level 7 send no reason, so their sentence stands in for it. */
+function isUnknownRoute({message, detail}) {
+    return detail?.reason ? detail.reason === 'ROUTE_UNKNOWN' : message === 'there is nothing at this path';
+}
 
 /* No response: the node or the network is down. The request may have been carried out. */
 export class Silence extends Error {}
@@ -42,7 +44,7 @@ export async function call(method, path, body) {
     }
     const error = errorOf(text) ?? {message: `the answer was ${status}`};
 
-    if (status === 404 && error.message === NO_SUCH_PATH) {
+    if (status === 404 && isUnknownRoute(error)) {
         throw new Silence(error.message);
     }
     throw new Refusal(status, error);
