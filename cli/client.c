@@ -14,7 +14,6 @@
 #include "cli/prompt.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
-#include "cli/respell.h"
 #include "cli/server.h"
 #include "node/core/peers/blocking.h"
 #include "node/http/error_reason.h"
@@ -439,8 +438,7 @@ int cli_reply_check(const struct cli_reply *reply)
     {
         const char *code = json_member_string(error, "code");
         const char *message = json_member_string(error, "message");
-        cli_fail(CLI_FAILED, "%s (%s, %ld)",
-                 message == NULL ? "no reason given" : CLI_RESPELLED(message),
+        cli_fail(CLI_FAILED, "%s (%s, %ld)", message == NULL ? "no reason given" : message,
                  code == NULL ? "UNKNOWN" : code, reply->status);
     }
     if (reply->wants_login_at != NULL) {

@@ -5614,6 +5614,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        end_reason: {type: string, description: Why it ended without a commit}
         receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}
         you:
           type: object
@@ -5642,6 +5643,7 @@ components:
           items: {type: string}
         code: {type: string}
         fix: {type: string}
+        remedy: {type: string, description: The fix with today's spelling of its command; absent if that is the same}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion

@@ -8,7 +8,6 @@
 #include "cli/promotion/promotion.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/respell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -47,9 +46,9 @@ static void print_earlier_approval(const struct cli_client *client, const json_t
 static void print_state(const char *id, const json_t *promotion)
 {
     const char *state = cli_text(promotion, "state");
-    const char *summary = CLI_RESPELLED(cli_text(promotion, "summary"));
+    const char *summary = cli_text(promotion, "summary");
     const char *waits = CLI_PROMOTION_WAITS(promotion);
-    bool is_named = strncmp(summary, state, strlen(state)) == 0;
+    bool is_named = cli_promotion_is_closed(promotion);
 
     if (waits[0] != '\0') {
         cli_line("%s is %s; not passed: %s", id, state, waits);

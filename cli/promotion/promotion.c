@@ -10,9 +10,9 @@
 #include "cli/cli.h"
 #include "cli/output.h"
 #include "cli/report.h"
-#include "cli/respell.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
+#include "promotion/remedy.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -80,20 +80,23 @@ static const char *short_digest(const json_t *object, const char *key, char text
 static void print_remedies(const json_t *gate)
 {
     const json_t *steps = json_object_get(gate, "fixes");
+    char text[REMEDY_SIZE];
 
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const char *step = json_string_value(json_array_get(steps, i));
 
-        cli_line("-> %s: %s", cli_text(gate, "id"), step != NULL ? CLI_RESPELLED(step) : "?");
+        cli_line("-> %s: %s", cli_text(gate, "id"),
+                 step != NULL ? remedy_respell(step, text, sizeof text) : "?");
     }
     if (json_array_size(steps) == 0 && cli_text(gate, "fix")[0] != '\0') {
-        cli_line("-> %s: %s", cli_text(gate, "id"), CLI_RESPELLED(cli_text(gate, "fix")));
+        cli_line("-> %s: %s", cli_text(gate, "id"),
+                 remedy_respell(cli_text(gate, "fix"), text, sizeof text));
     }
 }
 
 static void detail_cell(struct cli_table *table, const json_t *gate)
 {
-    cli_table_cell(table, "%s", CLI_RESPELLED(cli_text(gate, "detail")));
+    cli_table_cell(table, "%s", cli_text(gate, "detail"));
 }
 
 void cli_promotion_print_gates(const json_t *promotion)
@@ -210,7 +213,7 @@ void cli_promotion_print_summary(const json_t *promotion)
         return;
     }
     buffer_init(&line, 65536);
-    buffer_append_string(&line, CLI_RESPELLED(cli_text(promotion, "summary")));
+    buffer_append_string(&line, cli_text(promotion, "summary"));
     json_array_foreach((json_t *)(uintptr_t)approvals, i, approval)
     {
         if (strcmp(cli_text(approval, "decision"), "reject") == 0) {

@@ -11,7 +11,6 @@
 #include "cli/promotion/ids.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "cli/respell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -138,7 +137,7 @@ static bool report_block(const json_t *promotion)
 
     if (gate != NULL) {
         cli_note("still waiting, though the gate %s fails: %s", cli_text(gate, "id"),
-                 CLI_RESPELLED(cli_text(gate, "detail")));
+                 cli_text(gate, "detail"));
     }
     return gate != NULL;
 }

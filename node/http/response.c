@@ -26,6 +26,7 @@
 #include "node/http/record.h"
 #include "node/http/refusal.h"
 #include "node/http/settled.h"
+#include "promotion/remedy.h"
 #include "store/catalog/access/rights.h"
 
 #include <stdarg.h>
@@ -377,7 +378,7 @@ void exchange_fail_with(struct exchange *exchange, const struct oci_error *answe
         json_decref(detail_taken);
         return;
     }
-    snprintf(message, sizeof message, "%s", text);
+    remedy_respell_in_error(text, message, sizeof message);
     names_hide(exchange, message, sizeof message);
     names_hide_in(exchange, detail_taken);
     exchange_record_why(exchange, message);

@@ -76,6 +76,7 @@ static const struct gate *nearest(const struct gate_input *input, struct gate_ou
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     struct gate_outcome best = {.result = GATE_FAIL};
+    size_t used;
 
     (void)nearest(input, &best);
     out->result = best.result;
@@ -84,9 +85,12 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     memcpy(out->evidence, best.evidence, sizeof out->evidence);
     out->n_evidence = best.n_evidence;
     out->is_for_people = best.is_for_people;
-    snprintf(out->text, sizeof out->text, "%s %s: %.*s",
-             best.result == GATE_PASS ? "by" : "none of them passes; nearest is", best.id,
-             gate_width(out, 300), best.text);
+    used = (size_t)snprintf(
+        out->text, sizeof out->text,
+        "%s %s: ", best.result == GATE_PASS ? "by" : "none of them passes; nearest is", best.id);
+    snprintf(out->text + used, sizeof out->text - used, "%.*s", gate_width(out, 300), best.text);
+    out->finding_at = used + best.finding_at;
+    memcpy(out->check, best.check, sizeof out->check);
     snprintf(out->next, sizeof out->next, "%s", best.next);
 }
 

@@ -12,8 +12,8 @@
 
 #define CODE_MAX 64
 
-/* Better words than the code's own, which are the text otherwise: LABEL_MISSING is "label missing".
- */
+/* Short text for each code. Codes not listed are shown in lower case: "label missing". The texts of
+ * STATUS_ codes follow the name of the check. */
 static const struct {
     const char *code, *words;
 } words[] = {
@@ -78,10 +78,10 @@ static const struct {
     {"SOURCE_DENIED", "from another source"},
     {"SOURCE_REF_DENIED", "from another branch"},
     {"STATEMENT_TOO_LARGE", "a statement is too large"},
-    {"STATUS_FAILED", "a check failed"},
-    {"STATUS_MISSING", "a check has not reported"},
-    {"STATUS_OUTDATED", "a check reported too long ago"},
-    {"STATUS_PENDING", "a check is running"},
+    {"STATUS_FAILED", "failed"},
+    {"STATUS_MISSING", "has not reported"},
+    {"STATUS_OUTDATED", "reported too long ago"},
+    {"STATUS_PENDING", "is running"},
     {"TAG_MOVED", "a tag moved meanwhile"},
     {"TAG_NOT_ALLOWED", "the stage does not take the tag"},
     {"TEST_RESULT_MISSING", "test results are missing"},
@@ -97,27 +97,6 @@ static const struct {
     {"WEBHOOK_WAITING", "a webhook is waited for"},
     {"WINDOW_CLOSED", "outside of its window"},
 };
-
-/* The part of "dev/shop/web sha256:...: 1 critical, at most 0: CVE-2026-1111" after the name. Gates
- * of type "any" put more text in front, here and below. */
-static const char *after_name(const char *text)
-{
-    const char *digest = strstr(text, " sha256:");
-    const char *colon = strstr(digest != NULL ? digest : text, ": ");
-
-    return colon != NULL ? colon + 2 : text;
-}
-
-/* Shorten "check e2e of sha256:... said failure" and "a check failed" to "e2e failed". */
-static json_t *check_words(const struct gate_outcome *outcome, const char *text)
-{
-    const char *check = strstr(outcome->text, "check ");
-    const char *name = check != NULL ? check + strlen("check ") : "";
-    const char *end = strstr(name, " of sha256:");
-
-    return end != NULL ? json_sprintf("%.*s%s", (int)(end - name), name, text + strlen("a check"))
-                       : json_string(text);
-}
 
 static const char *code_words(const char *code, char text[CODE_MAX])
 {
@@ -137,7 +116,8 @@ static const char *words_of(const struct gate_outcome *outcome, char text[CODE_M
         return "overridden";
     }
     if (strncmp(outcome->code, "VULNERABILITY_", strlen("VULNERABILITY_")) == 0) {
-        return after_name(outcome->text);
+        /* The text may have been cut before the finding. */
+        return outcome->text + strnlen(outcome->text, outcome->finding_at);
     }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(words[i].code, outcome->code) == 0) {
@@ -152,8 +132,9 @@ void gate_brief(const struct gate_input *input, const struct gate_outcome *outco
     const struct gate *gate = input->gate;
     char memory[CODE_MAX];
     const char *said = words_of(outcome, memory);
-    bool is_check = strncmp(said, "a check ", strlen("a check ")) == 0;
-    json_t *text = is_check ? check_words(outcome, said) : json_string(said);
+    bool is_check = outcome->check[0] != '\0' && outcome->result != GATE_PASS &&
+                    outcome->result != GATE_OVERRIDDEN;
+    json_t *text = is_check ? json_sprintf("%s %s", outcome->check, said) : json_string(said);
 
     /* A sentence that was cut may end within a character. */
     json_object_set_new(view, "short", text != NULL ? text : json_string("does not pass"));

@@ -529,6 +529,7 @@ void evidence_fail(struct evidence_case *one, const char *code, const char *next
 
     gate_refuse(out, GATE_FAIL, code);
     used = snprintf(out->text, sizeof out->text, "%s: ", one->name);
+    out->finding_at = (size_t)used;
     va_start(arguments, format);
     vsnprintf(out->text + used, sizeof out->text - (size_t)used, format, arguments);
     va_end(arguments);

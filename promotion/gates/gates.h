@@ -15,6 +15,7 @@ enum gate_result { GATE_PASS, GATE_WARN, GATE_OVERRIDDEN, GATE_PENDING, GATE_FAI
 #define GATE_EVIDENCE_MAX 8
 #define GATE_TEXT_SIZE    2048
 #define GATE_NEXT_SIZE    1024
+#define GATE_CHECK_SIZE   129
 
 struct gate_outcome {
     char id[PIPELINE_NAME_MAX + 1];
@@ -30,6 +31,9 @@ struct gate_outcome {
     struct digest evidence[GATE_EVIDENCE_MAX];
     size_t n_evidence;
     bool is_abridged; /* See gate_abridges(). */
+    /* Values for short texts (promotion/gates/brief.h). They are not stored. */
+    char check[GATE_CHECK_SIZE]; /* The name of the check that does not pass; "": none. */
+    size_t finding_at;           /* Where text goes on after the name of the image. */
 };
 
 #endif

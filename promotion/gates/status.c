@@ -157,6 +157,8 @@ static struct report find_report(const struct gate_input *input, const struct di
     return report;
 }
 
+_Static_assert(GATE_CHECK_SIZE > STATUS_CONTEXT_MAX, "an outcome has room for the name of a check");
+
 static void decide_context(const struct gate_input *input, const struct digest *digest,
                            const struct wanted_context *wanted, bool is_short,
                            struct gate_outcome *out)
@@ -172,6 +174,7 @@ static void decide_context(const struct gate_input *input, const struct digest *
     if (report.is_found && report.is_fresh && report.status.state == STATUS_SUCCESS) {
         return;
     }
+    snprintf(out->check, sizeof out->check, "%s", wanted->name);
     snprintf(out->next, sizeof out->next,
              "%.*s has to run: caisson status-check %.*s%s --context '%.*s' --state success", width,
              first, is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width,

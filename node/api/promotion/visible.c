@@ -11,6 +11,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
+#include "promotion/remedy.h"
 #include "promotion/stage_receipts.h"
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
@@ -155,6 +156,17 @@ static void hide_short(const struct hidden *hidden, json_t *gate)
     }
 }
 
+/* "fix" keeps the command that it was released with; "remedy" has today's, if that differs. */
+static void add_remedy(json_t *gate)
+{
+    const char *fix = json_member_string(gate, "fix");
+    char remedy[REMEDY_SIZE];
+
+    if (fix != NULL && strcmp(remedy_respell(fix, remedy, sizeof remedy), fix) != 0) {
+        json_object_set_new(gate, "remedy", json_string(remedy));
+    }
+}
+
 /* Only these members may name images; ids and types come from the pipeline. */
 static void hide_in_gates(const struct hidden *hidden, json_t *gates)
 {
@@ -167,6 +179,7 @@ static void hide_in_gates(const struct hidden *hidden, json_t *gates)
         hide_texts(hidden, json_object_get(gate, "detail"));
         hide_texts(hidden, json_object_get(gate, "fix"));
         hide_texts(hidden, json_object_get(gate, "fixes"));
+        add_remedy(gate); /* Last, so that it repeats nothing that is hidden. */
     }
 }
 
@@ -272,6 +285,9 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
     if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
         add_for_caller(exchange, txn, promotion, evaluation, document);
     }
+    if (promotion->state != PROMOTION_OPEN && promotion->state != PROMOTION_COMMITTED) {
+        json_object_set_new(document, "end_reason", json_of_text(promotion->text));
+    }
     if (stage_receipts_are_pending(txn, promotion->id)) {
         json_object_set_new(document, "receipts_pending", json_true());
     }
@@ -287,6 +303,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
     }
     hide_in_summary(&hidden, document);
     hide_texts(&hidden, json_object_get(document, "you"));
+    hide_texts(&hidden, json_object_get(document, "end_reason"));
     return document;
 }
 

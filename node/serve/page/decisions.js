@@ -18,21 +18,18 @@ export function say(text, kind = '') {
     notice.className = kind;
 }
 
-/* Remedies of gates keep the commands that they were released with: cli/respell.h. */
-const SPELLINGS = {
-    'status-check': 'check create', 'freeze lift': 'hold delete', 'quarantine lift': 'hold delete',
-    'verify-copies': 'image verify', 'drill handover': 'drill run handover', 'drill --help': 'drill run --help',
-    'pipeline apply': 'apply', env: 'stage history'
-};
+/* The summary of a promotion ends with the fix of the gate that stops it. People get that gate's remedy instead. */
+function withRemedy(summary, promotion) {
+    const gate = promotion?.gates?.find(({fix, remedy}) => remedy && summary.endsWith(fix));
+
+    return gate ? summary.slice(0, -gate.fix.length) + gate.remedy : summary;
+}
 
 /**
  * Capitalises a sentence of the server, unless it starts with the reader's name.
- * @param {string} said
+ * @param {string} text
  */
-export function sentence(said) {
-    const text = Object.entries(SPELLINGS).reduce(
-        (rest, [released, today]) => rest.replaceAll(`caisson ${released}`, `caisson ${today}`), said);
-
+export function sentence(text) {
     return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -53,7 +50,7 @@ export async function act(method, path, body) {
     main.setAttribute('aria-busy', 'true');
     try {
         answer = await call(method, path, body) ?? {};
-        say(answer.summary ? sentence(answer.summary) : 'Done.', 'good');
+        say(answer.summary ? sentence(withRemedy(answer.summary, answer)) : 'Done.', 'good');
     } catch (error) {
         sayWhyNot(error);
         if (path === 'promotions') {
@@ -71,7 +68,8 @@ export async function act(method, path, body) {
  * @param {any} error
  */
 export function whyNot(error) {
-    return error instanceof Refusal ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
+    return error instanceof Refusal
+        ? [withRemedy(error.message, error.detail), error.hint].filter(Boolean).map(sentence).join('. ')
         : 'No answer. Check whether it was done before you try again.';
 }
 

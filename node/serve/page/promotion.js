@@ -35,7 +35,7 @@ export const promotion = {
     draw({found, changes}) {
         const isOpen = Boolean(found.you);
         const [kind, headline] = HEADLINES[found.state] ?? ['wait', found.state];
-        const why = isOpen ? firstReason(found.gates) : reasonOfEnd(found);
+        const why = isOpen ? firstReason(found.gates) : found.end_reason;
 
         return [
             path(link(address('board', found.pipeline), found.pipeline),
@@ -55,12 +55,6 @@ export const promotion = {
         ];
     }
 };
-
-/* The reason why a promotion ended without a commit. Its summary starts with the state: "rejected: not before
- * Monday". */
-function reasonOfEnd({state, summary}) {
-    return state === 'committed' ? '' : summary.slice(summary.indexOf(': ') + 1 || summary.length).trim();
-}
 
 /* The reader's options. A decision counts only for the plan shown, so it includes its hash. */
 function decide({id, to, you, plan_hash: plan}) {
