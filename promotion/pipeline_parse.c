@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/name.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/gate_kinds.h"
@@ -256,7 +257,7 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
         return error;
     }
     if (!json_is_string(repos)) {
-        return fail(why, ERROR_INVALID, "stage %s: repos is missing", name);
+        return fail(why, ERROR_INVALID, "stage %s: %s is missing", name, field_name("repos"));
     }
     error = repository_pattern_parse(json_bytes(repos), &out->repos, why);
     if (error != OK) {
@@ -329,8 +330,8 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
     }
     if (stage->from != NULL && stage->from->repos.wildcard != stage->repos.wildcard) {
         return fail(why, ERROR_INVALID,
-                    "stages %s and %s need the same wildcard in repos, so that names map",
-                    stage->from->name, stage->name);
+                    "stages %s and %s need the same wildcard in %s, so that names map",
+                    stage->from->name, stage->name, field_name("repos"));
     }
     for (i = 0; &pipeline->stages[i] != stage; i++) {
         const struct stage *other = &pipeline->stages[i];
@@ -340,8 +341,8 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
         }
         if (repository_pattern_overlap(&other->repos, &stage->repos)) {
             return fail(why, ERROR_INVALID,
-                        "repos of the stages %s and %s overlap: a repository has one stage",
-                        other->name, stage->name);
+                        "%s of the stages %s and %s overlap: a repository has one stage",
+                        field_name("repos"), other->name, stage->name);
         }
     }
     return pipeline_check_receipts(pipeline, stage, why);

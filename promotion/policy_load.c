@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text/field_name.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipeline_parse.h"
@@ -33,12 +34,11 @@ static enum error check_apart(const struct pipeline *pipeline, const struct pipe
             const struct stage *ours = &pipeline->stages[i], *theirs = &other->stages[k];
 
             if (repository_pattern_overlap(&ours->repos, &theirs->repos)) {
-                return fail(
-                    why, ERROR_INVALID,
-                    "stage %s: repos \"%.*s\" overlap \"%.*s\" of pipeline %s: a repository "
-                    "belongs to one pipeline",
-                    ours->name, BYTES_ARG(ours->repos.text), BYTES_ARG(theirs->repos.text),
-                    other->name);
+                return fail(why, ERROR_INVALID,
+                            "stage %s: %s \"%.*s\" overlap \"%.*s\" of pipeline %s: a repository "
+                            "belongs to one pipeline",
+                            ours->name, field_name("repos"), BYTES_ARG(ours->repos.text),
+                            BYTES_ARG(theirs->repos.text), other->name);
             }
         }
     }
@@ -81,7 +81,8 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
     }
     if (level < LEVEL_GUARANTEES && trust_has_trusted_root(pipeline->trust)) {
         return fail(why, ERROR_INVALID,
-                    "roots: give pem instead of trustedRoot until every member is upgraded");
+                    "roots: give pem instead of %s until every member is upgraded",
+                    field_name("trustedRoot"));
     }
     if (level < LEVEL_GUARANTEES && trust_has_scanner(pipeline->trust)) {
         return fail(why, ERROR_INVALID,

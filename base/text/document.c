@@ -7,6 +7,7 @@
 #include "base/reason_code.h"
 #include "base/text/byte_size.h"
 #include "base/text/duration.h"
+#include "base/text/field_name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +18,8 @@ static void append_names(const char *const *names, char *text, size_t size)
     size_t used = strlen(text);
 
     for (; names != NULL && *names != NULL && used < size; names++) {
-        used += (size_t)snprintf(text + used, size - used, "%s%s", used > 0 ? ", " : "", *names);
+        used += (size_t)snprintf(text + used, size - used, "%s%s", used > 0 ? ", " : "",
+                                 field_name(*names));
     }
 }
 
@@ -42,8 +44,8 @@ enum error document_check_members(const json_t *object, const char *place,
         append_names(others, list, sizeof list);
         meant = nearest_name(key, allowed, others);
         (void)fail(why, ERROR_INVALID, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s", place,
-                   key, list, meant != NULL ? "; is it " : "", meant != NULL ? meant : "",
-                   meant != NULL ? " that you mean?" : "");
+                   field_name(key), list, meant != NULL ? "; is it " : "",
+                   meant != NULL ? field_name(meant) : "", meant != NULL ? " that you mean?" : "");
         reason_set_code(why, REASON_FIELD_UNKNOWN);
         return ERROR_INVALID;
     }
@@ -64,11 +66,12 @@ enum error document_duration_as(const json_t *object, const char *place, const c
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text such as \"24h\"", place, key);
+        return fail(why, ERROR_INVALID, "%s: %s must be text such as \"24h\"", place,
+                    field_name(key));
     }
     error = duration_parse_as(json_bytes(value), rules, ms, why);
     if (error != OK) {
-        reason_prefix(why, "%s: %s", place, key);
+        reason_prefix(why, "%s: %s", place, field_name(key));
     }
     return error;
 }
@@ -85,7 +88,7 @@ enum error document_bool(const json_t *object, const char *place, const char *ke
     const json_t *member = json_object_get(object, key);
 
     if (member != NULL && !json_is_boolean(member)) {
-        return fail(why, ERROR_INVALID, "%s: %s must be true or false", place, key);
+        return fail(why, ERROR_INVALID, "%s: %s must be true or false", place, field_name(key));
     }
     if (member != NULL) {
         *value = json_is_true(member);
@@ -103,8 +106,8 @@ enum error document_number(const json_t *object, const char *place, const char *
     }
     if (!json_is_integer(member) || json_integer_value(member) < 0 ||
         (uint64_t)json_integer_value(member) < min || (uint64_t)json_integer_value(member) > max) {
-        return fail(why, ERROR_INVALID, "%s: %s must be a number from %llu to %llu", place, key,
-                    (unsigned long long)min, (unsigned long long)max);
+        return fail(why, ERROR_INVALID, "%s: %s must be a number from %llu to %llu", place,
+                    field_name(key), (unsigned long long)min, (unsigned long long)max);
     }
     *value = (uint64_t)json_integer_value(member);
     return OK;
@@ -119,7 +122,8 @@ enum error document_string(const json_t *object, const char *place, const char *
         return OK;
     }
     if (!json_is_string(member) || json_string_length(member) == 0) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text that is not empty", place, key);
+        return fail(why, ERROR_INVALID, "%s: %s must be text that is not empty", place,
+                    field_name(key));
     }
     *value = json_string_value(member);
     return OK;
@@ -134,7 +138,7 @@ enum error document_text(const json_t *object, const char *place, const char *ke
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text, in quotes", place, key);
+        return fail(why, ERROR_INVALID, "%s: %s must be text, in quotes", place, field_name(key));
     }
     *out = json_bytes(value);
     return OK;
@@ -151,7 +155,7 @@ enum error document_int(const json_t *object, const char *place, const char *key
     if (!json_is_integer(value) || json_integer_value(value) < least ||
         json_integer_value(value) > most) {
         return fail(why, ERROR_INVALID, "%s: %s must be a whole number from %lld to %lld", place,
-                    key, (long long)least, (long long)most);
+                    field_name(key), (long long)least, (long long)most);
     }
     *out = json_integer_value(value);
     return OK;
@@ -181,11 +185,11 @@ enum error document_size(const json_t *object, const char *place, const char *ke
         return document_int(object, place, key, least, INT64_MAX, out, why);
     }
     if (byte_size_parse(json_bytes(value), INT64_MAX, &size, why) != OK) {
-        reason_prefix(why, "%s: %s", place, key);
+        reason_prefix(why, "%s: %s", place, field_name(key));
         return ERROR_INVALID;
     }
     if ((int64_t)size < least) {
-        return fail(why, ERROR_INVALID, "%s: %s must be at least %lld", place, key,
+        return fail(why, ERROR_INVALID, "%s: %s must be at least %lld", place, field_name(key),
                     (long long)least);
     }
     *out = (int64_t)size;
@@ -209,7 +213,7 @@ enum error document_choice(const json_t *object, const char *place, const char *
         }
     }
     append_names(names, list, sizeof list);
-    return fail(why, ERROR_INVALID, "%s: %s must be one of: %s", place, key, list);
+    return fail(why, ERROR_INVALID, "%s: %s must be one of: %s", place, field_name(key), list);
 }
 
 enum error document_names(const json_t *list, const char *place, const char *what,
@@ -242,6 +246,6 @@ enum error document_list(const json_t *object, const char *place, const char *ke
     char place_of_list[360];
 
     *list = json_object_get(object, key);
-    snprintf(place_of_list, sizeof place_of_list, "%s: %s", place, key);
+    snprintf(place_of_list, sizeof place_of_list, "%s: %s", place, field_name(key));
     return *list == NULL ? OK : document_names(*list, place_of_list, what, why);
 }

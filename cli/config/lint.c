@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/json.h"
+#include "base/text/field_name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/config/files.h"
@@ -105,7 +106,7 @@ static void warn_times(const json_t *value, const char *place, json_t *warnings)
 
         if (text != NULL && (strcmp(key, "until") == 0 || strcmp(key, "notAfter") == 0) &&
             clock_parse(bytes_of_string(text), &until) == OK && until <= clock_wall_ms()) {
-            WARN(warnings, "%s: \"%s\": %s is over", place, key, text);
+            WARN(warnings, "%s: \"%s\": %s is over", place, field_name(key), text);
         }
         snprintf(inner, sizeof inner, "%.200s%s%.64s", place, place[0] != '\0' ? "." : "", key);
         warn_times(member, inner, warnings);
@@ -186,6 +187,7 @@ static int lint_kind(const struct config_files *files, const char *noun,
 {
     const struct form_kind *kind = form_kind_find(noun);
     const json_t *list = json_object_get(files->settings, kind->list);
+    field_spelling previous = field_spelling_use(form_pipeline_spelling);
     int code = CLI_OK;
 
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -194,18 +196,17 @@ static int lint_kind(const struct config_files *files, const char *noun,
         struct reason why;
 
         if (lint(json_array_get(list, i), own, &why) != OK) {
-            form_reword(&why);
             code = cli_fail(CLI_USAGE, "%s: %s %s: %s",
                             cli_text(json_object_get(files->places, kind->list), name), noun, name,
                             why.text);
         }
         for (size_t k = 0; k < json_array_size(own); k++) {
-            (void)fail(&why, ERROR_INVALID, "%s", json_string_value(json_array_get(own, k)));
-            form_reword(&why);
-            WARN(warnings, "warning: %s %s, %s", noun, name, why.text);
+            WARN(warnings, "warning: %s %s, %s", noun, name,
+                 json_string_value(json_array_get(own, k)));
         }
         json_decref(own);
     }
+    field_spelling_use(previous);
     return code;
 }
 

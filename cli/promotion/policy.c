@@ -1,4 +1,5 @@
 #include "base/json.h"
+#include "base/text/field_name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -84,10 +85,11 @@ static int run_lint(const struct cli_args *args)
     warnings = json_array();
     error = config_document_as("pipeline", written, &document, &why);
     if (error == OK) {
+        bool has_kind = json_object_get(written, "kind") != NULL;
+        field_spelling previous = field_spelling_use(has_kind ? form_pipeline_spelling : NULL);
+
         error = config_lint_pipeline(document, warnings, &why);
-        if (json_object_get(written, "kind") != NULL) {
-            form_reword(&why);
-        }
+        field_spelling_use(previous);
     }
     if (error == OK) {
         print_lint(document, warnings);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/refusal.h"
 #include "store/catalog/access/account_name.h"
@@ -45,8 +46,8 @@ static enum error check_not_after(const json_t *entry, const char *place, struct
     enum error error = document_string(entry, place, "notAfter", &text, why);
 
     if (error == OK && text != NULL && clock_parse(bytes_of_string(text), &ms) != OK) {
-        return fail(why, ERROR_INVALID, "%s: notAfter must be a time, such as 2027-01-01T00:00:00Z",
-                    place);
+        return fail(why, ERROR_INVALID, "%s: %s must be a time, such as 2027-01-01T00:00:00Z",
+                    place, field_name("notAfter"));
     }
     return error;
 }
@@ -134,7 +135,8 @@ static enum error check_parts(const json_t *parts, const char *place, struct rea
     }
     if (error == OK && json_object_get(parts, "O") == NULL &&
         json_object_get(parts, "CN") == NULL) {
-        error = fail(why, ERROR_INVALID, "%s: x509Subject must have O or CN", place);
+        error =
+            fail(why, ERROR_INVALID, "%s: %s must have O or CN", place, field_name("x509Subject"));
     }
     return error;
 }
@@ -163,7 +165,8 @@ static enum error check_identity(const json_t *document, const json_t *entry, co
         error = fail(why, ERROR_INVALID, "%s: root must be the id of one of the roots", place);
     }
     if (error == OK && (subject == NULL) == (parts == NULL)) {
-        error = fail(why, ERROR_INVALID, "%s: either subject or x509Subject must be there", place);
+        error = fail(why, ERROR_INVALID, "%s: either subject or %s must be there", place,
+                     field_name("x509Subject"));
     }
     if (error == OK && parts != NULL) {
         error = check_parts(parts, place, why);
@@ -183,9 +186,9 @@ static enum error check_root(const json_t *document, const json_t *entry, const 
         return json_is_object(trusted_root) && json_object_size(entry) == 1
                    ? OK
                    : fail(why, ERROR_INVALID,
-                          "%s: trustedRoot must be the object in a trusted_root.json, not its name "
-                          "or a string, and stands without pem and crls",
-                          place);
+                          "%s: %s must be the object in a trusted_root.json, not its name or a "
+                          "string, and stands without pem and crls",
+                          place, field_name("trustedRoot"));
     }
     if (error == OK) {
         error = check_pem(entry, place, "pem", CHAIN_TEXT_MAX, "certificates", why);

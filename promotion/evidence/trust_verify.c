@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text/field_name.h"
 #include "promotion/evidence/authority.h"
 #include "promotion/evidence/certificate.h"
 #include "promotion/evidence/key.h"
@@ -270,7 +271,7 @@ static enum error open_trusted_root(const char *id, const json_t *document, stru
     }
     ERR_clear_error();
     if (error != OK) {
-        reason_prefix(why, "root %s, trustedRoot", id);
+        reason_prefix(why, "root %s, %s", id, field_name("trustedRoot"));
     }
     return error;
 }

@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/duration.h"
+#include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
@@ -34,12 +35,12 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         return error;
     }
     if (settings->min_ms == 0 && settings->max_ms == 0) {
-        return fail(why, ERROR_INVALID, "%s limits nothing: give minAge or maxAge",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s limits nothing: give %s or %s", document->place,
+                    field_name("minAge"), field_name("maxAge"));
     }
     if (settings->max_ms > 0 && settings->min_ms >= settings->max_ms) {
-        return fail(why, ERROR_INVALID, "%s can never pass: minAge is not less than maxAge",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s can never pass: %s is not less than %s",
+                    document->place, field_name("minAge"), field_name("maxAge"));
     }
     return OK;
 }

@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/duration.h"
+#include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
@@ -65,8 +66,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     error = gate_duration(document, "maxAge", &settings->max_age_ms, why);
     if (error == ERROR_NOT_FOUND) {
         return fail(why, ERROR_INVALID,
-                    "%s: maxAge is missing: how old the drill may be, such as \"7d\"",
-                    document->place);
+                    "%s: %s is missing: how old the drill may be, such as \"7d\"", document->place,
+                    field_name("maxAge"));
     }
     if (error == OK) {
         error = gate_duration(document, "maxWriteGap", &settings->max_write_gap_ms, why);

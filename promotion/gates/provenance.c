@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/gates/evidence.h"
@@ -50,7 +51,7 @@ static enum error parse_texts(const struct gate_document *document, const struct
         *text = texts[out->n_texts];
         text->names = json_object_get(document->object, text->member);
         if (text->names != NULL && !json_is_string(text->names)) {
-            snprintf(place, sizeof place, "%s: %s", document->place, text->member);
+            snprintf(place, sizeof place, "%s: %s", document->place, field_name(text->member));
             error = document_names(text->names, place, "texts", why);
         }
     }

@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
+#include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
@@ -39,8 +40,8 @@ static enum error parse_verify(const struct gate_document *document,
     error = gate_duration(document, "verifiedWithin", &within_ms, why);
     if (error == OK && (way != 0 || within_ms == 0)) {
         return fail(why, ERROR_INVALID,
-                    "%s: verifiedWithin is how old a proof may be, for \"verify\": \"rehash\"",
-                    document->place);
+                    "%s: %s is how old a proof may be, for \"verify\": \"rehash\"", document->place,
+                    field_name("verifiedWithin"));
     }
     settings->within_ms = way == 0 ? within_ms : 0;
     return error == ERROR_NOT_FOUND ? OK : error;

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/document.h"
 #include "promotion/evidence/evidence.h"
@@ -67,11 +68,12 @@ static enum error parse_packages(const struct gate_document *document, struct sb
     enum error error = OK;
 
     if (list != NULL && (!json_is_array(list) || json_array_size(list) > DENIED_MAX)) {
-        return fail(why, ERROR_INVALID, "%s: denyPackages must be a list of at most %d",
-                    document->place, DENIED_MAX);
+        return fail(why, ERROR_INVALID, "%s: %s must be a list of at most %d", document->place,
+                    field_name("denyPackages"), DENIED_MAX);
     }
     for (; out->n_packages < json_array_size(list) && error == OK; out->n_packages++) {
-        snprintf(place, sizeof place, "%s: denyPackages %zu", document->place, out->n_packages + 1);
+        snprintf(place, sizeof place, "%s: %s %zu", document->place, field_name("denyPackages"),
+                 out->n_packages + 1);
         error = parse_package(json_array_get(list, out->n_packages), place,
                               &out->packages[out->n_packages], why);
     }

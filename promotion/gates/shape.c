@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/platform.h"
 #include "base/text/wildcard.h"
 #include "promotion/gates/gate.h"
@@ -87,10 +88,10 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     if (error == OK && settings->media_types == NULL && settings->artifact_types == NULL &&
         settings->platforms == NULL && !settings->is_top_level_only &&
         !settings->refuses_foreign_layers && settings->max_layers == 0) {
-        return fail(why, ERROR_INVALID,
-                    "%s asks nothing: give mediaTypes, artifactTypes, platforms, topLevelOnly, "
-                    "noForeignLayers or maxLayers",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s asks nothing: give %s, %s, platforms, %s, %s or %s",
+                    document->place, field_name("mediaTypes"), field_name("artifactTypes"),
+                    field_name("topLevelOnly"), field_name("noForeignLayers"),
+                    field_name("maxLayers"));
     }
     return error;
 }

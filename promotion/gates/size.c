@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "base/text/byte_size.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
@@ -40,7 +41,7 @@ static enum error parse_size(const struct gate_document *document, const char *k
         error = is_first ? byte_size_parse_first_forms(bytes_of_string(text), most, size, why)
                          : byte_size_parse(bytes_of_string(text), most, size, why);
         if (error != OK) {
-            reason_prefix(why, "%s: %s", document->place, key);
+            reason_prefix(why, "%s: %s", document->place, field_name(key));
         }
     }
     return error;
@@ -60,8 +61,8 @@ static enum error parse_growth(const struct gate_document *document, uint64_t *p
     }
     if (text[size - 1] != '%' || bytes_to_uint(bytes_of(text, size - 1), percent) != OK ||
         *percent > 100000) {
-        return fail(why, ERROR_INVALID, "%s: maxGrowthVsCurrent must be such as \"20%%\"",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s: %s must be such as \"20%%\"", document->place,
+                    field_name("maxGrowthVsCurrent"));
     }
     return OK;
 }
@@ -80,9 +81,9 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     }
     if (error == OK && settings->max_image == 0 && settings->max_layer == 0 &&
         settings->max_growth == UINT64_MAX) {
-        return fail(why, ERROR_INVALID,
-                    "%s limits nothing: give maxImage, maxLayer or maxGrowthVsCurrent",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s limits nothing: give %s, %s or %s", document->place,
+                    field_name("maxImage"), field_name("maxLayer"),
+                    field_name("maxGrowthVsCurrent"));
     }
     return error;
 }

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/evidence/trust.h"
@@ -30,7 +31,7 @@ static enum error parse_limits(const struct gate_document *document, enum fixabl
     enum error error = OK;
     size_t i;
 
-    snprintf(place, sizeof place, "%s: %s", document->place, limit_names[kind]);
+    snprintf(place, sizeof place, "%s: %s", document->place, field_name(limit_names[kind]));
     if (object != NULL) {
         error = document_check_members(object, place, severity_names, NULL, why);
     }

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/time_zone.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
@@ -85,8 +86,8 @@ static enum error parse_zone(const struct gate_document *document, struct time_z
     }
     if (error == OK && ((offset != NULL && name != NULL) || (name == NULL) != (rule == NULL))) {
         error = fail(why, ERROR_INVALID,
-                     "%s: give offset, or tz (a node adds the tzRule that belongs to it)",
-                     document->place);
+                     "%s: give offset, or tz (a node adds the %s that belongs to it)",
+                     document->place, field_name("tzRule"));
     }
     if (error != OK || (offset == NULL && rule == NULL)) {
         return error;

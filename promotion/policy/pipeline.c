@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
+#include "base/text/field_name.h"
 #include "promotion/evidence/trust_verify.h"
 #include "store/catalog/level.h"
 
@@ -74,16 +75,16 @@ static enum error check_licenses(const json_t *gates, struct reason *why)
             const char *text = json_string_value(license);
 
             if (text != NULL && (strstr(text, " AND ") != NULL || strstr(text, " OR ") != NULL)) {
-                return fail(why, ERROR_INVALID,
-                            "gate %.64s: denyLicenses: \"%.100s\" is more than one license; list "
-                            "each by itself",
-                            json_member_string(gate, "id"), text);
+                return fail(
+                    why, ERROR_INVALID,
+                    "gate %.64s: %s: \"%.100s\" is more than one license; list each by itself",
+                    json_member_string(gate, "id"), field_name("denyLicenses"), text);
             }
             if (text != NULL && (strcmp(text, "NOASSERTION") == 0 || strcmp(text, "NONE") == 0)) {
                 return fail(why, ERROR_INVALID,
-                            "gate %.64s: denyLicenses: %s means that an SBOM names no license, and "
-                            "is never found; leave it out",
-                            json_member_string(gate, "id"), text);
+                            "gate %.64s: %s: %s means that an SBOM names no license, and is never "
+                            "found; leave it out",
+                            json_member_string(gate, "id"), field_name("denyLicenses"), text);
             }
         }
         error = error == OK ? check_licenses(json_object_get(gate, "gates"), why) : error;

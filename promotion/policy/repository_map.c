@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text/field_name.h"
 #include "store/catalog/name.h"
 
 /* Check the rest of a pattern as a repository name, with a stand-in for the wildcard. */
@@ -39,9 +40,10 @@ enum error repository_pattern_parse(struct bytes text, struct repository_pattern
     }
     if (text.size > NAME_MAX_SIZE || bytes_find(out->suffix, '*') >= 0 || !rest_is_a_name(out)) {
         return fail(why, ERROR_INVALID,
-                    "repos \"" BYTES_FMT "\" is not understood: give a repository name with at "
-                    "most one * or ** in it, such as \"dev/shop/*\"",
-                    text.size > 80 ? 80 : (int)text.size, (const char *)text.data);
+                    "%s \"" BYTES_FMT "\" is not understood: give a repository name with at most "
+                                      "one * or ** in it, such as \"dev/shop/*\"",
+                    field_name("repos"), text.size > 80 ? 80 : (int)text.size,
+                    (const char *)text.data);
     }
     return OK;
 }

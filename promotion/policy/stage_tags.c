@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/text/document.h"
+#include "base/text/field_name.h"
 #include "base/text/name.h"
 #include "base/text/wildcard.h"
 #include "promotion/policy/pipeline.h"
@@ -101,8 +102,8 @@ enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason
                                 &out->keep_revisions, why);
     }
     if (error == OK && json_object_size(tags) == 0) {
-        error = fail(why, ERROR_INVALID, "%s: give version, channels, keepRevisions, or several",
-                     place);
+        error = fail(why, ERROR_INVALID, "%s: give version, channels, %s, or several", place,
+                     field_name("keepRevisions"));
     }
     return error;
 }

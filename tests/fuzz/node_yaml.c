@@ -18,7 +18,6 @@ static void translate(const json_t *document)
         json_t *object, *written;
 
         is_good = form_check(kind, document, &why) == OK;
-        form_reword(&why);
         if (form_read(kind, document, &object, &why) == OK) {
             written = form_write(kind, object);
             CHECK(written != NULL);

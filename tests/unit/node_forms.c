@@ -1,9 +1,11 @@
 /* The form of files: its tables agree with the parsers, and its translation loses nothing. */
 
 #include "base/json.h"
+#include "base/text/field_name.h"
 #include "node/api/config/kinds.h"
 #include "node/api/forms/form.h"
 #include "promotion/gates/gate_kinds.h"
+#include "promotion/pipeline_parse.h"
 #include "tests/lib/catalog_fixture.h"
 
 #include <ctype.h>
@@ -97,12 +99,18 @@ static void test_forms__both_spellings_are_one_pipeline(void **state)
 
 static void test_forms__sentences_get_the_new_words(void **state)
 {
-    struct reason sentence = {"the pipeline: maxAge, repos of repos/x, notAfter."};
+    const struct bytes document =
+        BYTES_LITERAL("{\"pipeline\":\"shop\",\"stages\":[{\"name\":\"repos\"},{\"name\":\"b\"}]}");
+    field_spelling previous = field_spelling_use(form_pipeline_spelling);
+    struct pipeline *pipeline;
+    struct reason why;
 
     (void)state;
-    form_reword(&sentence);
-    assert_string_equal(sentence.text,
-                        "the pipeline: max_age, repositories of repos/x, not_after.");
+    assert_int_equal(pipeline_parse(document, BYTES_NONE, &pipeline, &why), ERROR_INVALID);
+    assert_string_equal(why.text, "stage repos: repositories is missing");
+    field_spelling_use(previous);
+    assert_int_equal(pipeline_parse(document, BYTES_NONE, &pipeline, &why), ERROR_INVALID);
+    assert_string_equal(why.text, "stage repos: repos is missing");
 }
 
 int main(void)

@@ -6,7 +6,6 @@
 #include "base/text/byte_size.h"
 #include "promotion/gates/gate_kinds.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -327,7 +326,7 @@ static const char *new_word(const struct form_field *fields, struct bytes word)
 
     for (const struct form_field *field = fields; field->name != NULL && found == NULL; field++) {
         if (field->api != NULL && bytes_equal_string(word, field->api)) {
-            /* "pipeline" is also a word of the language. */
+            /* A document without a kind has its name in "pipeline". */
             found = field != form_pipeline_fields ? field->name : NULL;
         } else if (field->fields != NULL && field->fields != fields) {
             found = new_word(field->fields, word);
@@ -336,25 +335,9 @@ static const char *new_word(const struct form_field *fields, struct bytes word)
     return found;
 }
 
-void form_reword(struct reason *sentence)
+const char *form_pipeline_spelling(const char *key)
 {
-    const char *rest = sentence->text;
-    struct buffer out;
+    const char *name = new_word(form_pipeline_fields, bytes_of_string(key));
 
-    buffer_init(&out, 4 * sizeof sentence->text);
-    while (*rest != '\0') {
-        const char *word;
-        size_t size = 0;
-
-        while (isalnum((unsigned char)rest[size]) ||
-               (rest[size] != '\0' && strchr("/_-", rest[size]) != NULL)) {
-            size++;
-        }
-        size += size == 0;
-        word = new_word(form_pipeline_fields, bytes_of(rest, size));
-        buffer_append(&out, word != NULL ? bytes_of_string(word) : bytes_of(rest, size));
-        rest += size;
-    }
-    (void)fail(sentence, ERROR_INVALID, "%s", buffer_string(&out));
-    buffer_release(&out);
+    return name != NULL ? name : key;
 }

@@ -85,8 +85,8 @@ enum error form_read(const struct form_kind *kind, const json_t *document, json_
                      struct reason *why) MUST_USE;
 /* The reverse, without `kind` and without defaults. The caller owns it. */
 json_t *form_write(const struct form_kind *kind, const json_t *object);
-/* Replace the API's words in a sentence of a parser: maxAge becomes max_age. */
-void form_reword(struct reason *sentence);
+/* A field_spelling (base/text/field_name.h) for pipelines: maxAge is shown as max_age. */
+const char *form_pipeline_spelling(const char *key);
 
 /* For editors: [{"name", "api", "type", "about", and maybe "default", "words", "fields"}], without
  * what is only shown. Not for pipelines, whose fields contain themselves. The caller owns it. */

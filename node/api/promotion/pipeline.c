@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/field_name.h"
 #include "base/text/name.h"
 #include "node/api/forms/form.h"
 #include "node/api/operation.h"
@@ -126,15 +127,6 @@ enum error pipeline_list_revisions(struct api_call *call)
 
 /* --- PUT /pipelines/{pipeline} --------------------------------------------------------------- */
 
-/* The checks of a document know only the words of the log. */
-static enum error in_new_words(enum error error, struct reason *why)
-{
-    if (error != OK) {
-        form_reword(why);
-    }
-    return error;
-}
-
 /* Write the document in the words of the log, with the rules of its time zones. */
 static enum error write_document(const json_t *given, struct buffer *out, struct reason *why)
 {
@@ -142,7 +134,7 @@ static enum error write_document(const json_t *given, struct buffer *out, struct
     enum error error = form_read(form_kind_find("pipeline"), copy, &document, why);
 
     json_decref(copy);
-    error = error != OK ? error : in_new_words(zone_rules_add(document, why), why);
+    error = error != OK ? error : zone_rules_add(document, why);
     if (error == OK) {
         json_write(out, document);
         if (out->size > PIPELINE_SIZE_MAX) {
@@ -256,14 +248,15 @@ enum error pipeline_put(struct api_call *call)
     struct pipeline *pipeline = NULL;
     struct digest expected = {0};
     struct buffer text;
+    field_spelling previous;
     enum error error;
 
     buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
+    previous = field_spelling_use(form_pipeline_spelling);
     error = write_document(call->body, &text, call->why);
     error = error != OK ? error : pipeline_check_name(call);
-    error = error != OK
-                ? error
-                : in_new_words(check_document(call, buffer_view(&text), &pipeline), call->why);
+    error = error != OK ? error : check_document(call, buffer_view(&text), &pipeline);
+    field_spelling_use(previous);
     if (error == OK && call->exchange != NULL) {
         error = read_condition(call, &expected);
     }

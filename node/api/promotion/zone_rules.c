@@ -4,6 +4,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/field_name.h"
 #include "base/text/time_zone.h"
 
 #include <string.h>
@@ -15,11 +16,10 @@
 
 static enum error no_zone(const char *name, struct reason *why)
 {
-    return fail(
-        why, ERROR_INVALID,
-        "this node has no time zone \"%.64s\" (such as Europe/Zurich): install tzdata there, "
-        "or give its tzRule",
-        name);
+    return fail(why, ERROR_INVALID,
+                "this node has no time zone \"%.64s\" (such as Europe/Zurich): install tzdata "
+                "there, or give its %s",
+                name, field_name("tzRule"));
 }
 
 static enum error find_rule(const char *name, char rule[TIME_ZONE_RULE_MAX + 1], struct reason *why)
