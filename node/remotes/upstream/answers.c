@@ -115,14 +115,18 @@ void answer_broke(struct upstream_transfer *transfer, enum error error, const st
 
 void answer_explain(const struct upstream_transfer *transfer, const char *what, struct reason *why)
 {
-    char host[LOCATION_HOST_MAX], text[REPLY_LINE_MAX];
+    const char *who = registry_who(transfer->registry);
+    char host[LOCATION_HOST_MAX], subject[sizeof why->text], text[REPLY_LINE_MAX];
 
     location_host(transfer->url, host);
     reply_line(buffer_view(&transfer->body), text);
-    (void)fail(why, ERROR_UNAVAILABLE, "%s%s %s (%u)%s%s",
-               transfer_is_home(transfer) ? "the upstream" : host,
-               transfer_is_home(transfer) ? "" : ", to which the upstream redirects,", what,
-               hop_status(transfer->hop), text[0] != '\0' ? ": " : "", text);
+    if (transfer_is_home(transfer)) {
+        snprintf(subject, sizeof subject, "%s", who);
+    } else {
+        snprintf(subject, sizeof subject, "%s, to which %s redirects,", host, who);
+    }
+    (void)fail(why, ERROR_UNAVAILABLE, "%s %s (%u)%s%s", subject, what, hop_status(transfer->hop),
+               text[0] != '\0' ? ": " : "", text);
 }
 
 void answer_refuse(struct upstream_transfer *transfer, enum error error, const char *what)
@@ -157,12 +161,12 @@ static void follow(struct upstream_transfer *transfer)
     enum error error;
 
     buffer_init(&url, LOCATION_MAX);
-    error =
-        transfer->n_hops == TRANSFER_HOPS
-            ? fail(&why, ERROR_DENIED, "the upstream redirects more than %u times", TRANSFER_HOPS)
-            : location_follow(transfer->url,
-                              bytes_of_string(hop_header(transfer->hop, "Location", 0)), &url,
-                              &why);
+    error = transfer->n_hops == TRANSFER_HOPS
+                ? fail(&why, ERROR_DENIED, "%s redirects more than %u times",
+                       registry_who(transfer->registry), TRANSFER_HOPS)
+                : location_follow(transfer->url,
+                                  bytes_of_string(hop_header(transfer->hop, "Location", 0)), &url,
+                                  &why);
     if (error == OK) {
         transfer->n_hops++;
         transfer_restart(transfer);
@@ -227,8 +231,8 @@ static void take_manifest(struct upstream_transfer *transfer)
     struct reason why;
 
     if (transfer->is_cut) {
-        (void)fail(&why, ERROR_TOO_LARGE, "the upstream's manifest has more than %zu bytes",
-                   UPSTREAM_MANIFEST_MAX);
+        (void)fail(&why, ERROR_TOO_LARGE, "%s's manifest has more than %zu bytes",
+                   registry_who(transfer->registry), UPSTREAM_MANIFEST_MAX);
         transfer_end(transfer, ERROR_TOO_LARGE, 0, &why);
         return;
     }
@@ -239,7 +243,8 @@ static void take_manifest(struct upstream_transfer *transfer)
     digest_of(is_told ? (enum digest_algorithm)wanted.algorithm : DIGEST_SHA256, body,
               &answer->digest);
     if (is_told && !digest_equal(&wanted, &answer->digest)) {
-        (void)fail(&why, ERROR_DIGEST, "the upstream's manifest has another digest than it should");
+        (void)fail(&why, ERROR_DIGEST, "%s's manifest has another digest than it should",
+                   registry_who(transfer->registry));
         transfer_end(transfer, ERROR_DIGEST, 0, &why);
         return;
     }
@@ -314,8 +319,8 @@ static void judge_content(struct upstream_transfer *transfer)
     if (!has_size || is_complete(transfer)) {
         transfer_end(transfer, OK, 0, NULL);
     } else {
-        (void)fail(&why, ERROR_UNAVAILABLE, "the upstream's content ended after %" PRIu64 " bytes",
-                   transfer->position);
+        (void)fail(&why, ERROR_UNAVAILABLE, "%s's content ended after %" PRIu64 " bytes",
+                   registry_who(transfer->registry), transfer->position);
         answer_broke(transfer, ERROR_UNAVAILABLE, &why);
     }
 }

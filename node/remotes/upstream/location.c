@@ -89,7 +89,7 @@ static enum error write_url(CURLU *parts, struct buffer *out, struct reason *why
 
     if (curl_url_get(parts, CURLUPART_URL, &url, 0) != CURLUE_OK || strlen(url) > LOCATION_MAX) {
         curl_free(url);
-        return fail(why, ERROR_DENIED, "the upstream sent an address that cannot be used");
+        return fail(why, ERROR_DENIED, "the registry sent an address that cannot be used");
     }
     buffer_append_string(out, url);
     curl_free(url);
@@ -111,10 +111,10 @@ static enum error judge(const char *from, CURLU *to, struct reason *why)
     enum error error = OK;
 
     if (host == NULL || (!has_scheme(to, "https") && !has_scheme(to, "http"))) {
-        error = fail(why, ERROR_DENIED, "the upstream redirects to something else than http(s)");
+        error = fail(why, ERROR_DENIED, "the registry redirects to something else than http(s)");
     } else if (strncasecmp(from, "https:", 6) == 0 && !has_scheme(to, "https")) {
         error =
-            fail(why, ERROR_DENIED, "the upstream redirects from https to http, at %.200s", host);
+            fail(why, ERROR_DENIED, "the registry redirects from https to http, at %.200s", host);
     }
     curl_free(host);
     return error;
@@ -130,7 +130,7 @@ enum error location_follow(const char *from, struct bytes location, struct buffe
 {
     CURLU *to = resolve(from, location);
     enum error error = to != NULL ? judge(from, to, why)
-                                  : fail(why, ERROR_DENIED, "the upstream redirects to no address");
+                                  : fail(why, ERROR_DENIED, "the registry redirects to no address");
 
     if (error == OK) {
         error = write_url(to, out, why);
@@ -155,7 +155,7 @@ enum error location_page(const char *from, struct bytes link, struct buffer *out
     curl_free(query);
     curl_url_cleanup(to);
     curl_url_cleanup(page);
-    return error != OK ? fail(why, ERROR_INVALID, "the upstream's list has a link to no next page")
+    return error != OK ? fail(why, ERROR_INVALID, "the registry's list has a link to no next page")
                        : OK;
 }
 
@@ -186,7 +186,7 @@ enum error location_next_page(const char *from, struct bytes link, struct buffer
         buffer_append_string(out, url + strcspn(url, "?"));
         error = buffer_status(out) == OK
                     ? OK
-                    : fail(why, ERROR_INVALID, "the upstream's link to the next page is too long");
+                    : fail(why, ERROR_INVALID, "the registry's link to the next page is too long");
     }
     buffer_release(&page);
     return error;

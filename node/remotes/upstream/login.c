@@ -224,7 +224,8 @@ static enum error take_token(struct cached_token *cached, struct reason *why)
         cached_token_make(cached, "Bearer", bytes_of_string(token), (uint64_t)life_s * 900);
         error = OK;
     } else {
-        error = fail(why, ERROR_UNAVAILABLE, "the upstream's token service gave no token");
+        error = fail(why, ERROR_UNAVAILABLE, "%s's token service gave no token",
+                     registry_who(cached->registry));
     }
     json_decref(answer);
     return error;
@@ -262,25 +263,28 @@ static enum error judge_answer(struct cached_token *cached, unsigned status, uin
     if (status == 429) {
         *retry_ms =
             registry_limited(cached->registry, REGISTRY_LOGINS, hop_retry_after_ms(cached->hop));
-        return fail(why, ERROR_BUSY, "the upstream's token service limits requests (429)%s%s",
-                    text[0] != '\0' ? ": " : "", text);
+        return fail(why, ERROR_BUSY, "%s's token service limits requests (429)%s%s",
+                    registry_who(cached->registry), text[0] != '\0' ? ": " : "", text);
     }
     if (denies_repository(cached, status)) {
-        return fail(why, ERROR_NOT_FOUND,
-                    "the upstream has no such repository, or hides it from %s (%u): %s",
-                    cached->is_own ? "the remote's login" : "callers without a login", status,
-                    text);
+        return fail(why, ERROR_NOT_FOUND, "%s has no such repository, or hides it from %s (%u): %s",
+                    registry_who(cached->registry),
+                    cached->is_own ? registry_login_name(cached->registry)
+                                   : "callers without a login",
+                    status, text);
     }
     if (status == 400 || status == 401 || status == 403) {
-        return fail(why, ERROR_UNAUTHORIZED, "the upstream's token service refuses %s (%u)%s%s",
-                    cached->is_own ? "the remote's login" : "callers without a login", status,
-                    text[0] != '\0' ? ": " : "", text);
+        return fail(why, ERROR_UNAUTHORIZED, "%s's token service refuses %s (%u)%s%s",
+                    registry_who(cached->registry),
+                    cached->is_own ? registry_login_name(cached->registry)
+                                   : "callers without a login",
+                    status, text[0] != '\0' ? ": " : "", text);
     }
     if (status < 500) { /* The service may have moved: the next request asks the registry. */
         cached->registry->challenge = (struct challenge){0};
     }
-    return fail(why, ERROR_UNAVAILABLE, "the upstream's token service answered %u%s%s", status,
-                text[0] != '\0' ? ": " : "", text);
+    return fail(why, ERROR_UNAVAILABLE, "%s's token service answered %u%s%s",
+                registry_who(cached->registry), status, text[0] != '\0' ? ": " : "", text);
 }
 
 static void piece_cb(struct hop *hop, void *data, struct bytes piece)
@@ -334,7 +338,7 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
 
         location_host(cached->registry->challenge.realm, host);
         problem = *why;
-        reason_prefix(&problem, "the upstream's token service %s", host);
+        reason_prefix(&problem, "%s's token service %s", registry_who(cached->registry), host);
         if (hop_status(hop) == 0 && error != ERROR_DENIED) {
             registry_failed(cached->registry, &problem);
         }
@@ -372,16 +376,15 @@ static void ask_service(struct cached_token *cached, const char *login)
         cached->url = token_url(&registry->challenge, cached->repository, cached->scope);
     }
     if (cached->url == NULL) {
-        (void)fail(&why, ERROR_UNAVAILABLE, "the upstream names no usable token service");
+        (void)fail(&why, ERROR_UNAVAILABLE, "%s names no usable token service",
+                   registry_who(cached->registry));
         cached_token_end(cached, ERROR_UNAVAILABLE, 0, &why);
         return;
     }
     if (login[0] != '\0' && !may_get_login(registry, cached->url)) {
         location_host(cached->url, host);
-        (void)fail(&why, ERROR_DENIED,
-                   "the upstream's token service redirects to %s, which may not get the remote's "
-                   "login",
-                   host);
+        (void)fail(&why, ERROR_DENIED, "%s's token service redirects to %s, which may not get %s",
+                   registry_who(cached->registry), host, registry_login_name(cached->registry));
         registry->challenge = (struct challenge){0};
         cached_token_end(cached, ERROR_DENIED, 0, &why);
         return;
@@ -408,8 +411,10 @@ static void cached_token_ask(struct cached_token *cached, struct bytes login, bo
     buffer_init(&header, AUTHORIZATION_MAX);
     base64_encode(login, &text);
     if (!has_bearer && login.size == 0) {
-        (void)fail(&why, ERROR_UNAUTHORIZED,
-                   "the upstream wants a login, and the remote has no credentials");
+        (void)fail(&why, ERROR_UNAUTHORIZED, "%s wants a login%s", registry_who(cached->registry),
+                   cached->registry->upstream->command == NULL
+                       ? ", and the remote has no credentials"
+                       : "");
         cached_token_end(cached, ERROR_UNAUTHORIZED, 0, &why);
     } else if (strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||
                registry_has_token(cached->registry)) {

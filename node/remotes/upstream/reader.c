@@ -52,8 +52,10 @@ static void answer_cb(struct upstream_request *request, enum error error, const 
         json_array_clear(got->list);
     }
     if (error == OK && got->is_cut) {
-        reader_call_end(call, ERROR_TOO_LARGE,
-                        &(struct reason){"a list of the upstream does not end"});
+        struct reason endless;
+
+        (void)fail(&endless, ERROR_TOO_LARGE, "a list of %s does not end", call->reader->who);
+        reader_call_end(call, ERROR_TOO_LARGE, &endless);
     } else {
         reader_call_end(call, error, why);
     }
@@ -227,6 +229,7 @@ enum error reader_open(const struct reader_options *options, struct reader **out
     }
     reader->command = (struct upstream_command){.login = buffer_view(&reader->login),
                                                 .is_token = options->token != NULL,
+                                                .who = reader->who,
                                                 .waits = waits_cb,
                                                 .data = reader};
     reader->stop.run = stop_cb;

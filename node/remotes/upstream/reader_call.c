@@ -2,8 +2,6 @@
 
 #include "base/assert.h"
 
-#include <string.h>
-
 /* --- results ---------------------------------------------------------------------------------- */
 
 /* A node treats all that it cannot use as an outage. A command gives up after some outages. */
@@ -18,24 +16,6 @@ static enum error judge(unsigned status, enum error error)
     return error == ERROR_UNAVAILABLE && status != 0 && status < 500 ? ERROR_INVALID : error;
 }
 
-/* The sentences of this folder are those of a node, about a remote. */
-static void reword(const struct reader *reader, const char *text, struct buffer *out)
-{
-    const char *const words[][2] = {{"the upstream", reader->who},
-                                    {"the remote's", "the"},
-                                    {", and the remote has no credentials", ""}};
-
-    while (*text != '\0') {
-        size_t i = 0, n = sizeof words / sizeof words[0];
-
-        while (i < n && strncmp(text, words[i][0], strlen(words[i][0])) != 0) {
-            i++;
-        }
-        buffer_append(out, i < n ? bytes_of_string(words[i][1]) : bytes_of(text, 1));
-        text += i < n ? strlen(words[i][0]) : 1;
-    }
-}
-
 enum error reader_call_result(const struct reader_call *call, struct reason *why)
 {
     const struct reader *reader = call->reader;
@@ -46,10 +26,10 @@ enum error reader_call_result(const struct reader_call *call, struct reason *why
         return OK;
     }
     buffer_init(&text, 4 * sizeof call->why.text);
-    if (error == ERROR_UNAVAILABLE && strstr(call->why.text, "the upstream") == NULL) {
+    if (call->is_unanswered) {
         buffer_print(&text, "%s does not answer: ", reader->who);
     }
-    reword(reader, call->why.text, &text);
+    buffer_append_string(&text, call->why.text);
     if (reader->login.size == 0 && (error == ERROR_UNAUTHORIZED || error == ERROR_UNSUPPORTED)) {
         buffer_print(&text, "; give %s", reader->hint);
     }
@@ -80,6 +60,9 @@ void reader_call_end(struct reader_call *call, enum error error, const struct re
 {
     uv_mutex_lock(&call->lock);
     call->is_done = true;
+    call->is_unanswered = error == ERROR_TIMEOUT ||
+                          (error == ERROR_UNAVAILABLE && call->request.answer.status == 0 &&
+                           call->request.answer.token_status == 0);
     call->error = judge(call->request.answer.status, error);
     if (error != OK) {
         call->why = *why;

@@ -40,6 +40,7 @@ struct reader_call {
     uv_mutex_t lock; /* Guards all members below. */
     uv_cond_t changed;
     bool is_done;
+    bool is_unanswered; /* It failed in the network, so why may not name the registry. */
     enum error error;
     struct reason why;
 };

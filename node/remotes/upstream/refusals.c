@@ -12,6 +12,8 @@
 #include "node/remotes/upstream/transfer.h"
 #include "node/remotes/upstream/upstream.h"
 
+#include <stdio.h>
+
 #define LOGINS_MAX 3u /* Of one request, if each challenge asks for another scope. */
 
 /* --- not there, or refused -------------------------------------------------------------------- */
@@ -20,8 +22,10 @@ static void end_hidden(struct upstream_transfer *transfer)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_NOT_FOUND, "the upstream has no such repository, or hides it from %s",
-               transfer->is_own ? "the remote's login" : "callers without a login");
+    (void)fail(&why, ERROR_NOT_FOUND, "%s has no such repository, or hides it from %s",
+               registry_who(transfer->registry),
+               transfer->is_own ? registry_login_name(transfer->registry)
+                                : "callers without a login");
     transfer_end_hidden(transfer, &why);
 }
 
@@ -67,13 +71,16 @@ static void judge_own(struct upstream_transfer *transfer, const struct challenge
     struct registry *registry = transfer->registry;
     /* Harbor asks for Basic if the project exists, and for nothing if it does not. */
     bool wants_password = challenge->has_basic && !challenge->has_bearer;
+    char what[64];
 
     if (!login_is_for_repository(transfer->repository) ||
         (!transfer->is_bearer && (wants_password || hop_status(transfer->hop) == 403))) {
-        answer_refuse(transfer, ERROR_UNAUTHORIZED, "refuses the remote's login");
+        snprintf(what, sizeof what, "refuses %s", registry_login_name(registry));
+        answer_refuse(transfer, ERROR_UNAUTHORIZED, what);
         return;
     }
-    answer_explain(transfer, "refuses the remote's login for this repository", &transfer->why);
+    snprintf(what, sizeof what, "refuses %s for this repository", registry_login_name(registry));
+    answer_explain(transfer, what, &transfer->why);
     if (wants_password || registry->preset->admits_unknown || !may_hide(transfer, challenge)) {
         end_refused(transfer);
     } else if (transfer->is_bearer && challenge->error == CHALLENGE_INSUFFICIENT_SCOPE) {

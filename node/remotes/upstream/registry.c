@@ -196,11 +196,10 @@ enum error registry_judge_again(const struct registry *registry, enum upstream_k
     uint64_t pause_ms = registry_pause_ms(registry, kind);
 
     *retry_ms = pause_ms > REGISTRY_SHORT_MS ? pause_ms : 0;
-    return *retry_ms == 0
-               ? OK
-               : fail(why, ERROR_BUSY,
-                      "the upstream limits requests (429); it is asked again in %" PRIu64 " s",
-                      *retry_ms / 1000 + 1);
+    return *retry_ms == 0 ? OK
+                          : fail(why, ERROR_BUSY,
+                                 "%s limits requests (429); it is asked again in %" PRIu64 " s",
+                                 registry_who(registry), *retry_ms / 1000 + 1);
 }
 
 enum error registry_judge(struct registry *registry, enum upstream_kind kind, uint64_t *retry_ms,
@@ -408,6 +407,18 @@ void registry_note_limit(struct registry *registry, const char *remaining, const
 
 /* --- hosts ------------------------------------------------------------------------------------ */
 
+const char *registry_who(const struct registry *registry)
+{
+    const struct upstream_command *command = registry->upstream->command;
+
+    return command != NULL ? command->who : "the upstream";
+}
+
+const char *registry_login_name(const struct registry *registry)
+{
+    return registry->upstream->command != NULL ? "the login" : "the remote's login";
+}
+
 bool registry_has_login(const struct registry *registry)
 {
     return registry->settings.credentials[0] != '\0';
@@ -448,8 +459,8 @@ struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
         location_host(ask.url, host);
         (void)fail(&why, ERROR_DENIED,
                    "with a proxy, only hosts that the remote names are asked: add %s to its "
-                   "auth_hosts if it belongs to the upstream",
-                   host);
+                   "auth_hosts if it belongs to %s",
+                   host, registry_who(registry));
         ask.no_proxy = &why;
     }
     return hop_start(&registry->upstream->hops, &ask, events, data);
@@ -463,8 +474,8 @@ enum error registry_explain_distrust(const struct registry *registry, struct rea
     char host[LOCATION_HOST_MAX];
 
     location_host(realm, host);
-    return fail(why, ERROR_UNAUTHORIZED,
-                "the upstream wants a login from the token service at %s: %s", host,
+    return fail(why, ERROR_UNAUTHORIZED, "%s wants a login from the token service at %s: %s",
+                registry_who(registry), host,
                 lacks_tls ? "let it name an https URL, or the password would be sent in the clear"
-                          : "add it to auth_hosts, if it may have the remote's password");
+                          : "add it to auth_hosts, if it may have the password");
 }

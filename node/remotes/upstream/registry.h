@@ -118,6 +118,11 @@ void registry_count(struct registry *registry, enum upstream_kind kind, enum err
  * may be "". */
 void registry_note_limit(struct registry *registry, const char *remaining, const char *limit);
 
+/* What messages call the registry: "the upstream" in a node, or what the command has chosen. */
+const char *registry_who(const struct registry *registry);
+/* What they call our login there. */
+const char *registry_login_name(const struct registry *registry);
+
 bool registry_has_login(const struct registry *registry);
 /* Is the login's password a token of the registry itself? Only commands have such. */
 bool registry_has_token(const struct registry *registry);

@@ -45,6 +45,7 @@ struct listing {
     /* Of all APIs. */
     const struct list_api *answered; /* The last one with a complete list; NULL: none. */
     struct buffer told;              /* Their refusals. */
+    json_t *told_apis;               /* An object whose keys are the names of the APIs in told. */
     unsigned n_pages;
     size_t n_bytes;
 };
@@ -84,6 +85,7 @@ static bool is_asked_for_login(const struct registry *registry)
 
 static void tell(struct listing *listing, const char *what, const struct reason *why)
 {
+    json_object_set_new(listing->told_apis, what, json_true());
     buffer_print(&listing->told, "%s%s: %.160s", listing->told.size > 0 ? "; " : "", what,
                  why->text);
 }
@@ -211,9 +213,8 @@ static void witness_cb(struct upstream_request *request, enum error error, const
 
     if (request->answer.status == 401) {
         (void)fail(&problem, ERROR_UNAUTHORIZED,
-                   "%s refuses the remote's login (401), and lists only public repositories: use a "
-                   "robot account",
-                   listing->api->name);
+                   "%s refuses %s (401), and lists only public repositories: use a robot account",
+                   listing->api->name, registry_login_name(listing->registry));
         end(listing, ERROR_UNAUTHORIZED, &problem);
     } else if (error == OK || is_refusal(request, error)) {
         api_done(listing);
@@ -256,7 +257,7 @@ static void page_failed(struct listing *listing, enum error error, const struct 
         ask_first_page(listing, listing->part, true);
     } else if (is_first && listing->part == listing->api) {
         if (listing->told.size == 0 ||
-            (status != 404 && strstr(buffer_string(&listing->told), listing->api->name) == NULL)) {
+            (status != 404 && json_object_get(listing->told_apis, listing->api->name) == NULL)) {
             tell(listing, listing->api->name, why);
         }
         try_next_api(listing);
@@ -401,6 +402,7 @@ struct listing *repositories_begin(struct upstream_transfer *transfer)
     listing->containers = json_array();
     CHECK(listing->containers != NULL);
     buffer_init(&listing->told, TOLD_MAX);
+    listing->told_apis = json_object();
     if (listing->facts.has_login) {
         prove(listing);
     } else {
@@ -415,6 +417,7 @@ void repositories_free(struct listing *listing)
         upstream_cancel(&listing->request);
         json_decref(listing->containers);
         buffer_release(&listing->told);
+        json_decref(listing->told_apis);
         free(listing);
     }
 }

@@ -75,7 +75,8 @@ void transfer_aim(struct upstream_transfer *transfer, const char *path)
     buffer_release(&url);
     if (!registry_trusts(transfer->registry, transfer->start)) {
         location_host(transfer->start, host);
-        (void)fail(&why, ERROR_DENIED, "%s may not get the remote's login", host);
+        (void)fail(&why, ERROR_DENIED, "%s may not get %s", host,
+                   registry_login_name(transfer->registry));
         transfer_end(transfer, ERROR_DENIED, 0, &why);
     }
 }
@@ -388,8 +389,10 @@ static bool is_held(struct upstream_transfer *transfer, enum upstream_kind kind)
     uint64_t pause_ms = registry_pause_ms(transfer->registry, kind);
 
     if (pause_ms > 0) {
-        transfer_limited(transfer, pause_ms,
-                         &(struct reason){"the upstream limits requests (429)"});
+        struct reason why;
+
+        (void)fail(&why, ERROR_BUSY, "%s limits requests (429)", registry_who(transfer->registry));
+        transfer_limited(transfer, pause_ms, &why);
     }
     return pause_ms > 0;
 }
@@ -547,9 +550,8 @@ static void queue_tick(struct upstream_transfer *transfer, uint64_t now)
 
     if (now - transfer->started_ms > most) {
         list_remove(&transfer->turn);
-        (void)fail(&why, ERROR_BUSY,
-                   "all %u connections to the upstream were busy for %" PRIu64 " s",
-                   REGISTRY_CONNECTIONS, most / 1000);
+        (void)fail(&why, ERROR_BUSY, "all %u connections to %s were busy for %" PRIu64 " s",
+                   REGISTRY_CONNECTIONS, registry_who(transfer->registry), most / 1000);
         transfer_end(transfer, ERROR_BUSY, QUEUE_RETRY_MS, &why);
     }
 }

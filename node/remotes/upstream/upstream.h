@@ -179,6 +179,7 @@ struct upstream_times {
 struct upstream_command {
     struct bytes login; /* "user:password"; empty: none. */
     bool is_token;      /* The password is the registry's token, so no service is asked. */
+    const char *who;    /* What messages call the registry: "the source". */
     /* Requests wait for a while: for a limit to end, or else after a failure. */
     void (*waits)(void *data, bool is_limit, uint64_t wait_ms);
     void *data;
