@@ -39,18 +39,13 @@ static uint64_t applied(const struct reading *reading)
     return machine->applied_index(machine->data);
 }
 
-/* Keep the first damage, without the advice, which is only for running members. */
+/* Keep the first damage. */
 static void note_damage(struct reading *reading, const struct reason *damage)
 {
     struct reason *noted = &reading->out->damage;
-    char *advice;
 
     if (noted->text[0] == '\0') {
         *noted = *damage;
-        advice = strstr(noted->text, "; " REPLACE_MEMBER);
-        if (advice != NULL) {
-            *advice = '\0';
-        }
     }
 }
 

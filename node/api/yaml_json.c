@@ -155,7 +155,7 @@ static enum error read_yaml(struct bytes text, bool takes_all, json_t **out, str
 
     in.error = takes_all ? yaml_tree_read_all(text, &tree, why) : yaml_tree_read(text, &tree, why);
     if (in.error != OK) {
-        if (why != NULL && strncmp(why->text, "line ", 5) != 0) {
+        if (!tree.names_line) {
             reason_prefix(why, "line %zu", tree.line);
         }
     } else if (tree.root == NULL) {

@@ -138,7 +138,7 @@ struct s3_counts *bucket_counts(struct bucket *bucket)
 
 /* --- up or down ------------------------------------------------------------------------------- */
 
-enum error bucket_check_up(struct bucket *bucket, struct reason *why)
+static enum error check_up(struct bucket *bucket, const struct reason *failure, struct reason *why)
 {
     if (bucket_current(bucket) == NULL) {
         return fail(why, ERROR_UNAVAILABLE, "%s",
@@ -147,7 +147,28 @@ enum error bucket_check_up(struct bucket *bucket, struct reason *why)
     }
     return bucket->failures < FAILURES_DOWN
                ? OK
-               : fail(why, ERROR_UNAVAILABLE, "the bucket is down: %s", bucket->why_failed.text);
+               : fail(why, ERROR_UNAVAILABLE, "the bucket is down: %s", failure->text);
+}
+
+enum error bucket_check_up(struct bucket *bucket, struct reason *why)
+{
+return check_up(bucket, &bucket->why_failed, why);
+}
+
+enum error bucket_check_up_public(struct bucket *bucket, struct reason *why)
+{
+return check_up(bucket, &bucket->why_failed_public, why);
+}
+
+struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why)
+{
+struct reason shown = *why;
+
+PRE(request->message_at < sizeof shown.text);
+if (request->message_at > 0) {
+shown.text[request->message_at] = '\0';
+}
+return shown;
 }
 
 void bucket_note_answer(struct bucket *bucket)
@@ -162,6 +183,7 @@ void bucket_note_failure(struct bucket *bucket, const struct s3_request *request
                          const struct reason *why)
 {
     bucket->why_failed = *why;
+bucket->why_failed_public = bucket_public_reason(request, why);
     if (bucket->failures >= FAILURES_DOWN) {
         return;
     }

@@ -49,6 +49,10 @@ uint64_t bucket_time_ms(uint64_t ms);
 
 /* May a read be sent? ERROR_UNAVAILABLE: there is no bucket, or it is down, with its own reason. */
 enum error bucket_check_up(struct bucket *bucket, struct reason *why) MUST_USE;
+/* The same, with a reason for people who may only pull. */
+enum error bucket_check_up_public(struct bucket *bucket, struct reason *why) MUST_USE;
+/* A request's reason for such people: without the server's own message, which may name accounts and policies. */
+struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why);
 /* Report how a read ended. An answer about one object, such as "no such key", is no failure. */
 void bucket_note_answer(struct bucket *bucket);
 void bucket_note_failure(struct bucket *bucket, const struct s3_request *request,

@@ -6,7 +6,6 @@
 #include "node/content/blob_answer.h"
 #include "node/core/worker.h"
 #include "node/download/follow.h"
-#include "node/s3/answer.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -32,10 +31,9 @@ enum error reads_find(struct reads *reads, const struct digest *digest, struct o
                       char key[OBJECT_KEY_MAX], struct reason *why)
 {
     struct bucket *bucket = reads->home->bucket;
-    enum error error = bucket_check_up(bucket, why);
+    enum error error = bucket_check_up_public(bucket, why);
 
     if (error != OK) {
-        s3_cut_message(why);
         return error;
     }
     if (!reads_name(reads, digest, name)) {
@@ -51,12 +49,11 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
     enum s3_result result = request->result;
 
     if (result != S3_OK) {
-        fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s", why->text);
-        s3_cut_message(out);
+        fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s", bucket_public_reason(request, why).text);
     }
     /* An archived object says nothing about the others. */
     if (result == S3_OK || result == S3_NO_KEY || result == S3_WRONG_RANGE ||
-        strstr(why->text, "InvalidObjectState") != NULL) {
+        request->is_archived) {
         bucket_note_answer(reads->home->bucket);
     } else {
         bucket_note_failure(reads->home->bucket, request, why);

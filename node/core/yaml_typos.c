@@ -155,7 +155,7 @@ static size_t find_tab(struct bytes text, size_t line)
 }
 
 /* The offset may be inside a character. */
-size_t yaml_typo_in_bytes(struct bytes text, size_t offset, struct reason *why)
+size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, struct reason *why)
 {
     struct odd_character odd = odd_character_find(text, 0);
     size_t line = 1;
@@ -163,7 +163,8 @@ size_t yaml_typo_in_bytes(struct bytes text, size_t offset, struct reason *why)
     while (odd.kind != ODD_NONE && odd.kind != ODD_NOT_UTF8 && odd.at < offset) {
         odd = odd_character_find(text, odd.at + odd.size);
     }
-    if (odd.kind == ODD_NONE || bytes_find(text, '\0') >= 0) {
+    *names_line = odd.kind != ODD_NONE && bytes_find(text, '\0') < 0;
+if (!*names_line) {
         (void)fail(why, ERROR_INVALID, "this is no text, or damaged UTF-16: save it as UTF-8");
     } else {
         odd_character_describe(text, odd, why);

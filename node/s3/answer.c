@@ -12,7 +12,6 @@
 #include <string.h>
 
 #define CLOCK_OFF_S    INT64_C(840) /* S3 allows 15 minutes. */
-#define BEFORE_MESSAGE ", saying: "
 #define TOKEN_MAX      4096
 
 /* --- refusals --------------------------------------------------------------------------------- */
@@ -90,8 +89,7 @@ static bool is_harmless(const struct s3_reply *reply, enum s3_result result, con
             reply->status == 501);
 }
 
-static enum s3_result refuse(const struct s3_reply *reply, const struct refusal *refusal,
-                             struct reason *why)
+static enum s3_result refuse(const struct s3_reply *reply, const struct refusal *refusal, struct s3_answer *out, struct reason *why)
 {
     enum s3_result result = classify(reply, refusal->code);
     const char *region = reply->region[0] != '\0' ? reply->region : refusal->region;
@@ -106,20 +104,16 @@ static enum s3_result refuse(const struct s3_reply *reply, const struct refusal 
     } else if (result == S3_WRONG_REGION && region[0] != '\0') {
         snprintf(hint, sizeof hint, " (its region is %.63s)", region);
     }
-    (void)fail(why, ERROR_PEER, "it answered %u%s%s%s%s%s", reply->status,
-               refusal->code[0] != '\0' ? " " : "", refusal->code, hint,
-               refusal->message[0] != '\0' ? BEFORE_MESSAGE : "", refusal->message);
-    controls_hide(why->text);
-    return result;
+    (void)fail(why, ERROR_PEER, "it answered %u%s%s%s", reply->status,
+               refusal->code[0] != '\0' ? " " : "", refusal->code, hint);
+controls_hide(why->text);
+if (refusal->message[0] != '\0') {
+out->message_at = strlen(why->text);
+snprintf(why->text + out->message_at, sizeof why->text - out->message_at, ", saying: %s", refusal->message);
+controls_hide(why->text + out->message_at);
 }
-
-void s3_cut_message(struct reason *why)
-{
-    char *message = strstr(why->text, BEFORE_MESSAGE);
-
-    if (message != NULL) {
-        *message = '\0';
-    }
+out->is_archived = strcmp(refusal->code, "InvalidObjectState") == 0;
+return result;
 }
 
 /* --- documents -------------------------------------------------------------------------------- */
@@ -312,7 +306,7 @@ enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *ou
         refusal = (struct refusal){0};
     }
     if (reply->status / 100 != 2 || refusal.is_there) {
-        return refuse(reply, &refusal, why);
+        return refuse(reply, &refusal, out, why);
     }
     if (documents[reply->operation].root != NULL && !read_document(reply, out)) {
         s3_answer_release(out);

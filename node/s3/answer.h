@@ -22,6 +22,9 @@ struct s3_answer {
     size_t n_entries;
     char *upload, *token;
     bool has_more, is_set;
+/* Of a refusal; see struct s3_request. */
+bool is_archived;
+size_t message_at;
 };
 
 /* Fills why unless the result is S3_OK. Call s3_answer_release() in any case. */
@@ -29,8 +32,5 @@ enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *ou
                               struct reason *why);
 /* Leaves it zeroed. */
 void s3_answer_release(struct s3_answer *answer);
-/* Shorten a reason to the status and the code, for people who may only pull: the server's own
- * sentence may name accounts and policies. */
-void s3_cut_message(struct reason *why);
 
 #endif

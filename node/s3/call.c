@@ -98,6 +98,8 @@ static void finish(struct s3_call *call, enum s3_result result)
     request->has_more = call->answer.has_more;
     request->token = call->answer.token;
     request->is_set = call->answer.is_set;
+request->is_archived = call->answer.is_archived;
+request->message_at = call->answer.message_at;
     if (result == S3_OK) {
         call->why.text[0] = '\0';
     }

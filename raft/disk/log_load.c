@@ -182,8 +182,8 @@ static enum error replay_batches(struct replay *replay, size_t i, struct reason 
         while (batch.n > 0) {
             if (!batch_view_record(&batch, &record) || !replay_record(replay, &record)) {
                 return fail(why, ERROR_CORRUPT,
-                            "%s: a record of the batch at offset %llu is wrong; %s", image->path,
-                            (unsigned long long)batch.offset, REPLACE_MEMBER);
+                            "%s: a record of the batch at offset %llu is wrong", image->path,
+                            (unsigned long long)batch.offset);
             }
         }
         replay->out->segments.items[i].end_index = replay->position.next_index;
@@ -206,8 +206,7 @@ static enum error check_header(const struct replay *replay, size_t i, struct rea
         (i > replay->begin &&
          (header->start.sequence != at->sequence || header->start.chain != at->chain ||
           header->start.next_index != at->next_index))) {
-        return fail(why, ERROR_CORRUPT, "%s does not follow the segment before it; %s", image->path,
-                    REPLACE_MEMBER);
+        return fail(why, ERROR_CORRUPT, "%s does not follow the segment before it", image->path);
     }
     return OK;
 }
@@ -234,9 +233,8 @@ static enum error drop_unused(struct replay *replay, size_t i, struct reason *wh
     }
     start = unused.header.start;
     if (i + 2 != replay->out->segments.n || segment_image_next(&unused, &start, &batch)) {
-        error = fail(why, ERROR_CORRUPT, "%s ends at offset %llu, though segments follow; %s",
-                     replay->image.path, (unsigned long long)replay->position.offset,
-                     REPLACE_MEMBER);
+        error = fail(why, ERROR_CORRUPT, "%s ends at offset %llu, though segments follow",
+                     replay->image.path, (unsigned long long)replay->position.offset);
     } else {
         error = segment_image_judge(&unused, &start, why);
     }
@@ -275,8 +273,8 @@ static enum error replay_segment(struct replay *replay, size_t i, struct reason 
     }
     if (replay->is_sealed && i + 1 == segments->n) {
         return fail(
-            why, ERROR_CORRUPT, "%s says that the log goes on, but segment %llu is missing; %s",
-            replay->image.path, (unsigned long long)segments->items[i].number + 1, REPLACE_MEMBER);
+            why, ERROR_CORRUPT, "%s says that the log goes on, but segment %llu is missing",
+            replay->image.path, (unsigned long long)segments->items[i].number + 1);
     }
     return OK;
 }
@@ -363,9 +361,8 @@ static enum error check_numbers(const struct replay *replay, struct reason *why)
 
     for (size_t i = 1; i < segments->n; i++) {
         if (segments->items[i].number != segments->items[i - 1].number + 1) {
-            return fail(why, ERROR_CORRUPT, "%s: segment %016llx of the log is missing; %s",
-                        replay->directory, (unsigned long long)segments->items[i - 1].number + 1,
-                        REPLACE_MEMBER);
+            return fail(why, ERROR_CORRUPT, "%s: segment %016llx of the log is missing",
+                        replay->directory, (unsigned long long)segments->items[i - 1].number + 1);
         }
     }
     return OK;

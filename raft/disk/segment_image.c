@@ -34,8 +34,7 @@ static enum error read_pieces(int fd, struct segment_image *image, struct reason
 
         error = durable_read_at(fd, piece, wanted, at, &n, why);
         if (error == OK && n < wanted) {
-            error = fail(why, ERROR_CORRUPT, "%s ends at offset %zu; %s", image->path, at + n,
-                         REPLACE_MEMBER);
+            error = fail(why, ERROR_CORRUPT, "%s ends at offset %zu", image->path, at + n);
         }
         if (error == OK && (piece[0] != 0 || memcmp(piece, piece + 1, n - 1) != 0)) {
             memcpy(image->bytes + at, piece, n);
@@ -60,16 +59,14 @@ static enum error read_file(int fd, struct segment_image *image, struct reason *
         return fail(why, ERROR_UNSUPPORTED, "%s " FORMAT_IS_NEWER, image->path);
     }
     if (!segment_header_decode(head, &image->header)) {
-        return fail(why, ERROR_CORRUPT, "%s: the header at offset 0 is damaged; %s", image->path,
-                    REPLACE_MEMBER);
+        return fail(why, ERROR_CORRUPT, "%s: the header at offset 0 is damaged", image->path);
     }
     if (fstat(fd, &info) != 0) {
         return fail_errno(why, errno, "stat %s", image->path);
     }
     if ((uint64_t)info.st_size != image->header.file_size) {
-        return fail(why, ERROR_CORRUPT, "%s is %lld bytes long instead of %llu; %s", image->path,
-                    (long long)info.st_size, (unsigned long long)image->header.file_size,
-                    REPLACE_MEMBER);
+        return fail(why, ERROR_CORRUPT, "%s is %lld bytes long instead of %llu", image->path,
+                    (long long)info.st_size, (unsigned long long)image->header.file_size);
     }
     return read_pieces(fd, image, why);
 }
@@ -237,19 +234,18 @@ enum error segment_image_judge(const struct segment_image *image,
         if (slot.state == SLOT_GOOD && slot.sequence >= position->sequence) {
             return fail(why, ERROR_CORRUPT,
                         "%s: batch %llu at offset %llu is damaged, though batch %llu was written "
-                        "after it; %s",
+                        "after it",
                         image->path, (unsigned long long)position->sequence,
-                        (unsigned long long)position->offset, (unsigned long long)slot.sequence,
-                        REPLACE_MEMBER);
+                        (unsigned long long)position->offset, (unsigned long long)slot.sequence);
         }
     }
     /* A crash tears the slot of the next batch only, and leaves the other one good once it was
      * written. */
     if (bad > 1 || (n > 1 && good == 0) || (n == 1 && good == 0 && is_next_bad)) {
         return fail(why, ERROR_CORRUPT,
-                    "%s: both copies of the last batches, at offsets %u and %llu, are damaged; %s",
+                    "%s: both copies of the last batches, at offsets %u and %llu, are damaged",
                     image->path, SEGMENT_PAGE,
-                    (unsigned long long)(SEGMENT_PAGE + image->header.slot_size), REPLACE_MEMBER);
+                    (unsigned long long)(SEGMENT_PAGE + image->header.slot_size));
     }
     return OK;
 }

@@ -52,9 +52,5 @@ enum error segment_image_write_back(const struct segment_image *image, int fd,
 /* Take the next record off a batch; false when its frame is wrong. */
 bool batch_view_record(struct batch_view *batch, struct record *out);
 
-/* The end of every message about damage. */
-#define REPLACE_MEMBER                                                                             \
-    "this member may have lost what it acknowledged and must not vote: wipe its data directory "   \
-    "and let it join again"
 
 #endif

@@ -53,10 +53,10 @@ static enum error reconcile_without(struct storage *storage, size_t n_damaged, s
     if (storage->loaded.start_index == 1) {
         return OK; /* The log is complete from its first entry on. */
     }
-    return fail(why, ERROR_CORRUPT, "%s: %s, and the log begins at index %llu; %s",
+    return fail(why, ERROR_CORRUPT, "%s: %s, and the log begins at index %llu",
                 storage->snapshot_directory,
                 n_damaged == 0 ? "no snapshot is there" : "no snapshot is intact",
-                (unsigned long long)storage->loaded.start_index, REPLACE_MEMBER);
+                (unsigned long long)storage->loaded.start_index);
 }
 
 static enum error reconcile_with(struct storage *storage, size_t n_damaged, struct reason *why)
@@ -69,9 +69,9 @@ static enum error reconcile_with(struct storage *storage, size_t n_damaged, stru
     if (index + 1 < loaded->start_index) {
         return fail(
             why, ERROR_CORRUPT,
-            "%s: the newest intact snapshot is of index %llu, and the log begins at %llu; %s",
+            "%s: the newest intact snapshot is of index %llu, and the log begins at %llu",
             storage->snapshot_directory, (unsigned long long)index,
-            (unsigned long long)loaded->start_index, REPLACE_MEMBER);
+            (unsigned long long)loaded->start_index);
     }
     if (is_before || (index <= last && term_at(loaded, index) == storage->newest.term)) {
         return OK;
@@ -79,8 +79,8 @@ static enum error reconcile_with(struct storage *storage, size_t n_damaged, stru
     if (n_damaged > 0) {
         return fail(why, ERROR_CORRUPT,
                     "%s: a snapshot is damaged, and the log does not continue from the previous "
-                    "one, of index %llu; %s",
-                    storage->snapshot_directory, (unsigned long long)index, REPLACE_MEMBER);
+                    "one, of index %llu",
+                    storage->snapshot_directory, (unsigned long long)index);
     }
     LOG_WARN("the log restarts after the snapshot of index %llu, which was being installed",
              (unsigned long long)index);
