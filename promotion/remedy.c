@@ -14,7 +14,7 @@ struct spelling {
 
 static const struct spelling of_gates[] = {
     {" has to run: ", "caisson status-check", "caisson check create", ANY_ARGUMENTS},
-    {" has to run: ", "caisson drill handover", "caisson drill run handover", 0},
+    {": ", "caisson drill handover", "caisson drill run handover", ANY_ARGUMENTS},
     {": see ", "caisson drill --help", "caisson drill run --help", 0},
     {": ", "caisson freeze lift", "caisson hold delete", 1},
     {": ", "caisson quarantine lift", "caisson hold delete", 1},

@@ -101,6 +101,7 @@ void odd_character_describe(struct bytes text, struct odd_character odd, struct 
         line += ends;
         column = ends ? 1 : column + !continues(text.data[i]);
     }
+    out->code = 0;
     n = (size_t)snprintf(out->text, sizeof out->text, "line %zu, column %zu has ", line, column);
     if (one != NULL) {
         snprintf(out->text + n, sizeof out->text - n, "%s: %s", one->name, one->advice);

@@ -29,7 +29,8 @@ bool yaml_key_takes_prose(const char *key);
  * line and column. */
 bool yaml_typo_in_word(struct bytes text, const struct yaml_word *word, struct reason *why);
 
-/* Say why the bytes at about this offset are no text. Returns their line, from 1. */
+/* Say why the bytes at about this offset are no text. Returns their line, from 1. *names_line tells
+ * whether why begins with it. */
 size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, struct reason *why);
 
 /* Add the likely cause to the parser's problem at a place; all was well before the line since. */

@@ -109,6 +109,7 @@ static void read_refusal(const struct source *source, struct reason *why)
 {
     json_t *body = NULL;
     const json_t *error = NULL;
+    enum reason_code reason;
     const char *text;
 
     if (json_parse(buffer_view(&source->error_body), ERROR_BODY_MAX, &body, NULL) == OK) {
@@ -117,7 +118,11 @@ static void read_refusal(const struct source *source, struct reason *why)
     text = json_member_string(error, "message");
     (void)fail(why, ERROR_PEER, "%s",
                text != NULL ? text : "the node that downloads this blob cannot get it");
-    why->code = error_reason_of(peer_status(&source->peer), error);
+    reason = error_reason_of(peer_status(&source->peer), error);
+    /* A general reason follows from the error with which this node answers. */
+    if (reason != reason_code_parse(json_member_bytes(error, "code"))) {
+        why->code = reason;
+    }
     json_decref(body);
 }
 

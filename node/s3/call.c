@@ -98,8 +98,8 @@ static void finish(struct s3_call *call, enum s3_result result)
     request->has_more = call->answer.has_more;
     request->token = call->answer.token;
     request->is_set = call->answer.is_set;
-request->is_archived = call->answer.is_archived;
-request->message_at = call->answer.message_at;
+    request->is_archived = call->answer.is_archived;
+    request->message_at = call->answer.message_at;
     if (result == S3_OK) {
         call->why.text[0] = '\0';
     }
@@ -240,9 +240,17 @@ static enum s3_result read_answer(struct s3_call *call, const struct hop *hop)
     return result;
 }
 
+/* Call it when call->why is replaced: the answer has facts about the refusal of an earlier try. */
+static void forget_refusal(struct s3_call *call)
+{
+    call->answer.is_archived = false;
+    call->answer.message_at = 0;
+}
+
 static enum s3_result judge(struct s3_call *call, const struct hop *hop, enum error error,
                             const struct reason *why)
 {
+    forget_refusal(call);
     if (call->result != S3_OK) {
         return call->result;
     }
@@ -426,6 +434,7 @@ static void call_kick(struct s3_call *call)
     }
     if (call->is_hopeless && call->request->status == 0) {
         call->silences++;
+        forget_refusal(call);
         (void)fail(&call->why, ERROR_TIMEOUT, "it answers no request");
         finish(call, S3_UNAVAILABLE);
         return;
@@ -441,6 +450,7 @@ static void call_kick(struct s3_call *call)
         *call->keys = *keys;
         try_start(call);
     } else if (error != ERROR_BUSY) {
+        forget_refusal(call);
         call->why = why;
         finish(call,
                error == ERROR_UNAVAILABLE || error == ERROR_TIMEOUT ? S3_UNAVAILABLE : S3_REFUSED);

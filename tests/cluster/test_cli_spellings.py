@@ -8,8 +8,8 @@ from command import offered
 
 SOURCES = ("cli", "node", "promotion", "store")
 # What the state machine answers or stores must stay the same at the feature levels that were released.
-# cli/respell.c turns the remedies of gates into today's spellings.
-OF_EARLIER_LEVELS = {"cli/respell.c", "promotion/gates/drill.c", "promotion/gates/replicated.c",
+# promotion/remedy.c turns the remedies of gates into today's spellings.
+OF_EARLIER_LEVELS = {"promotion/remedy.c", "promotion/gates/drill.c", "promotion/gates/replicated.c",
                      "promotion/gates/status.c", "promotion/link.c", "promotion/plan.c", "promotion/policy_load.c",
                      "promotion/record/drill_result.c", "store/catalog/access/joining.c"}
 NAME = r"[a-z][a-z-]*(?: [a-z][a-z-]*)?"
