@@ -10,6 +10,7 @@ void explain(struct reason *why, const char *format, ...)
     va_list args;
 
     if (why != NULL) {
+        why->code = 0;
         va_start(args, format);
         vsnprintf(why->text, sizeof why->text, format, args);
         va_end(args);

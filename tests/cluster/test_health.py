@@ -1,4 +1,5 @@
 """`caisson health`: whether a node is ready, as an exit code and one line."""
+import json
 import socket
 import subprocess
 import time
@@ -27,6 +28,8 @@ def test_a_node_is_ready_until_it_has_no_quorum(cluster, run, tmp_path):
                        "node 1 notices that the others are gone")
     done = run("health", "--server", cluster.url(1))
     assert done.returncode == 5 and "is not ready: no quorum" in line_of(done), done
+    assert cluster.call(1, "/readyz").headers["X-Caisson-Reason"] == "NO_QUORUM"
+    assert json.loads(run("health", "--server", cluster.url(1), "--json").stdout)["reason"] == "NO_QUORUM"
     cluster.start()
     done = caisson.wait_until(lambda: run("health", "--server", cluster.url(1)).returncode == 0, 60,
                               "node 1 is ready again")

@@ -470,6 +470,9 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
         quarantine(first.push_image(1, repository, "new", "heldnew"))
         answer = nodes.call(2, f"/v2/{mirror.name}/{repository}/manifests/new")
         assert answer.status == 403 and "has a backdoor" in answer.error()[1], answer
+        for node in NODES:  # Only one of them asks the first site.
+            answer = nodes.call(node, f"/v2/{mirror.name}/{repository}/manifests/new")
+            assert answer.json()["errors"][0]["detail"]["reason"] == "QUARANTINED", answer
         # Once it is deleted, the second site's login no longer sees the quarantine.
         assert first.call(1, f"/v2/{repository}/manifests/{bad}", "DELETE").status == 202
         quarantine(bad)

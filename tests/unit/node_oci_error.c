@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/http/error.h"
+#include "node/http/error_reason.h"
 #include "tests/lib/test.h"
 
 static void
@@ -23,6 +24,8 @@ test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(v
     for (error = OK + 1; error < ERROR_N; error++) {
         struct oci_error oci = oci_error_of((enum error)error, true);
 
+        assert_int_equal(reason_code_parse(bytes_of_string(reason_code_name(oci.reason))),
+                         oci.reason);
         assert_true(http_status_text(oci.status)[0] != '\0');
         assert_int_equal(oci.status, oci_error_of((enum error)error, false).status);
         for (i = 0; oci.status < 500 && i < sizeof codes / sizeof codes[0]; i++) {
@@ -56,12 +59,31 @@ static void test_oci_error__body(void **state)
     buffer_release(&out);
 }
 
+static void test_oci_error__a_sentence_counts_only_without_a_reason(void **state)
+{
+    json_t *error = json_pack("{s:s, s:s}", "code", "DENIED", "message", "D is quarantined: bad");
+
+    (void)state;
+    assert_int_equal(error_reason_of(403, error), REASON_QUARANTINED);
+    assert_int_equal(error_reason_of(404, error), REASON_NONE);
+    oci_error_add_reason(error, REASON_NONE);
+    assert_int_equal(error_reason_of(403, error), REASON_DENIED);
+    json_object_set_new(error, "detail", json_pack("{s:s}", "reason", "OF_A_LATER_RELEASE"));
+    assert_int_equal(error_reason_of(403, error), REASON_NONE);
+    json_object_set_new(error, "detail",
+                        json_pack("{s:s, s:s}", "plan_hash", "", "reason", "QUARANTINED"));
+    assert_int_equal(error_reason_of(403, error), REASON_NONE);
+    assert_int_equal(error_reason_of_body(403, BYTES_NONE), REASON_NONE);
+    json_decref(error);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(
             test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s),
         cmocka_unit_test(test_oci_error__body),
+        cmocka_unit_test(test_oci_error__a_sentence_counts_only_without_a_reason),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

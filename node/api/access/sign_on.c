@@ -68,7 +68,7 @@ static struct provider_failures *failures_of(const struct sign_on *login)
 void sign_on_refuse(struct sign_on *login, enum failure_kind kind, enum error error,
                     const char *format, ...)
 {
-    struct reason why;
+    struct reason why = {""};
     va_list args;
 
     va_start(args, format);

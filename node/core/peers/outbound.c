@@ -163,9 +163,9 @@ bool outbound_header(const struct outbound_request *request, const char *name, c
 void outbound_status_explain(const struct outbound_request *request, const struct reason *why,
                              struct reason *out)
 {
-    snprintf(out->text, sizeof out->text, "it%s%.150s answered with status %u%s",
-             why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
-             request->status / 100 == 3 ? ", and redirects are not followed" : "");
+    (void)fail(out, ERROR_PEER, "it%s%.150s answered with status %u%s",
+               why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
+               request->status / 100 == 3 ? ", and redirects are not followed" : "");
 }
 
 static void finish(struct outbound_request *request, CURLcode code)
