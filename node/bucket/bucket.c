@@ -152,23 +152,23 @@ static enum error check_up(struct bucket *bucket, const struct reason *failure, 
 
 enum error bucket_check_up(struct bucket *bucket, struct reason *why)
 {
-return check_up(bucket, &bucket->why_failed, why);
+    return check_up(bucket, &bucket->why_failed, why);
 }
 
 enum error bucket_check_up_public(struct bucket *bucket, struct reason *why)
 {
-return check_up(bucket, &bucket->why_failed_public, why);
+    return check_up(bucket, &bucket->why_failed_public, why);
 }
 
 struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why)
 {
-struct reason shown = *why;
+    struct reason shown = *why;
 
-PRE(request->message_at < sizeof shown.text);
-if (request->message_at > 0) {
-shown.text[request->message_at] = '\0';
-}
-return shown;
+    PRE(request->message_at < sizeof shown.text);
+    if (request->message_at > 0) {
+        shown.text[request->message_at] = '\0';
+    }
+    return shown;
 }
 
 void bucket_note_answer(struct bucket *bucket)
@@ -183,7 +183,7 @@ void bucket_note_failure(struct bucket *bucket, const struct s3_request *request
                          const struct reason *why)
 {
     bucket->why_failed = *why;
-bucket->why_failed_public = bucket_public_reason(request, why);
+    bucket->why_failed_public = bucket_public_reason(request, why);
     if (bucket->failures >= FAILURES_DOWN) {
         return;
     }

@@ -51,7 +51,8 @@ uint64_t bucket_time_ms(uint64_t ms);
 enum error bucket_check_up(struct bucket *bucket, struct reason *why) MUST_USE;
 /* The same, with a reason for people who may only pull. */
 enum error bucket_check_up_public(struct bucket *bucket, struct reason *why) MUST_USE;
-/* A request's reason for such people: without the server's own message, which may name accounts and policies. */
+/* A request's reason for such people: without the server's own message, which may name accounts and
+ * policies. */
 struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why);
 /* Report how a read ended. An answer about one object, such as "no such key", is no failure. */
 void bucket_note_answer(struct bucket *bucket);

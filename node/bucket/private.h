@@ -43,7 +43,7 @@ struct bucket {
     struct s3_counts counts;
     unsigned failures; /* In a row. */
     struct reason why_failed;
-struct reason why_failed_public; /* See bucket_public_reason(). */
+    struct reason why_failed_public; /* See bucket_public_reason(). */
     unsigned alarms; /* Signs of other members that it is slow or down, at the last tick. */
     struct owner_watch watch;
     struct setback writes, deletes;

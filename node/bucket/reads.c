@@ -49,7 +49,8 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
     enum s3_result result = request->result;
 
     if (result != S3_OK) {
-        fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s", bucket_public_reason(request, why).text);
+        fail(out, ERROR_UNAVAILABLE, "the bucket does not give this blob: %.400s",
+             bucket_public_reason(request, why).text);
     }
     /* An archived object says nothing about the others. */
     if (result == S3_OK || result == S3_NO_KEY || result == S3_WRONG_RANGE ||

@@ -134,7 +134,8 @@ static bool next(struct reader *in)
     memset(&in->event, 0, sizeof in->event);
     place = (struct yaml_place){in->parser.problem_mark.line, in->parser.problem_mark.column};
     if (in->parser.error == YAML_READER_ERROR) {
-        in->tree->line = yaml_typo_in_bytes(in->text, in->parser.problem_offset, &in->tree->names_line, &what);
+        in->tree->line =
+            yaml_typo_in_bytes(in->text, in->parser.problem_offset, &in->tree->names_line, &what);
     } else {
         in->tree->line = place.line + 1;
         yaml_typo_in_syntax(in->text,
@@ -204,7 +205,7 @@ static struct yaml_node *read_scalar(struct reader *in)
     memcpy(node->text, in->event.data.scalar.value, node->size);
     if (has_typo(in, node, &typo)) {
         refuse(in, typo.text);
-in->tree->names_line = true;
+        in->tree->names_line = true;
     } else if (tag != NULL) {
         if (!tagged_kind(tag, node, &node->kind)) {
             refuse(in, "this tag (!...) is not understood here, or does not fit the value");

@@ -55,7 +55,7 @@ struct yaml_item {
 struct yaml_tree {
     const struct yaml_node *root; /* NULL: the file has no value, at most comments. */
     size_t line;                  /* Of the error; 0: unknown. */
-bool names_line; /* The reason of the error begins with that line already. */
+    bool names_line;              /* The reason of the error begins with that line already. */
     /* Private. */
     struct yaml_node *newest;
 };

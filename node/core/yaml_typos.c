@@ -164,7 +164,7 @@ size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, st
         odd = odd_character_find(text, odd.at + odd.size);
     }
     *names_line = odd.kind != ODD_NONE && bytes_find(text, '\0') < 0;
-if (!*names_line) {
+    if (!*names_line) {
         (void)fail(why, ERROR_INVALID, "this is no text, or damaged UTF-16: save it as UTF-8");
     } else {
         odd_character_describe(text, odd, why);

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLOCK_OFF_S    INT64_C(840) /* S3 allows 15 minutes. */
-#define TOKEN_MAX      4096
+#define CLOCK_OFF_S INT64_C(840) /* S3 allows 15 minutes. */
+#define TOKEN_MAX   4096
 
 /* --- refusals --------------------------------------------------------------------------------- */
 
@@ -89,7 +89,8 @@ static bool is_harmless(const struct s3_reply *reply, enum s3_result result, con
             reply->status == 501);
 }
 
-static enum s3_result refuse(const struct s3_reply *reply, const struct refusal *refusal, struct s3_answer *out, struct reason *why)
+static enum s3_result refuse(const struct s3_reply *reply, const struct refusal *refusal,
+                             struct s3_answer *out, struct reason *why)
 {
     enum s3_result result = classify(reply, refusal->code);
     const char *region = reply->region[0] != '\0' ? reply->region : refusal->region;
@@ -106,14 +107,15 @@ static enum s3_result refuse(const struct s3_reply *reply, const struct refusal 
     }
     (void)fail(why, ERROR_PEER, "it answered %u%s%s%s", reply->status,
                refusal->code[0] != '\0' ? " " : "", refusal->code, hint);
-controls_hide(why->text);
-if (refusal->message[0] != '\0') {
-out->message_at = strlen(why->text);
-snprintf(why->text + out->message_at, sizeof why->text - out->message_at, ", saying: %s", refusal->message);
-controls_hide(why->text + out->message_at);
-}
-out->is_archived = strcmp(refusal->code, "InvalidObjectState") == 0;
-return result;
+    controls_hide(why->text);
+    if (refusal->message[0] != '\0') {
+        out->message_at = strlen(why->text);
+        snprintf(why->text + out->message_at, sizeof why->text - out->message_at, ", saying: %s",
+                 refusal->message);
+        controls_hide(why->text + out->message_at);
+    }
+    out->is_archived = strcmp(refusal->code, "InvalidObjectState") == 0;
+    return result;
 }
 
 /* --- documents -------------------------------------------------------------------------------- */

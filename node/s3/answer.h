@@ -22,9 +22,9 @@ struct s3_answer {
     size_t n_entries;
     char *upload, *token;
     bool has_more, is_set;
-/* Of a refusal; see struct s3_request. */
-bool is_archived;
-size_t message_at;
+    /* Of a refusal; see struct s3_request. */
+    bool is_archived;
+    size_t message_at;
 };
 
 /* Fills why unless the result is S3_OK. Call s3_answer_release() in any case. */

@@ -141,11 +141,11 @@ struct s3_request {
     void *data; /* The owner's. */
     /* The answer. Pointers are valid during done(), also after the request is sent anew. */
     enum s3_result result;
-    bool is_silent;  /* S3_UNAVAILABLE because the bucket let it wait for too long. */
-    unsigned status; /* Of HTTP; 0: no answer. */
-bool is_archived; /* S3_REFUSED because the object is in an archive. */
-size_t message_at; /* Where the server's own message begins in the reason; 0: there is none. */
-    uint64_t size;   /* S3_HEAD, S3_GET (from begin() on): of the whole object. */
+    bool is_silent;    /* S3_UNAVAILABLE because the bucket let it wait for too long. */
+    unsigned status;   /* Of HTTP; 0: no answer. */
+    bool is_archived;  /* S3_REFUSED because the object is in an archive. */
+    size_t message_at; /* Where the server's own message begins in the reason; 0: there is none. */
+    uint64_t size;     /* S3_HEAD, S3_GET (from begin() on): of the whole object. */
     struct s3_etag etag;
     const char *upload;
     const struct s3_entry *entries;

@@ -181,9 +181,8 @@ static enum error replay_batches(struct replay *replay, size_t i, struct reason 
         replay->has_last = true;
         while (batch.n > 0) {
             if (!batch_view_record(&batch, &record) || !replay_record(replay, &record)) {
-                return fail(why, ERROR_CORRUPT,
-                            "%s: a record of the batch at offset %llu is wrong", image->path,
-                            (unsigned long long)batch.offset);
+                return fail(why, ERROR_CORRUPT, "%s: a record of the batch at offset %llu is wrong",
+                            image->path, (unsigned long long)batch.offset);
             }
         }
         replay->out->segments.items[i].end_index = replay->position.next_index;
@@ -272,9 +271,8 @@ static enum error replay_segment(struct replay *replay, size_t i, struct reason 
         return drop_unused(replay, i, why);
     }
     if (replay->is_sealed && i + 1 == segments->n) {
-        return fail(
-            why, ERROR_CORRUPT, "%s says that the log goes on, but segment %llu is missing",
-            replay->image.path, (unsigned long long)segments->items[i].number + 1);
+        return fail(why, ERROR_CORRUPT, "%s says that the log goes on, but segment %llu is missing",
+                    replay->image.path, (unsigned long long)segments->items[i].number + 1);
     }
     return OK;
 }

@@ -52,5 +52,4 @@ enum error segment_image_write_back(const struct segment_image *image, int fd,
 /* Take the next record off a batch; false when its frame is wrong. */
 bool batch_view_record(struct batch_view *batch, struct record *out);
 
-
 #endif

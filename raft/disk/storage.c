@@ -78,8 +78,7 @@ static enum error check_unused(struct storage *storage, struct reason *why)
     is_used |= error == OK && (loaded.position.sequence != 1 || loaded.open.number != 1);
     log_loaded_release(&loaded);
     if (is_used) {
-        return fail(why, ERROR_CORRUPT, "%s/vote is missing",
-                    storage->log_directory);
+        return fail(why, ERROR_CORRUPT, "%s/vote is missing", storage->log_directory);
     }
     segment_name("segment", 1, name);
     snprintf(path, sizeof path, "%s/%s", storage->log_directory, name);
@@ -107,8 +106,7 @@ static enum error check_terms(const struct storage *storage, struct reason *why)
         term = loaded->entries[loaded->n - 1].term;
     }
     if (term > storage->vote.term) {
-        return fail(why, ERROR_CORRUPT,
-                    "%s/vote is of term %llu, though the log reached term %llu",
+        return fail(why, ERROR_CORRUPT, "%s/vote is of term %llu, though the log reached term %llu",
                     storage->log_directory, (unsigned long long)storage->vote.term,
                     (unsigned long long)term);
     }
@@ -179,11 +177,14 @@ static void storage_free(struct storage *storage)
 /* The readers of the files give no advice, because recovery uses them too, and needs the data. */
 static void advise_replacement(struct reason *why)
 {
-if (why != NULL) {
-const struct reason damage = *why;
+    if (why != NULL) {
+        const struct reason damage = *why;
 
-(void)fail(why, ERROR_CORRUPT, "%s; this member may have lost what it acknowledged and must not vote: wipe its data directory and let it join again", damage.text);
-}
+        (void)fail(why, ERROR_CORRUPT,
+                   "%s; this member may have lost what it acknowledged and must not vote: wipe its "
+                   "data directory and let it join again",
+                   damage.text);
+    }
 }
 
 enum error storage_open(const struct storage_options *options, struct storage **out,
@@ -210,9 +211,9 @@ enum error storage_open(const struct storage_options *options, struct storage **
     storage->lock_fd = storage->vote.fd = storage->loaded.fd = storage->incoming.fd = -1;
     error = open_files(
         storage, options->segment_size == 0 ? LOG_SEGMENT_DEFAULT : options->segment_size, why);
-if (error == ERROR_CORRUPT) {
-advise_replacement(why);
-}
+    if (error == ERROR_CORRUPT) {
+        advise_replacement(why);
+    }
     if (error != OK) {
         storage_free(storage);
         return error;

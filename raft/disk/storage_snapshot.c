@@ -67,11 +67,10 @@ static enum error reconcile_with(struct storage *storage, size_t n_damaged, stru
     bool is_before = index + 1 == loaded->start_index;
 
     if (index + 1 < loaded->start_index) {
-        return fail(
-            why, ERROR_CORRUPT,
-            "%s: the newest intact snapshot is of index %llu, and the log begins at %llu",
-            storage->snapshot_directory, (unsigned long long)index,
-            (unsigned long long)loaded->start_index);
+        return fail(why, ERROR_CORRUPT,
+                    "%s: the newest intact snapshot is of index %llu, and the log begins at %llu",
+                    storage->snapshot_directory, (unsigned long long)index,
+                    (unsigned long long)loaded->start_index);
     }
     if (is_before || (index <= last && term_at(loaded, index) == storage->newest.term)) {
         return OK;

@@ -39,7 +39,6 @@
 #define SLOT_B       4096
 #define FILE_SIZE    8192
 
-
 struct slot {
     bool is_good;
     uint64_t sequence, term, vote, member;
@@ -135,15 +134,14 @@ static enum error take_slot(struct vote_file *file, const uint8_t *content, size
         }
     }
     if (n != FILE_SIZE) {
-        return fail(why, ERROR_CORRUPT, "%s is %zu bytes long instead of %d", path, n,
-                    FILE_SIZE);
+        return fail(why, ERROR_CORRUPT, "%s is %zu bytes long instead of %d", path, n, FILE_SIZE);
     }
     slot_decode(content, &a);
     slot_decode(content + SLOT_B, &b);
     chosen = slot_choose(&a, &b);
     if (chosen == NULL) {
-        return fail(why, ERROR_CORRUPT,
-                    "%s: the copies at offset 0 and %d are damaged or differ", path, SLOT_B);
+        return fail(why, ERROR_CORRUPT, "%s: the copies at offset 0 and %d are damaged or differ",
+                    path, SLOT_B);
     }
     if (memcmp(chosen->cluster, file->cluster, CLUSTER_ID_SIZE) != 0 ||
         chosen->member != file->member) {

@@ -29,7 +29,7 @@ def test_a_node_is_ready_until_it_has_no_quorum(cluster, run, tmp_path):
     done = run("health", "--server", cluster.url(1))
     assert done.returncode == 5 and "is not ready: no quorum" in line_of(done), done
     assert cluster.call(1, "/readyz").headers["X-Caisson-Reason"] == "NO_QUORUM"
-    assert json.loads(run("health", "--server", cluster.url(1), "--json").stdout)["reason"] == "NO_QUORUM"
+    assert json.loads(run("health", "--server", cluster.url(1), "-o", "json").stdout)["reason"] == "NO_QUORUM"
     cluster.start()
     done = caisson.wait_until(lambda: run("health", "--server", cluster.url(1)).returncode == 0, 60,
                               "node 1 is ready again")

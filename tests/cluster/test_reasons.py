@@ -49,11 +49,11 @@ def test_every_node_gives_the_same_reason(cluster):
     ({"message": "there is nothing at this path"}, True),
     ({"message": "in other words", "detail": {"reason": "ROUTE_UNKNOWN"}}, True),
     ({"message": "there is nothing at this path", "detail": {"reason": "NOT_FOUND"}}, False)])
-def test_a_command_reads_the_sentence_only_without_a_reason(run, monkeypatch, error, is_earlier):
-    monkeypatch.setattr(receiver.Handler, "do_PUT", receiver.Handler.do_POST, raising=False)
+def test_a_command_reads_the_sentence_only_without_a_reason(run, error, is_earlier):
     with receiver.Receiver(receiver.Answer(404, json.dumps({"errors": [error]}).encode())) as server:
-        done = run("quota", "create", "web", "--bytes", "1GB", "--dry-run", "--server", server.url)
-    assert done.returncode == 1 and ("runs an earlier version" in done.stderr) == is_earlier, done
+        done = run("quarantine", caisson.digest_of(b""), "--reason", "bad", "--dry-run", "--server", server.url)
+    assert server.requests and done.returncode == 1, done
+    assert ("runs an earlier version" in done.stderr) == is_earlier, done
 
 
 def test_only_the_remedy_gets_a_new_spelling(cluster):
@@ -70,6 +70,14 @@ def test_only_the_remedy_gets_a_new_spelling(cluster):
     shown = command.run(cluster, "promote", f"dev/{name}/web:1", "--to", "test", code=2)
     assert words in shown and gate["remedy"] in shown, shown
     assert ask(cluster, 1, new_name(), "dev", "test", "1").error()[1].endswith("`caisson apply -f FILE`")
+
+
+def test_the_short_text_of_a_nested_gate_names_its_check(cluster):
+    parts = [{"id": one, "type": "status", "contexts": [{"name": f"check {one}", "reporter": "ci"}]} for one in "ab"]
+    name = new_pipeline(cluster, test={"gates": [{"id": "either", "type": "any", "gates": parts}]})
+    cluster.push_image(1, f"dev/{name}/web", "1", name)
+    gates = ask(cluster, 1, name, "dev", "test", "1", wait=0).json()["gates"]
+    assert [gate["short"] for gate in gates if gate["id"] == "either"] == ["check a has not reported"]
 
 
 def test_errors_name_every_field_of_a_gate_as_files_do(cluster):
@@ -98,7 +106,7 @@ def test_the_openapi_document_is_converted_once(fresh_cluster):
             return sum(map(int, stat.read().split()[13:15]))
 
     def get(_):
-        return node.call(1, f"{API}/openapi.json", auth=False).body
+        return node.call(1, f"{API}/openapi.json", auth=None).body
 
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         [document] = set(pool.map(get, range(8)))
