@@ -411,10 +411,13 @@ static void cached_token_ask(struct cached_token *cached, struct bytes login, bo
     buffer_init(&header, AUTHORIZATION_MAX);
     base64_encode(login, &text);
     if (!has_bearer && login.size == 0) {
-        (void)fail(&why, ERROR_UNAUTHORIZED, "%s wants a login%s", registry_who(cached->registry),
-                   cached->registry->upstream->command == NULL
-                       ? ", and the remote has no credentials"
-                       : "");
+        if (cached->registry->upstream->command != NULL) {
+            (void)fail(&why, ERROR_UNAUTHORIZED, "%s wants a login",
+                       registry_who(cached->registry));
+        } else {
+            (void)fail(&why, ERROR_UNAUTHORIZED,
+                       "the upstream wants a login, and the remote has no credentials");
+        }
         cached_token_end(cached, ERROR_UNAUTHORIZED, 0, &why);
     } else if (strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||
                registry_has_token(cached->registry)) {

@@ -8,6 +8,7 @@
 #include "node/remotes/upstream/challenge.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/presets.h"
+#include "node/remotes/upstream/private.h"
 #include "node/remotes/upstream/registry.h"
 #include "node/remotes/upstream/transfer.h"
 #include "node/remotes/upstream/upstream.h"
@@ -71,15 +72,16 @@ static void judge_own(struct upstream_transfer *transfer, const struct challenge
     struct registry *registry = transfer->registry;
     /* Harbor asks for Basic if the project exists, and for nothing if it does not. */
     bool wants_password = challenge->has_basic && !challenge->has_bearer;
+    const char *refuses = registry->upstream->command != NULL ? "refuses the login"
+                                                              : "refuses the remote's login";
     char what[64];
 
     if (!login_is_for_repository(transfer->repository) ||
         (!transfer->is_bearer && (wants_password || hop_status(transfer->hop) == 403))) {
-        snprintf(what, sizeof what, "refuses %s", registry_login_name(registry));
-        answer_refuse(transfer, ERROR_UNAUTHORIZED, what);
+        answer_refuse(transfer, ERROR_UNAUTHORIZED, refuses);
         return;
     }
-    snprintf(what, sizeof what, "refuses %s for this repository", registry_login_name(registry));
+    snprintf(what, sizeof what, "%s for this repository", refuses);
     answer_explain(transfer, what, &transfer->why);
     if (wants_password || registry->preset->admits_unknown || !may_hide(transfer, challenge)) {
         end_refused(transfer);
