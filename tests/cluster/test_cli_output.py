@@ -91,7 +91,7 @@ def test_the_page_writes_sizes_and_times_as_the_program_does(node, open_browser,
 def test_the_progress_line_moves_inside_a_blob_and_fits(node):
     with Upstream() as hub:
         hub.push("slow", "1", [os.urandom(1 << 20)])
-        hub.mood.rate = 1  # The first piece, and no more.
+        hub.mood.rate = 200  # Only the first piece of the layer, which may wait for the config on one connection.
         with at_terminal(node, "image", "import", hub.url, columns=46) as terminal:
             terminal.expect("KiB of 1.0 MiB so far  ")  # The rate follows.
             terminal.expect("...")

@@ -59,7 +59,7 @@ def start(tmp_path, binary):
             process = subprocess.Popen(["unshare", "--net", "sh", "-ec", script, "sh", binary,
                                         "serve", "--init", "--config", config], stdout=log, stderr=log)
             stack.callback(process.wait, 60)
-            stack.callback(process.kill)
+            stack.callback(process.terminate)
             node = Node(process)
             caisson.wait_until(node.is_ready, 20, "ready")
             return node

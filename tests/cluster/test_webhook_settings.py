@@ -139,4 +139,4 @@ def test_a_new_cluster_from_an_old_state_has_paused_webhooks(fresh_cluster, tmp_
             assert "webhook resend argo --after" in run(node, "webhook update argo --paused no")
             assert not show(node, "argo")["state"]["recovered"]
         finally:
-            server.kill()
+            server.terminate()
