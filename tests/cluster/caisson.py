@@ -22,6 +22,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).absolute()
 # With failpoints; built by scripts/test --long for the sanitizers anyway.
 DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
+# The folder with what a sanitized build lacks: caisson-next, the credential provider and the rules for installing.
+BUILD = ROOT / "build" if crashes.IS_SANITIZED else BINARY.resolve().parent
 CLUSTERS = os.environ.get("CAISSON_CLUSTERS") or None  # For their files; None: the usual temporary directory.
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"

@@ -12,7 +12,7 @@ import pytest
 import caisson
 import manual
 
-BUILD = caisson.BINARY.parent
+BUILD = caisson.BUILD
 SHELLS = ("bash", pytest.param("zsh", marks=pytest.mark.long), pytest.param("fish", marks=pytest.mark.long))
 
 
@@ -27,8 +27,7 @@ def files(root):
 
 @pytest.fixture(scope="module")
 def installed(binary, tmp_path_factory):
-    if not (BUILD / "cmake_install.cmake").exists():
-        pytest.skip(f"{binary} is not in a folder that CMake built in")
+    caisson.built(BUILD / "cmake_install.cmake")
     prefix = tmp_path_factory.mktemp("installed") / "usr local"
     install(prefix, "--strip")
     return prefix

@@ -9,12 +9,12 @@ import urllib.parse
 
 import pytest
 
-from caisson import BINARY
+from caisson import BINARY, BUILD
 from tokens import Key
 
 API = "credentialprovider.kubelet.k8s.io/v1"
 ISSUER = "https://kubernetes.default.svc.cluster.local"
-PROVIDER = BINARY.resolve().with_name("caisson-credential-provider")
+PROVIDER = BUILD / "caisson-credential-provider"
 
 
 @pytest.fixture(name="token_of")

@@ -5,9 +5,7 @@ import pytest
 
 import caisson
 
-NEXT = caisson.BINARY.parent / "caisson-next"
-if not NEXT.exists():  # Builds with sanitizers do not have it.
-    NEXT = caisson.ROOT / "build" / "caisson-next"
+NEXT = caisson.BUILD / "caisson-next"
 
 
 def wait_announced(cluster):
