@@ -101,7 +101,8 @@ def test_status_is_readable_and_ends_with_the_verdict(cluster, binary):
     lines = done.stdout.splitlines()
     assert done.returncode == 0 and lines[-1].startswith("You can take any one node down: "), done
     assert lines[0].startswith(("All is well.", "Look at this: ")), done  # The machine may be slow, or its disk full.
-    assert max(map(len, lines)) <= 120, done.stdout
+    # A developer's uncommitted changes add a note to the column BUILD, which no release has.
+    assert max(len(line.replace(", modified", "")) for line in lines) <= 120, done.stdout
     assert sum("node-" in line and " yes " in line for line in lines) == 3, done.stdout
     told = lines[lines.index(next(line for line in lines if "ROUND TRIP" in line)):][1:4]
     assert [re.match(r"node-\d +(-|\d+\.\d\d ms) +[+-]\d+ ms +[\d.]+[KMG] +[\d.]+[BKM]", line)[1] == "-"
