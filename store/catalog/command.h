@@ -35,8 +35,9 @@ struct unpacker;
  *   1. give it a free number here;
  *   2. write its apply function beside the records that it changes, and declare it in
  *      store/catalog/apply.h or promotion/record/apply.h;
- *   3. add its row to store/catalog/machine/catalog_commands.c or promotion/command_table.c. After
- *      a release, a new kind takes a new feature level: docs/decisions/0009-levels.md;
+ *   3. add its row to store/catalog/machine/catalog_commands.c or
+ *      promotion/machine/command_table.c. After a release, a new kind takes a new feature level:
+ *      docs/decisions/0009-levels.md;
  *   4. if it needs a new table, add that to the end of the list in store/catalog/table.h. Each
  *      change of that table wakes up all open promotions, unless promotion/watch.c excludes it;
  *   5. if its records answer for names of repositories, add their table to name_kinds[] in
