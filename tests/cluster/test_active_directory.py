@@ -10,7 +10,7 @@ sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import ldap_server  # noqa: E402
 import samba  # noqa: E402
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.interop
 
 
 @pytest.fixture(scope="module")

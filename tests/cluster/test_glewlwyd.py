@@ -12,7 +12,7 @@ from sign_on import ACCESS, Place, read_until, start_login
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import glewlwyd  # noqa: E402
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.interop
 
 
 @pytest.fixture(name="place", scope="module")

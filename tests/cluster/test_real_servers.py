@@ -13,7 +13,7 @@ import issuer as issuers  # noqa: E402
 import samba  # noqa: E402
 import slapd  # noqa: E402
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.interop
 
 
 def test_openldap():

@@ -14,7 +14,7 @@ from kubernetes_recovery import *  # noqa: E402,F401,F403
 from kubernetes_jobs import *  # noqa: E402,F401,F403
 from kubernetes_manifests import *  # noqa: E402,F401,F403
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.interop
 
 
 @pytest.fixture(name="kube", scope="module")
