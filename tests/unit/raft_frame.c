@@ -58,11 +58,43 @@ static unsigned make_messages(struct raft_message out[8], struct raft_entry entr
     return n;
 }
 
+/* Field by field, because the padding of a struct may hold anything. */
+static void assert_same_fields(const struct raft_message *a, const struct raft_message *b)
+{
+    switch (a->type) {
+    case RAFT_IO_APPEND_ENTRIES_RESULT:
+        assert_int_equal(a->append_entries_result.term, b->append_entries_result.term);
+        assert_int_equal(a->append_entries_result.rejected, b->append_entries_result.rejected);
+        assert_int_equal(a->append_entries_result.last_log_index, b->append_entries_result.last_log_index);
+        break;
+    case RAFT_IO_REQUEST_VOTE:
+        assert_int_equal(a->request_vote.term, b->request_vote.term);
+        assert_int_equal(a->request_vote.candidate_id, b->request_vote.candidate_id);
+        assert_int_equal(a->request_vote.last_log_index, b->request_vote.last_log_index);
+        assert_int_equal(a->request_vote.last_log_term, b->request_vote.last_log_term);
+        assert_int_equal(a->request_vote.disrupt_leader, b->request_vote.disrupt_leader);
+        assert_int_equal(a->request_vote.pre_vote, b->request_vote.pre_vote);
+        break;
+    case RAFT_IO_REQUEST_VOTE_RESULT:
+        assert_int_equal(a->request_vote_result.term, b->request_vote_result.term);
+        assert_int_equal(a->request_vote_result.vote_granted, b->request_vote_result.vote_granted);
+        assert_int_equal(a->request_vote_result.pre_vote, b->request_vote_result.pre_vote);
+        break;
+    case RAFT_IO_TIMEOUT_NOW:
+        assert_int_equal(a->timeout_now.term, b->timeout_now.term);
+        assert_int_equal(a->timeout_now.last_log_index, b->timeout_now.last_log_index);
+        assert_int_equal(a->timeout_now.last_log_term, b->timeout_now.last_log_term);
+        break;
+    default:
+        fail_msg("no comparison for messages of type %u", (unsigned)a->type);
+    }
+}
+
 static void assert_same(const struct raft_message *a, const struct raft_message *b)
 {
     assert_int_equal(a->type, b->type);
     if (a->type != RAFT_IO_APPEND_ENTRIES) {
-        assert_memory_equal(&a->request_vote, &b->request_vote, sizeof a->request_vote);
+        assert_same_fields(a, b);
         return;
     }
     assert_true(a->append_entries.term == b->append_entries.term);
