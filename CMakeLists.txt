@@ -20,7 +20,9 @@ function(add_library_of name)
     add_library(caisson_${name} STATIC ${sources})
     target_compile_options(caisson_${name} PUBLIC -iquote ${CMAKE_SOURCE_DIR}
         PRIVATE $<$<C_COMPILER_ID:Clang>:-Wreserved-identifier>) # Tests need names like __wrap_.
-    target_compile_options(caisson_${name} PRIVATE ${COVERAGE_OPTIONS})
+    if(CAISSON_COVERAGE)
+        count_coverage_of(${sources})
+    endif()
     target_link_libraries(caisson_${name} PRIVATE caisson_warnings PUBLIC caisson_flags ${ARGN})
 endfunction()
 

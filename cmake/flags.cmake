@@ -48,12 +48,20 @@ if(CAISSON_SANITIZE MATCHES "address")
     endif()
 endif()
 
+# Compiles the given sources with counters. These are in a mapped file (%c, which needs the relocation), so they survive
+# SIGKILL. All processes of one program share that file (%m), so the updates must be atomic. The file's path is compiled
+# in, because many tests start the program with an environment of their own.
+function(count_coverage_of)
+    foreach(source ${ARGN})
+        # By default clang names a static function by its file without the folder, and would mix up equal names.
+        file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR} ${source})
+        set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -Xclang=-main-file-name -Xclang=${path}
+            -fprofile-instr-generate=${CMAKE_BINARY_DIR}/counts/%m%c.profraw -fcoverage-mapping
+            -fprofile-update=atomic -mllvm=-runtime-counter-relocation)
+    endforeach()
+endfunction()
+
 if(CAISSON_COVERAGE)
-    # Only the product's libraries are counted. The counters are in a mapped file (%c, which needs the relocation), so
-    # they survive SIGKILL. All processes of one program share that file (%m), so the updates must be atomic. The path
-    # is compiled in, because many tests start the program with an environment of their own.
-    set(COVERAGE_OPTIONS -fprofile-instr-generate=${CMAKE_BINARY_DIR}/counts/%m%c.profraw -fcoverage-mapping
-        -fprofile-update=atomic -mllvm=-runtime-counter-relocation)
     target_compile_options(caisson_flags INTERFACE -O0 -g0)
     target_link_options(caisson_flags INTERFACE -fprofile-instr-generate)
 endif()

@@ -86,6 +86,12 @@ function(add_test_files label)
         set_tests_properties(${label}/${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout}
             # Tests fork hundreds of children that exit at once; TSan would have each wait a second.
             ENVIRONMENT "TSAN_OPTIONS=atexit_sleep_ms=0")
+        if(CAISSON_COVERAGE)
+            # Two tests that link the same objects in different orders get the same %m, but cannot share a file.
+            set_property(TEST ${label}/${name} APPEND PROPERTY ENVIRONMENT
+                LLVM_PROFILE_FILE=${CMAKE_BINARY_DIR}/counts/${target}-%m%c.profraw)
+            set_property(TEST ${label}/${name} PROPERTY FAIL_REGULAR_EXPRESSION "LLVM Profile (Warning|Error)")
+        endif()
     endforeach()
 endfunction()
 
