@@ -120,6 +120,12 @@ def _node(binary, authority, tmp_path_factory):  # pylint: disable=unused-argume
         yield node
 
 
+@pytest.fixture(name="own_node")
+def _own_node(binary, tmp_path):  # pylint: disable=unused-argument
+    with contextlib.closing(Node(tmp_path / "node")) as node:
+        yield node
+
+
 def test_a_certificate_is_a_login(node, authority):
     web = authority.client("web", WEB)
     assert node.call("/v2/", client=web).status == 200
@@ -210,3 +216,30 @@ def test_skopeo_pushes_by_its_certificate(node, authority, tmp_path):
     assert done.returncode == 0, done
     found = node.call(f"/api/v1/digests/{layout.index}", login=node.admin).json()
     assert [(origin["issuer"], origin["rule"]) for origin in found["origins"]] == [("mesh", "shop-web")]
+
+
+def test_a_request_under_way_ends_when_its_ca_is_replaced(own_node, tmp_path):
+    node = own_node
+    old, new = Authority(tmp_path / "old"), Authority(tmp_path / "new")
+    client = old.client("web", WEB)
+    assert node.run("issuer", "create", "rotated", "--certificate-ca-file", old.file).returncode == 0
+
+    def trust(name, uri):
+        return node.run("trust", "create", name, "--issuer", "rotated", "--claim", f"uri={uri}", "--grant",
+                        "pull,push:dev/**")
+
+    def put_invalid_manifest(meanwhile):
+        """The change comes after the request was admitted. Such a manifest never reaches the log's own check."""
+        with contextlib.closing(node.connect(client)) as connection:
+            connection.request("PUT", "/v2/dev/rotated/manifests/1", None,
+                               {"Content-Length": "1", "Content-Type": caisson.MANIFEST, "Expect": "100-continue"})
+            assert connection.sock.recv(1024).startswith(b"HTTP/1.1 100 ")
+            done = meanwhile()
+            assert done.returncode == 0, done
+            connection.send(b"{")
+            return connection.getresponse().status
+
+    assert trust("rotated-web", WEB).returncode == 0
+    assert put_invalid_manifest(lambda: trust("unrelated", OTHER)) == 400
+    assert put_invalid_manifest(
+        lambda: node.run("issuer", "update", "rotated", "--certificate-ca-file", new.file)) == 401

@@ -1,5 +1,6 @@
 """Jobs log in with the token of their issuer: which tokens are accepted, for how long, and by which rule."""
 import base64
+import contextlib
 import datetime
 import json
 import time
@@ -311,3 +312,20 @@ def test_a_key_names_the_person_behind_the_job(trusting, issuer, run):
         job = json.loads(base64.urlsafe_b64decode(claims + "=" * (-len(claims) % 4)))["job"]
         assert (key["username"], job.get("person")) == ("by-person", person)
         assert (job["repository_id"], job["run"], job["commit"]) == ("456", "789", "c" * 40)
+
+
+def test_a_token_as_a_password_waits_for_the_issuers_new_key(fresh_cluster, tmp_path):
+    cluster = fresh_cluster(extra="access_networks: [127.0.0.0/8]\n")
+    with contextlib.closing(Issuer([Key(tmp_path, "old", "ES256")])) as issuer:
+        assert cluster.call(1, "/api/v1/issuers/ci", "PUT", {"url": issuer.url, "client_id": "caisson"}).status == 200
+        rule = {"issuer": "ci", "claims": {"repository_id": "456", "repository_owner_id": "123"},
+                "bindings": [{"repositories": "dev/**", "actions": ["pull"]}]}
+        assert cluster.call(1, "/api/v1/trust/web-ci", "PUT", rule).status == 204
+        cluster.wait_same_state()
+        key = Key(tmp_path, "new", "ES256")
+        login = ("web-ci", key.token(issuer.claims()))
+        # Two nodes, because each asks the issuer only once a minute.
+        assert cluster.call(2, "/v2/", auth=login).status == 401
+        issuer.keys.append(key)
+        assert cluster.call(3, "/v2/dev/none/tags/list", auth=login).status == 404
+        assert cluster.call(3, "/v2/prod/none/tags/list", auth=login).status == 403

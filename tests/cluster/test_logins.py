@@ -113,3 +113,14 @@ def test_users_of_an_htpasswd_file(cluster, run, tmp_path):
     assert changed.status == 200
     assert cluster.call(3, "/v2/", auth=("old-ann", "a password of before")).status == 401
     assert cluster.call(3, "/v2/", auth=("old-ann", "my new password")).status == 200
+
+
+def test_a_node_without_a_quorum_does_not_call_an_unknown_user_wrong(fresh_cluster):
+    """The other nodes may have created the user, and clients give up after a 401."""
+    cluster = fresh_cluster()
+    assert guess(cluster, 1, "newcomer", {}).status == 401
+    cluster.kill(2)
+    cluster.kill(3)
+    wait_until(lambda: not cluster.is_ready(1), 30 * BUSY, "the node misses its quorum")
+    answer = guess(cluster, 1, "newcomer", {})
+    assert answer.status == 503 and "cannot confirm your permissions" in answer.error()[1], answer

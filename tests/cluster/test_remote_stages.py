@@ -194,3 +194,12 @@ def test_an_automatic_stage_takes_what_was_pulled(nodes, hub):
     assert wait_until(has_it, 60, "the image in the next stage") == digest
     listed = nodes.call(1, f"/api/v1/promotions?pipeline={base}").json()["promotions"]
     assert [one["requester"] for one in listed] == [f"remote/{remote.name}"]
+
+
+def test_a_remote_stage_takes_no_push_even_without_its_remote(nodes):
+    answer = nodes.call(1, "/api/v1/pipelines/planned", "PUT", {"stages": [
+        {"name": "upstream", "repos": "planned-hub/*", "write": "remote"},
+        {"name": "base", "repos": "planned-base/*", "write": "promotion-only", "from": "upstream"}]})
+    assert answer.status in (200, 201), answer
+    refused = nodes.put_manifest(1, "planned-hub/app", "1.0", b"{}")
+    assert refused.status == 403 and "only has images of a remote" in refused.error()[1], refused

@@ -266,6 +266,21 @@ static void test_lockout_guard__both_sides_of_a_split_let_no_more_through(void *
     assert_in_range(directory.n_asked, 1, FAILED_ATTEMPTS_MAX);
 }
 
+/* Nodes of older versions report the directory's answer without the id of a vote. */
+static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void **state)
+{
+    const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
+
+    (void)state;
+    for (unsigned node = 0; node < NODES; node++) {
+        lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
+                           GOSSIP_GUESS_WRONG);
+    }
+    assert_int_equal(try(0, 1, 1), GUESS_KNOWN);
+    pass(0, 1, RIGHT);
+    assert_int_equal(directory.n_asked, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +301,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             test_lockout_guard__a_login_ends_the_wrong_ones_at_all_nodes, setup, cluster_teardown),
         cmocka_unit_test(test_lockout_guard__gossip_needs_one_vote_for_each_event),
+        cmocka_unit_test_setup_teardown(
+            test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated, setup,
+            cluster_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/supersede.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
@@ -385,6 +386,46 @@ static void test_automatic__promotes_no_tag_of_attachments(void **state)
     automatic_watch_close(watch);
 }
 
+static void test_automatic__audits_a_tag_that_it_leaves_out(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct automatic_watch *watch = watch_with(fixture, STAGES(AUTO, ""));
+    struct manifest_put put = fixture_put_of("dev/shop/web", "image");
+    struct bytes tags[PROMOTION_TAGS_MAX + 1];
+    char names[PROMOTION_TAGS_MAX + 1][8];
+    struct audit_record record;
+    struct catalog_txn txn;
+    struct digest tagged;
+    json_t *details = NULL;
+    const char *tag, *code;
+    struct taken taken;
+
+    for (unsigned i = 0; i <= PROMOTION_TAGS_MAX; i++) {
+        snprintf(names[i], sizeof names[i], "t%hhu", (unsigned char)i);
+        tags[put.n_tags++] = text_of(names[i]);
+    }
+    put.tags = tags;
+    assert_int_equal(fixture_put(fixture, &put), OK);
+    taken = take(fixture, watch);
+    assert_int_equal(commit(fixture, taken.id).status, OK);
+    catalog_read(fixture->catalog, &txn);
+    AUDIT_FOR_EACH (record, &txn, 0) {
+        if (bytes_equal_string(record.kind, "promotion.left-out")) {
+            assert_null(details);
+            details = json_loadb((const char *)record.details.data, record.details.size, 0, NULL);
+        }
+    }
+    catalog_read_end(&txn);
+    assert_int_equal(json_unpack(details, "{s:s, s:s}", "tag", &tag, "code", &code), 0);
+    assert_string_equal(code, "TOO_MANY_TAGS");
+    for (size_t i = 0; i < put.n_tags; i++) {
+        assert_int_equal(shop_tag(fixture, "test/shop/web", names[i], &tagged) == OK,
+                         strcmp(names[i], tag) != 0);
+    }
+    json_decref(details);
+    automatic_watch_close(watch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +439,7 @@ int main(void)
         SHOP_TEST(test_automatic__evidence_follows_its_image),
         SHOP_TEST(test_automatic__promotes_no_tag_of_attachments),
         SHOP_TEST(test_automatic__waits_after_a_rollback_until_somebody_says_so),
+        SHOP_TEST(test_automatic__audits_a_tag_that_it_leaves_out),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

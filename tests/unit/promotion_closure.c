@@ -488,6 +488,30 @@ static void test_plan__hash_does_not_depend_on_the_order(void **state)
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
+/* The order is a part of the hash that people approve. */
+static void test_closure__sorts_the_tags_of_attachments(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    char hex[DIGEST_HEX_MAX], tag[DIGEST_HEX_MAX + 16];
+    struct digest children[5], index;
+    struct closure closure;
+
+    for (size_t i = 0; i < 5; i++) {
+        snprintf(tag, sizeof tag, "platform %zu", i);
+        children[i] = fixture_image(fixture, "dev/shop/web", tag, NULL);
+        digest_format_hex(&children[i], hex);
+        snprintf(tag, sizeof tag, "sha256-%s.sig", hex);
+        (void)fixture_image(fixture, "dev/shop/web", "signature", tag);
+    }
+    index = put_index(fixture, "index", children, 5, "1.0");
+    assert_int_equal(find(fixture, &index, &closure, NULL), OK);
+    assert_int_equal(closure.n_tags, 5);
+    for (size_t i = 1; i < closure.n_tags; i++) {
+        assert_true(strcmp(closure.tags[i - 1].name, closure.tags[i].name) < 0);
+    }
+    closure_release(&closure);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -502,6 +526,8 @@ int main(void)
         SHOP_TEST(test_plan__images_share_the_edges),
         SHOP_TEST(test_plan__hash_does_not_depend_on_the_order),
         cmocka_unit_test(test_apply__is_deterministic),
+        cmocka_unit_test_setup_teardown(test_closure__sorts_the_tags_of_attachments, shop_setup,
+                                        shop_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,12 +61,38 @@ static void test_groups__are_refused_as_older_members_do(void **state)
     fixture_release(&fixture);
 }
 
+#define TWO_OF_A_GROUP "{\"users\":[\"group:release\"],\"min\":2}"
+#define WITH(in_pipeline, in_stage)                                                                \
+    "{" in_pipeline "\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"  \
+    "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\"," in_stage          \
+    "\"from\":\"dev\"}]}"
+
+static void test_groups__decide_changes_and_overrides_only_after_an_upgrade(void **state)
+{
+    static const char *const documents[] = {WITH("\"changes\":" TWO_OF_A_GROUP ",", ""),
+                                            WITH("", "\"override\":" TWO_OF_A_GROUP ",")};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, LEVEL_CLIENTS - 1);
+        assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), ERROR_INVALID);
+        assert_non_null(strstr(fixture.result.why.text, "groups of the cluster need a newer"));
+        shop_announce(&fixture, 1, LEVEL_CLIENTS);
+        shop_announce(&fixture, 2, LEVEL_CLIENTS);
+        assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), OK);
+        fixture_end(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_groups__who_is_in_them_may_approve, shop_setup,
                                         shop_teardown),
         cmocka_unit_test(test_groups__are_refused_as_older_members_do),
+        cmocka_unit_test(test_groups__decide_changes_and_overrides_only_after_an_upgrade),
     };
 
     return cmocka_run_group_tests_name("promotion/groups", tests, NULL, NULL);

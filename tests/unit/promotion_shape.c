@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "promotion/evaluate.h"
+#include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -248,6 +249,22 @@ static void test_document__refuses_what_guards_nothing(void **state)
     }
 }
 
+/* Old logs must replay as before, when a type could not be a pattern. */
+static void test_shape__compares_types_literally_at_old_levels(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    shop_open_at(&fixture, IMAGE_PARTS_LEVEL - 1);
+    push(&fixture, "one", IMAGE_TYPE, NULL, 0);
+    assert_string_equal(
+        judge(&fixture, "shape", "\"mediaTypes\":[\"" INDEX_TYPE "\",\"" IMAGE_TYPE "\"]", "one"),
+        "");
+    assert_string_equal(judge(&fixture, "shape", "\"mediaTypes\":[\"application/vnd.*\"]", "one"),
+                        "MEDIA_TYPE_DENIED");
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +275,7 @@ int main(void)
         SHOP_TEST(test_window__weekly),
         SHOP_TEST(test_window__denied_once),
         SHOP_TEST(test_document__refuses_what_guards_nothing),
+        cmocka_unit_test(test_shape__compares_types_literally_at_old_levels),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -547,6 +547,48 @@ static void test_vex__each_vulnerability_of_an_advisory_needs_a_statement(void *
     ASSERT_GATE(fixture, GATE_PASS, "");
 }
 
+/* One finding has no room for the details of many large reports. Those that lose them must not
+ * count as clean, but a newer report of their scanner must still replace them. */
+static void test_vulnerabilities__a_report_without_details_blocks_until_a_newer_one(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, GATE("vulnerabilities", ",\"max\":{\"critical\":0}"));
+    struct digest trust = evidence_trust(fixture);
+    struct evidence_fact facts[FINDING_SIZE_MAX / EVIDENCE_DETAILS_MAX];
+    const struct evidence_facts found = {.facts = facts, .n_facts = sizeof facts / sizeof facts[0]};
+    struct finding_record record = {text_of("shop"), trust, image, .found = &found};
+    static char bad[EVIDENCE_DETAILS_MAX], clean[EVIDENCE_DETAILS_MAX];
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    snprintf(bad, sizeof bad, "%-*s", (int)sizeof bad - 1,
+             SCAN("00:00:02", "trivy@1", "\"CVE-1 openssl\"", ""));
+    snprintf(clean, sizeof clean, "%-*s", (int)sizeof clean - 1,
+             SCAN("00:00:02", "grype@1", "", ""));
+    assert_int_equal(shop_attach(fixture, "dev/shop/web", "reports", &image, &record.evidence), OK);
+    for (size_t i = 0; i < found.n_facts; i++) {
+        facts[i] = (struct evidence_fact){.subject = image,
+                                          .evidence = record.evidence,
+                                          .blob = record.evidence,
+                                          .format = EVIDENCE_DSSE,
+                                          .signer_kind = SIGNER_KEY,
+                                          .signer = text_of("scan"),
+                                          .key = digest_of_text("scan"),
+                                          .predicate_type = text_of(VULNS),
+                                          .verified_at_ms = fixture->time_ms,
+                                          .trust_revision = finding_trust_number(&trust),
+                                          .verifier_revision = EVIDENCE_VERIFIER_REVISION,
+                                          .details = text_of(i == 0 ? bad : clean)};
+    }
+    command_evidence_record(&command, &id, text_of("caisson"), &record);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_TOO_LARGE");
+    attach(fixture, "older", &image, "scan", VULNS, SCAN("00:00:01", "trivy@1", "", ""));
+    ASSERT_GATE(fixture, GATE_FAIL, "SCAN_TOO_LARGE");
+    attach(fixture, "newer", &image, "scan", VULNS, SCAN("00:00:03", "trivy@1", "", ""));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -573,6 +615,7 @@ int main(void)
         SHOP_TEST(test_vex__a_version_for_one_image_takes_the_place_of_that_for_all),
         SHOP_TEST(test_vex__what_does_not_count_is_named),
         SHOP_TEST(test_vex__each_vulnerability_of_an_advisory_needs_a_statement),
+        SHOP_TEST(test_vulnerabilities__a_report_without_details_blocks_until_a_newer_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

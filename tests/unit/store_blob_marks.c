@@ -2,12 +2,15 @@
  * claimed since. */
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/marks.h"
+#include "store/blobs/path.h"
 #include "store/blobs/place.h"
 #include "store/blobs/read.h"
+#include "store/blobs/read_times.h"
 #include "store/blobs/scan.h"
 #include "tests/lib/directory.h"
 
@@ -202,6 +205,39 @@ static void test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare(void *
 
 #define MARKS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Set the file's access time, note a read, and return the time by which eviction then goes. */
+static uint64_t read_again(struct fixture *fixture, uint64_t last_read_ms)
+{
+    const struct timespec times[2] = {{.tv_sec = (time_t)(last_read_ms / 1000)},
+                                      {.tv_nsec = UTIME_OMIT}};
+    char path[BLOB_PATH_MAX];
+    int fd;
+
+    blob_path(&fixture->digest, path);
+    fd = openat(blob_directory(fixture->store, &fixture->digest), path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(futimens(fd, times), 0);
+    blob_note_read(fixture->store, fd);
+    close(fd);
+    return blob_read_ms(fixture->store, &fixture->digest);
+}
+
+static void test_read_time__is_set_once_an_hour_and_keeps_the_mark(void **state)
+{
+    struct fixture *fixture = *state;
+    uint64_t minute_ago_ms = (clock_wall_ms() / 1000 - 60) * 1000;
+    uint64_t hours_ago_ms = minute_ago_ms - UINT64_C(2) * 3600 * 1000;
+
+    blob_store_set_log_time(fixture->store, 5000);
+    save(fixture);
+    assert_int_equal(read_again(fixture, hours_ago_ms), hours_ago_ms);
+    blob_store_keep_read_times(fixture->store, true);
+    assert_int_equal(read_again(fixture, minute_ago_ms), minute_ago_ms);
+    assert_true(read_again(fixture, hours_ago_ms) > minute_ago_ms);
+    assert_int_equal(drop(fixture, 5000), ERROR_EXISTS);
+    assert_int_equal(drop(fixture, 5001), OK);
+    assert_int_equal(blob_read_ms(fixture->store, &fixture->digest), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +249,8 @@ int main(void)
         MARKS_TEST(test_marks__a_new_file_shows_behind_an_old_mark),
         MARKS_TEST(test_marks__the_walk_finds_each_file_once),
         MARKS_TEST(test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare),
+        cmocka_unit_test_setup_teardown(test_read_time__is_set_once_an_hour_and_keeps_the_mark,
+                                        set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

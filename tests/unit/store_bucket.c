@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/collection.h"
@@ -496,6 +497,68 @@ static void test_key__parses_only_itself(void **state)
     assert_false(object_key_parse(&bucket, text_of(key), &read, &is_sums));
 }
 
+static uint64_t evictable_copies(uint64_t member)
+{
+    struct digest digest;
+    uint64_t n = 0;
+
+    BLOB_CACHED_FOR_EACH(digest, &txn, member, NULL)
+    {
+        assert_true(digest_equal(&digest, &layer));
+        n++;
+    }
+    return n;
+}
+
+static void test_eviction__is_offered_only_copies_that_the_bucket_replaces(void **state)
+{
+    (void)state;
+    begin_stored(STORE_BOTH);
+    assert_int_equal(READ(evictable_copies(1)), 0);
+    assert_int_equal(set_store("", STORE_BUCKET), OK);
+    assert_int_equal(READ(evictable_copies(1)), 1);
+    assert_int_equal(READ(evictable_copies(3)), 0);
+    MUST(command_blob_release, 1, &layer, 1);
+    assert_int_equal(READ(evictable_copies(1)), 0);
+    assert_int_equal(READ(evictable_copies(2)), 1);
+    STEP(lost, 10); /* The copy on the second member is the last one now. */
+    assert_int_equal(READ(evictable_copies(2)), 0);
+    fixture_end(&fixture);
+}
+
+/* Takes ownership of after. */
+static void assert_last_audit_record(const char *kind, json_t *after)
+{
+    struct audit_record last;
+    json_t *stored = NULL;
+
+    catalog_read(fixture.catalog, &txn);
+    AUDIT_FOR_EACH_BACK (last, &txn, 0) {
+        assert_true(bytes_equal_string(last.kind, kind));
+        assert_true(bytes_equal(last.actor, ADMIN) && bytes_equal(last.object, bucket.name));
+        stored = json_loadb((const char *)last.after.data, last.after.size, 0, NULL);
+        break;
+    }
+    catalog_read_end(&txn);
+    assert_true(json_equal(stored, after));
+    json_decref(stored);
+    json_decref(after);
+}
+
+static void test_prune__is_audited_and_keeps_known_objects(void **state)
+{
+    const struct blobs_count deleted = {.blobs = 3, .bytes = 700};
+
+    (void)state;
+    begin_stored(STORE_BUCKET);
+    MUST(command_bucket_prune, ADMIN, true, NULL);
+    assert_last_audit_record("bucket.prune-began", json_pack("{s:b}", "other_clusters", true));
+    MUST(command_bucket_prune, ADMIN, true, &deleted);
+    assert_last_audit_record("bucket.pruned", json_pack("{s:i, s:i}", "objects", 3, "bytes", 700));
+    assert_int_equal(STATE(10), OBJECT_STORED);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -512,6 +575,8 @@ int main(void)
         cmocka_unit_test(test_adopt__is_no_reason_to_release_a_push),
         cmocka_unit_test(test_number__tells_its_cluster),
         cmocka_unit_test(test_key__parses_only_itself),
+        cmocka_unit_test(test_eviction__is_offered_only_copies_that_the_bucket_replaces),
+        cmocka_unit_test(test_prune__is_audited_and_keeps_known_objects),
     };
 
     return cmocka_run_group_tests_name("store/bucket", tests, NULL, NULL);

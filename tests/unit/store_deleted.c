@@ -291,6 +291,42 @@ static void test_rename__what_was_deleted_and_what_ends_come_along(void **state)
     fixture_end(&fixture);
 }
 
+/* Each digest is in two repositories, so the place to resume needs both parts. */
+static void test_deleted__a_list_resumes_after_any_entry(void **state)
+{
+    struct deleted_manifest all[4], deleted;
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+    size_t n = 0;
+
+    (void)state;
+    begin(&fixture);
+    for (size_t i = 0; i < 4; i++) {
+        const char *repository = i % 2 == 0 ? WEB : OTHER;
+        struct digest image = fixture_image(&fixture, repository, i < 2 ? "one" : "two", NULL);
+
+        assert_int_equal(fixture_delete_manifest(&fixture, repository, &image), OK);
+    }
+    catalog_read(fixture.catalog, &txn);
+    DELETED_FOR_EACH (deleted, &txn) {
+        assert_true(n < 4);
+        all[n++] = deleted;
+    }
+    assert_int_equal(n, 4);
+    for (size_t i = 0; i < n; i++) {
+        size_t next = i + 1;
+
+        DELETED_FOR_EACH_AFTER (deleted, &txn, all[i].repository, &all[i].digest) {
+            assert_true(next < n && bytes_equal(deleted.repository, all[next].repository) &&
+                        digest_equal(&deleted.digest, &all[next].digest));
+            next++;
+        }
+        assert_int_equal(next, n);
+    }
+    catalog_read_end(&txn);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +339,7 @@ int main(void)
         cmocka_unit_test(test_end__belongs_to_the_tag_and_its_image),
         cmocka_unit_test(test_end__is_lifted_by_a_lease),
         cmocka_unit_test(test_rename__what_was_deleted_and_what_ends_come_along),
+        cmocka_unit_test(test_deleted__a_list_resumes_after_any_entry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,9 @@
 
 #include "base/json.h"
 #include "store/catalog/access/auth_context.h"
+#include "store/catalog/access/groups.h"
+#include "store/catalog/access/mappings.h"
+#include "store/catalog/access/providers.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/content/quota.h"
 #include "tests/lib/catalog_fixture.h"
@@ -148,6 +151,40 @@ static void test_seen__only_a_change_of_settings_refuses_the_command(void **stat
     fixture_end(&fixture);
 }
 
+static void test_try__shows_the_outside_groups_of_a_group(void **state)
+{
+    const struct identity_provider provider = {
+        .name = text_of("corp"), .kind = PROVIDER_DIRECTORY, .settings = text_of("{}")};
+    const struct mapping mapping = {.provider = text_of("corp"), .value = text_of("staff")};
+    const struct group_record group = {.name = text_of("developers"),
+                                       .grants = BYTES_LITERAL("\x90"),
+                                       .members = BYTES_LITERAL("\x90")};
+    struct buffer command = fixture_command();
+    struct catalog_fixture fixture;
+    const char *name, *from;
+    struct command_id id;
+    json_t *difference;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    id = fixture_id(&fixture);
+    command_provider_put(&command, &id, text_of("admin"), &provider);
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    command = fixture_command();
+    id = fixture_id(&fixture);
+    command_group_map(&command, &id, text_of("admin"), &group, &mapping, 1);
+    assert_int_equal(try_command(&fixture, &command, &difference), OK);
+    assert_int_equal(json_unpack(difference, "{s:[{s:s, s:{s:[s!]}}!]}", "changes", "name", &name,
+                                 "after", "from", &from),
+                     0);
+    assert_string_equal(name, "developers");
+    assert_string_equal(from, "corp:staff");
+    json_decref(difference);
+    buffer_release(&command);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_try__waits_for_entries_that_follow_each_other),
         cmocka_unit_test(test_try__foretells_the_result_and_changes_no_later_state),
         cmocka_unit_test(test_seen__only_a_change_of_settings_refuses_the_command),
+        cmocka_unit_test(test_try__shows_the_outside_groups_of_a_group),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -374,6 +374,100 @@ static void test_login__gets_no_name_of_a_scanner_with_a_tool(void **state)
     fixture_release(&fixture);
 }
 
+static void report_event(struct catalog_fixture *fixture, const char *provider,
+                         const char *external_id, enum confirmation_event event)
+{
+    const struct confirmation_news news = {.event = event,
+                                           .provider = text_of(provider),
+                                           .id = text_of(external_id),
+                                           .revision = CONFIRMATION_ANY};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_confirmation(&command, &id, text_of("node/1"), &news);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static bool needs_confirmation(struct catalog_fixture *fixture, const char *external_id)
+{
+    struct external_identity person;
+    struct catalog_txn txn;
+    bool is_needed;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_external_by_id(&txn, text_of("corp"), text_of(external_id), &person),
+                     OK);
+    is_needed = confirmation_is_needed(&txn, &person);
+    catalog_read_end(&txn);
+    return is_needed;
+}
+
+static void start_with_issuer(struct catalog_fixture *fixture)
+{
+    fixture_init(fixture);
+    fixture_set_level(fixture, LEVEL_GUARANTEES);
+    assert_int_equal(put_provider(fixture, "corp", PROVIDER_ISSUER), OK);
+    assert_int_equal(map_group(fixture, "developers", "developers"), OK);
+}
+
+static void test_lapse__ends_an_account_that_has_no_other_login(void **state)
+{
+    static const struct {
+        enum provider_kind other; /* Of a second provider that knows the person. */
+        bool is_confirmed_there, has_password, stays;
+    } cases[] = {
+        {PROVIDER_ISSUER, .stays = false},
+        {PROVIDER_ISSUER, .has_password = true, .stays = true},
+        {PROVIDER_ISSUER, .is_confirmed_there = true, .stays = true},
+        {PROVIDER_DIRECTORY, .stays = true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buffer command = fixture_command();
+        struct catalog_fixture fixture;
+        struct command_id id;
+
+        start_with_issuer(&fixture);
+        assert_int_equal(put_provider(&fixture, "other", cases[i].other), OK);
+        assert_int_equal(put_user(&fixture, "alice", ACTION_PULL, cases[i].has_password), OK);
+        assert_int_equal(link_user(&fixture, "alice", "id-1"), OK);
+        id = fixture_id(&fixture);
+        command_external_link(&command, &id, text_of("admin"), text_of("alice"), text_of("other"),
+                              text_of("id-2"));
+        assert_int_equal(fixture_apply(&fixture, &command), OK);
+        if (cases[i].is_confirmed_there) {
+            report_event(&fixture, "other", "id-2", CONFIRMATION_RENEWED);
+        }
+        assert_true(may_pull(&fixture, "alice"));
+        assert_int_equal(needs_confirmation(&fixture, "id-1"), !cases[i].stays);
+        report_event(&fixture, "corp", "id-1", CONFIRMATION_LAPSED);
+        assert_int_equal(may_pull(&fixture, "alice"), cases[i].stays);
+        assert_false(needs_confirmation(&fixture, "id-1"));
+        fixture_end(&fixture);
+    }
+}
+
+static void test_lapse__takes_the_groups_from_an_account_that_stays(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start_with_issuer(&fixture);
+    assert_int_equal(
+        fixture_put_user(&fixture, &(struct user_record){.name = text_of("alice"),
+                                                         .bindings = BYTES_LITERAL("\x90")}),
+        OK);
+    assert_int_equal(link_user(&fixture, "alice", "id-1"), OK);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", "developers"), OK);
+    assert_true(may_pull(&fixture, "alice"));
+    assert_true(needs_confirmation(&fixture, "id-1"));
+    report_event(&fixture, "corp", "id-1", CONFIRMATION_LAPSED);
+    assert_false(may_pull(&fixture, "alice"));
+    assert_false(needs_confirmation(&fixture, "id-1"));
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,6 +481,8 @@ int main(void)
         cmocka_unit_test(test_provider__stays_while_a_group_needs_it),
         cmocka_unit_test(test_admin__of_external_is_not_the_last),
         cmocka_unit_test(test_confirmation__an_old_refusal_does_not_undo_a_login),
+        cmocka_unit_test(test_lapse__ends_an_account_that_has_no_other_login),
+        cmocka_unit_test(test_lapse__takes_the_groups_from_an_account_that_stays),
     };
 
     return cmocka_run_group_tests_name("store/outside", tests, NULL, NULL);
