@@ -22,6 +22,7 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/away.h"
 #include "node/http/handler/cut_upload.h"
+#include "node/http/private.h"
 #include "node/http/response.h"
 
 #include <inttypes.h>
@@ -39,12 +40,19 @@ struct proxy {
     bool has_session; /* Continues an upload on that node. */
     bool is_over, is_paused;
     enum error cut; /* Why the client's body was cut short; OK: it was not. */
+    /* The exchange's data from before the proxy took its place. The handler that forwards may still
+     * be using it, so it lasts as long as the exchange. */
+    void *handler_data;
+    void (*handler_destroy)(void *data);
 };
 
 static void proxy_destroy(void *data)
 {
     struct proxy *proxy = data;
 
+    if (proxy->handler_destroy != NULL) {
+        proxy->handler_destroy(proxy->handler_data);
+    }
     buffer_release(&proxy->answer);
     free(proxy);
 }
@@ -181,6 +189,8 @@ static struct proxy *proxy_open(struct exchange *exchange, uint64_t member, cons
 
     PRE(!exchange_is_internal(exchange));
     proxy->exchange = exchange;
+    proxy->handler_data = exchange->data;
+    proxy->handler_destroy = exchange->destroy;
     buffer_init(&proxy->answer, PROXY_ANSWER_MAX);
     exchange_set_data(exchange, proxy, proxy_destroy);
     exchange_hold(exchange);
