@@ -275,8 +275,7 @@ def test_a_founding_never_overwrites_a_secret_that_came_first(pod):
     seen = pod.dir / "plan-1.seen"
     caisson.wait_until(lambda: "prepare.before_secret" in seen.read_text(), 20, "it is about to write")
     pod.processes[1].send_signal(signal.SIGSTOP)
-    if pod.secret() is not None:
-        pytest.skip("the machine is too busy to come between the two steps")
+    assert pod.secret() is None, "the machine was too busy to stop the process between the two steps"
     theirs = {"cluster-id": OTHER_ID + "\n", "join-secret": "x" * 32}
     pod.put_secret(theirs)
     pod.processes[1].send_signal(signal.SIGCONT)

@@ -11,6 +11,7 @@ import caisson
 
 SCRIPTS = caisson.ROOT / "scripts"
 GREEN = "echo '5 passed, 0 failed, 0 skipped'"
+SKIP = "echo 'SKIPPED [1] test_a.py:1: {} is not installed'; echo '4 passed, 0 failed, 1 skipped'"
 
 
 def call(*command, cwd=None, **environment):
@@ -68,12 +69,13 @@ def test_sources_are_listed_without_a_repository(tmp_path):
 
 @pytest.mark.parametrize("bare, long, last_line", [
     (GREEN, GREEN, "10 passed, 0 failed, 0 skipped"),
-    (GREEN, "echo '4 passed, 0 failed, 1 skipped'", "9 passed, 0 failed, 1 skipped"),
-    ("echo '4 passed, 0 failed, 1 skipped'", GREEN, "9 passed, 1 failed, 1 skipped"),
+    (GREEN, SKIP.format("zot"), "9 passed, 0 failed, 1 skipped"),
+    (GREEN, SKIP.format("podman"), "9 passed, 1 failed, 1 skipped"),
+    (SKIP.format("zot"), GREEN, "9 passed, 1 failed, 1 skipped"),
     ("echo 'needs root'; exit 77", GREEN, "5 passed, 1 failed, 0 skipped"),
     (GREEN, "true", "5 passed, 1 failed, 0 skipped"),
     (GREEN, f"{GREEN}; exit 1", "10 passed, 1 failed, 0 skipped"),
-], ids=["green", "skip on the host", "skip on the bare Debian", "no bare Debian", "no count", "exit code"])
+], ids=["green", "allowed skip", "skip on the host", "skip in the bare root", "no bare root", "no count", "exit code"])
 def test_ci_is_green_only_if_both_runs_prove_it(tmp_path, bare, long, last_line):
     for name, body in (("setup", "true"), ("bare-debian", bare), ("test", long)):
         write(tmp_path / "scripts" / name, f"#!/bin/sh\n{body}\n")
