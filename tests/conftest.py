@@ -9,8 +9,10 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import sys
 import tempfile
+import threading
 import uuid
 
 import pytest
@@ -61,11 +63,14 @@ class CrashWatch:
         stack = contextlib.ExitStack()
         stack.enter_context(crashes.watch_everything())
         config.add_cleanup(stack.close)
+        if threading.current_thread() is threading.main_thread():
+            signal.signal(signal.SIGINT, crashes.interrupt)
 
     @pytest.fixture(scope="module", autouse=True)
     def _no_node_outlives_its_file(self):
         yield
-        self.clusters.clear()
+        if not self.crashes.interrupted.is_set():
+            self.clusters.clear()
         self.crashes.stop_all()
 
     @pytest.fixture(autouse=True)
@@ -77,10 +82,20 @@ class CrashWatch:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item):
         report = (yield).get_result()
+        if report.failed and (note := self.crashes.keep_logs(item.nodeid, report.longreprtext)):
+            report.sections.append(("Kept logs", note))
         expected = item.get_closest_marker("expects_crash")
         if text := self.crashes.take_report(item.nodeid, expected and expected.args[0]):
             report.longrepr = f"{text}\n\n{report.longreprtext}".rstrip()
             report.outcome = "failed"
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_sessionfinish(self):
+        """After an interruption, there may be clusters that no fixture closes."""
+        yield
+        self.crashes.stop_all()
+        for cluster in list(self.clusters) if self.crashes.interrupted.is_set() else ():
+            cluster.close()
 
 
 def pytest_configure(config):

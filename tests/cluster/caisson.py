@@ -194,8 +194,8 @@ _removals = []  # Processes, kept so that Python collects them.
 
 def remove(directory):
     """Removes the directory in the background: a cluster has 1,500 directories, which takes seconds on a busy
-    disk."""
-    _removals.append(subprocess.Popen(["rm", "-rf", directory], stderr=subprocess.DEVNULL))
+    disk. Ctrl-C does not stop the removal."""
+    _removals.append(subprocess.Popen(["rm", "-rf", directory], stderr=subprocess.DEVNULL, start_new_session=True))
 
 
 open_clusters = set()  # tests/conftest.py compares the states of their nodes after each test.
@@ -222,12 +222,14 @@ class Cluster:
         arguments += ["--config-extra", str(path)]
         try:
             self.script(*arguments, timeout=600)
-        except Exception:
+        except BaseException:
             self.close()
             raise
         self.admin = ("admin", self.env()["CAISSON_ADMIN_PASSWORD"])
 
     def script(self, *arguments, timeout=180):
+        if crashes.interrupted.is_set():
+            return ""  # Fixtures and threads must not start the nodes again.
         open_clusters.add(self)
         done = subprocess.run([str(ROOT / "scripts" / "cluster"), *arguments, "--dir",
                                str(self.dir)], capture_output=True, text=True, timeout=timeout)
@@ -385,7 +387,8 @@ class Cluster:
 
     def compare_states(self):
         """Reports different state hashes at one index as a crash. Nodes that are a moment behind are asked again. A
-        test may leave nodes cut off, so this does not insist that all reach one index."""
+        test may leave nodes cut off, so this does not insist that all reach one index, or that all answer. A test
+        that needs proof of equal states calls wait_same_state()."""
         nodes = [node for node, process in self.watched().items() if process.can_answer()]
         seen = {}
         for _ in range(5 if len(nodes) > 1 else 0):

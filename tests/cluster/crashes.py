@@ -3,11 +3,13 @@ not depend on its own assertions for that. These count as crashes:
 
 - a node that ended although nobody asked it to, or that did not stop cleanly when it was asked to;
 - a failed assertion or a sanitizer report, of a node or of the command line program;
+- a command that a signal such as SIGSEGV ended, also inside a shell if its output or exit code shows that;
 - nodes with different state hashes at one index.
 
 tests/conftest.py calls watch_everything() once, and take_report() after each phase of each test. Without pytest,
 Cluster.close() raises the report. Shell scripts run `python3 tests/cluster/crashes.py DIRECTORY...`, which stops and
 checks the nodes that scripts/cluster started there. Uses only the standard library."""
+import argparse
 import contextlib
 import os
 import pathlib
@@ -24,7 +26,11 @@ KEPT_LOGS = pathlib.Path(os.environ.get("CAISSON_TEST_LOGS") or
                          pathlib.Path(__file__).resolve().parents[2] / "build" / "test-logs").absolute()
 IS_SANITIZED = os.environ.get("CAISSON_SANITIZED") == "1"
 FATAL_LINE = re.compile(r"caisson: \w+ failed: .*:\d+\)|ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"
-                        r":\d+: runtime error: |has another state than this node")
+                        r":\d+: runtime error: |has another state than this node|"
+                        # Bash prints a process id before the name of the signal, and dash prints only the name.
+                        r"(: line \d+:|^) +\d+ (Segmentation fault|Bus error|Aborted)  |"
+                        r"^(Segmentation fault|Bus error)( \(core dumped\))?$")
+FATAL_WORDS = (" failed: ", "Sanitizer", "runtime error", "another state", "Segmentation fault", "Bus error", "Aborted")
 # Exit codes are those of subprocess: minus the number of the signal for a process that a signal ended.
 CRASH_CODES = {-signal.SIGABRT, -signal.SIGBUS, -signal.SIGFPE, -signal.SIGILL, -signal.SIGSEGV, -signal.SIGTRAP}
 UNKNOWN = 256  # Stands for the exit code of a process that no parent of ours waited for.
@@ -35,8 +41,10 @@ CODES_AFTER_SIGNAL = {signal.SIGKILL: {UNKNOWN, -signal.SIGKILL},
 STOP_SECONDS = 90
 LINES_SHOWN = 40
 
+interrupted = threading.Event()  # Set by interrupt().
 _lock = threading.RLock()  # Tests start and stop nodes from several threads.
 _nodes = []  # Those whose end has not been judged yet.
+_commands = set()  # Each other Process whose exit code has yet to be checked.
 _logs = {}  # By device and inode, because all processes of a restarted node append to one file.
 _histories = {}  # By directory.
 _findings = []
@@ -49,7 +57,7 @@ def add_finding(text):
 
 def check_output(who, text):
     """Adds a finding for each failed assertion or sanitizer report in the text, with the lines that follow it."""
-    if not any(word in text for word in (" failed: ", "Sanitizer", "runtime error", "another state")):
+    if not any(word in text for word in FATAL_WORDS):
         return  # This is many times faster than the regular expression, and logs can be large.
     lines = text.splitlines()
     for number, line in enumerate(lines):
@@ -57,10 +65,20 @@ def check_output(who, text):
             add_finding(f"{who}: " + "\n".join(lines[number:number + LINES_SHOWN]))
 
 
+def from_shell(code):
+    """Converts the exit code of a shell, which reports a signal as 128 plus its number."""
+    return 128 - code if 128 < code < 128 + signal.SIGRTMIN else code
+
+
 def describe(code):
     if code == UNKNOWN:
         return "an unknown exit code"
     return f"exit code {code}" if code >= 0 else signal.Signals(-code).name
+
+
+def check_command(command, code):
+    if from_shell(code) in CRASH_CODES:
+        add_finding(f"{command} ended unexpectedly with {describe(from_shell(code))}")
 
 
 class Log:
@@ -148,7 +166,8 @@ class Node:
 
 
 class History:
-    """The file `history` in a directory of scripts/cluster, which describes its lines."""
+    """The file `history` in a directory of scripts/cluster, which describes its lines. manual.py adds the line
+    `command PID EXIT_CODE TEXT` for a command that failed."""
 
     def __init__(self, directory):
         self.directory = directory
@@ -186,20 +205,24 @@ class History:
         elif event == "signalled":
             if self.node(pid) not in self.codes:
                 self.nodes[pid].expect_signal(signal.Signals["SIG" + detail])
+        elif event == "command":
+            code, command = detail.split(" ", 1)
+            check_command(f"`{command}`", int(code))
         else:
-            self.codes[self.nodes[pid]] = 128 - int(detail) if int(detail) > 128 else int(detail)
+            self.codes[self.nodes[pid]] = from_shell(int(detail))
 
 
 class Process(subprocess.Popen):
     """A Popen that watches `caisson` wherever it stands in the command, for example after `unshare`. If the command
-    is `caisson serve`, `node` is its Node."""
+    is `caisson serve`, `node` is its Node. Shells are watched too, because they may run `caisson`."""
 
     def __init__(self, args, *positional, **options):
         words = [os.fsdecode(word) for word in ([args] if isinstance(args, (str, bytes, os.PathLike)) else args)]
         ours = [i for i, word in enumerate(words) if os.path.basename(word).startswith("caisson")]
         is_node = any(words[i + 1:i + 2] == ["serve"] for i in ours) and "--check" not in words
         self.command = f"`{shlex.join(words)[:300]}`"
-        self.must_check_code = bool(ours) and not is_node
+        is_shell = options.get("shell") or any(os.path.basename(word) in ("sh", "bash") for word in words)
+        self.has_errors_in_output = is_shell or (ours and options.get("stderr") == subprocess.STDOUT)
         self.node = None
         if _sanitizer_reports and options.get("env") is not None:
             options["env"] = {**options["env"], **sanitizer_options(options["env"])}
@@ -214,6 +237,8 @@ class Process(subprocess.Popen):
                 with _lock:
                     log = Log.of(f"/proc/self/fd/{output.fileno()}") if hasattr(output, "fileno") else None
                     self.node = Node(self.command, self.pid, log, self.poll)
+            elif ours or is_shell:
+                _commands.add(self)
 
     def send_signal(self, sig):
         if self.node:
@@ -222,9 +247,9 @@ class Process(subprocess.Popen):
             super().send_signal(sig)
 
     def check_code(self, code):
-        if self.must_check_code and code in CRASH_CODES:
-            self.must_check_code = False
-            add_finding(f"{self.command} ended unexpectedly with {describe(code)}")
+        if code is not None and self in _commands:
+            _commands.discard(self)
+            check_command(self.command, code)
         return code
 
     def poll(self):
@@ -238,8 +263,8 @@ class Process(subprocess.Popen):
         output, errors = super().communicate(input, timeout)
         if self.node:
             self.node.may_exit = True
-        if errors:
-            check_output(self.command, errors if isinstance(errors, str) else errors.decode(errors="replace"))
+        for text in filter(None, [errors, output] if self.has_errors_in_output else [errors]):
+            check_output(self.command, text if isinstance(text, str) else text.decode(errors="replace"))
         return output, errors
 
 
@@ -270,7 +295,8 @@ def stop(nodes):
     which is faster."""
     running = [node for node in nodes if node.poll() is None]
     for node in running:
-        node.signal(signal.SIGTERM if IS_SANITIZED or node.is_sanitized() else signal.SIGKILL)
+        must_check_leaks = (IS_SANITIZED or node.is_sanitized()) and not interrupted.is_set()
+        node.signal(signal.SIGTERM if must_check_leaks else signal.SIGKILL)
         node.signal(signal.SIGCONT)
     for node in running:
         if node.wait(STOP_SECONDS) is None:
@@ -283,6 +309,17 @@ def stop_all():
     for history in list(_histories.values()):
         history.update()
     stop(_nodes)
+
+
+def interrupt(_number, _frame):
+    """The handler for SIGINT. Nodes have sessions of their own, so the signal does not reach them. They are killed
+    before anything else, because this process may be killed before its threads and fixtures have ended."""
+    interrupted.set()
+    for history in list(_histories.values()):
+        history.update()
+    for node in list(_nodes):
+        node.signal(signal.SIGKILL)
+    raise KeyboardInterrupt
 
 
 def _keep(title, findings):
@@ -307,12 +344,23 @@ def _forget_deleted():
             _logs.pop(key).file.close()
 
 
+def keep_logs(title, failure):
+    """Keeps the logs after a failure that is not a crash. Returns a sentence that says where, or None if there are
+    no logs. Call it before take_report(), which lets go of the logs of deleted clusters."""
+    with _lock:
+        for history in _histories.values():
+            history.update()
+        return f"The logs of the nodes are kept in {_keep(title, [failure])}" if _logs else None
+
+
 def take_report(title, expected=None):
     """Returns a text about the crashes since the last call, and keeps the logs; or None if there were no crashes.
     expected: a regular expression for the first lines of findings that are caused on purpose."""
     with _lock:
         for history in _histories.values():
             history.update()
+        for command in list(_commands):
+            command.poll()
         for watched in [*_nodes, *_logs.values()]:
             watched.check()
         for path in sorted(_sanitizer_reports.iterdir()) if _sanitizer_reports else ():
@@ -337,8 +385,20 @@ def raise_without_pytest():
         raise AssertionError(report)
 
 
-if __name__ == "__main__":
-    for given in sys.argv[1:]:
-        History.of(given)
+def main():
+    """Returns what is wrong, or None."""
+    parser = argparse.ArgumentParser(description="Stops the nodes of scripts/cluster, and fails if one crashed.")
+    parser.add_argument("--keep-logs", action="store_true", help="keep the logs even if nothing crashed")
+    parser.add_argument("directories", nargs="+")
+    arguments = parser.parse_args()
+    unused = [directory for directory in arguments.directories if not History.of(directory).nodes]
     stop_all()
-    sys.exit(take_report("script"))
+    if report := take_report("script"):
+        return report
+    if arguments.keep_logs and (note := keep_logs("script", "Nothing crashed.")):
+        print(note, file=sys.stderr)
+    return f"crashes.py: no node was started in {', '.join(unused)}" if unused else None
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -39,16 +39,26 @@ STEPS = caisson.ROOT / "tests" / "manual"
 SANDBOX = r"""
 set -euo pipefail
 exec 3>&2 2>&1 # The standard error is kept for the report of crashes.
-root=$1 place=$2 hub=$3 kept=$4
+root=$1 place=$2 hub=$3 kept=$4 program=$5
 ip link set lo up
 mount -t tmpfs tmpfs "$place"
 mkdir -p "$place"/{upper,work,tmp/home,tmp/kept,tmp/nodes}
 mkdir -p "$kept"
 mount --bind "$kept" "$place/tmp/kept"
+if [[ ${LLVM_PROFILE_FILE:-} == /* ]]; then # The counts of a coverage build must not vanish with the overlay.
+    mkdir -p "$place/tmp/counts" "${LLVM_PROFILE_FILE%/*}"
+    mount --bind "${LLVM_PROFILE_FILE%/*}" "$place/tmp/counts"
+    LLVM_PROFILE_FILE=/tmp/counts/${LLVM_PROFILE_FILE##*/}
+fi
 top=$root
 [[ $root != /tmp/* ]] || top=$place/tmp/${root#/tmp/}
 mkdir -p "$top"
 mount -t overlay overlay -o "lowerdir=$root,upperdir=$place/upper,workdir=$place/work" "$top"
+if [[ ! $program -ef $root/build/caisson ]]; then # Pages name build/caisson, so the program under test goes there.
+    install -D /dev/null "$top/build/caisson"
+    mount --bind "$program" "$top/build/caisson"
+fi
+export CAISSON=$root/build/caisson
 mkdir "$place/tmp/images" "$place/tmp/registries"
 cp -r "$place.files/." "$place/tmp/images/"
 printf '[[registry]]\nprefix = "docker.io"\nlocation = "%s"\ninsecure = true\n' "$hub" >"$place/tmp/registries/hub.conf"
@@ -57,7 +67,7 @@ mount --rbind "$place/tmp" /tmp
 mkdir -p "$kept"
 mount --bind /tmp/kept "$kept"
 cd "$root"
-export HOME=/tmp/home REGISTRY_AUTH_FILE=/tmp/home/auth.json PATH=$root/build:$PATH
+export HOME=/tmp/home REGISTRY_AUTH_FILE=/tmp/home/auth.json PATH=/tmp/images/bin:$root/build:$PATH
 # Steps start and signal their nodes with these two, so that a crash is noticed.
 export CLUSTER_SCRIPT=$root/scripts/cluster
 start_node() { "$CLUSTER_SCRIPT" supervise /tmp/nodes "$@"; } # LOG COMMAND...; prints the pid
@@ -76,9 +86,20 @@ done
 code=0
 bash /tmp/images/page.sh 3>&- || code=$?
 histories=(/tmp/*/history)
-/usr/bin/python3 tests/cluster/crashes.py "${histories[@]%/*}" 2>&3
+options=()
+((code == 0)) || options=(--keep-logs)
+/usr/bin/python3 tests/cluster/crashes.py "${options[@]}" "${histories[@]%/*}" 2>&3
 exit "$code"
 """
+# The `caisson` on the PATH. It records exit codes, which a pipe, `!` or `||` would hide. A node must keep the
+# process id that start_node recorded.
+WRAPPER = r"""#!/bin/bash
+[[ $1 != serve || $* == *--check* ]] || exec PROGRAM "$@"
+PROGRAM "$@" && exit
+code=$?
+printf 'command %d %d caisson %q %q\n' $$ "$code" "$1" "$2" >>/tmp/nodes/history
+exit "$code"
+""".replace("PROGRAM", shlex.quote(str(caisson.ROOT / "build" / "caisson")))
 # With its own mounts, because the page may continue on another machine, which has other files in the same places.
 SERVE = r"""
 serve() {
@@ -215,10 +236,13 @@ def run(page, place):
     for image in images:
         layout(files / "oci" / image.replace(":", "="), image)
     (files / "page.sh").write_text(script(parts))
+    (files / "bin").mkdir()
+    (files / "bin" / "caisson").write_text(WRAPPER)
+    (files / "bin" / "caisson").chmod(0o755)
     done = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash",
-                           "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB, str(crashes.KEPT_LOGS)],
+                           "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB, str(crashes.KEPT_LOGS),
+                           str(caisson.BINARY)],
                           capture_output=True, text=True, timeout=300, env={**os.environ, "TMPDIR": "/tmp"})
-    crashes.check_output(page.name, done.stdout)
     assert done.returncode == 0, f"{page.name}: {done.stderr}{done.stdout[-4000:]}"
     check_output(parts, done.stdout)
     return done.stdout

@@ -1,12 +1,16 @@
 """A crash fails its test, and no other: these tests run pytest on tests that crash on purpose (see crashes.py)."""
 import os
+import pathlib
 import re
+import signal
 import subprocess
 import sys
 
 import pytest
 
 import caisson
+import crashes
+import manual
 
 HELPERS = caisson.ROOT / "tests" / "cluster"
 # The name of each begins with the outcome that it must have.
@@ -81,17 +85,51 @@ def test_crashed_report_behind_an_expected_exit_code(tmp_path):
 def test_crashed_report_in_the_text_of_a_failure():
     pytest.fail("node/probe.c:1:2: runtime error: signed integer overflow")
 
-def test_failed_for_another_reason():
+def test_crashed_by_the_message_of_bash():
+    subprocess.run(["bash", "-c", "sh -c 'kill -SEGV $$'; true"], capture_output=True, env={})
+
+def test_crashed_by_the_message_of_dash():
+    subprocess.run(["sh", "-c", "sh -c 'kill -SEGV $$' | cat"], capture_output=True)
+
+def test_crashed_by_the_exit_code_of_a_shell():
+    subprocess.run(["bash", "-ec", "sh -c 'kill -SEGV $$'; true"], stderr=subprocess.DEVNULL)
+
+def test_passed_command_that_is_killed_in_a_shell():
+    subprocess.run(["bash", "-ec", "echo Aborted; sh -c 'kill -KILL $$'; true"], capture_output=True)
+
+def test_crashed_assertion_in_merged_output(tmp_path):
+    run_stand_in(tmp_path, "echo 'caisson: check failed: n (a.c:1)' >&2", stdout=subprocess.PIPE,
+                 stderr=subprocess.STDOUT)
+
+def test_crashed_command_that_is_never_polled():
+    command = subprocess.Popen(["sh", "-c", "kill -SEGV $$", "caisson"])
+    os.waitid(os.P_PID, command.pid, os.WEXITED | os.WNOWAIT)
+
+def test_failed_for_another_reason(cluster):
     pytest.fail("the answer is wrong")
 '''
+WAITS_FOR_INTERRUPTION = """
+import pathlib
+import caisson
+
+def test_it(cluster):
+    without_fixture = caisson.Cluster(1)
+    without_fixture.pause(1)
+    pathlib.Path("ready").touch()
+    caisson.let_pass(300)
+"""
 
 
-def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_path):
+def write_tests(tmp_path, source):
     (tmp_path / "cluster").mkdir()
     for name in ("conftest.py", "cluster/conftest.py"):
         (tmp_path / name).symlink_to(caisson.ROOT / "tests" / name)
-    (tmp_path / "cluster" / "test_probes.py").write_text(PROBES)
+    (tmp_path / "cluster" / "test_probes.py").write_text(source)
     (tmp_path / "pytest.ini").touch()
+
+
+def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_path):
+    write_tests(tmp_path, PROBES)
     outcomes, kept = tmp_path / "outcomes", tmp_path / "kept"
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "--tb=short", "--basetemp=temporary", "cluster"],
                           cwd=tmp_path, capture_output=True, text=True, timeout=600,
@@ -105,6 +143,52 @@ def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_pa
     assert str(directory) in done.stdout
     assert "ended unexpectedly with exit code 0" in (directory / "findings.txt").read_text()
     assert any("signal 15: stopping" in log.read_text() for log in directory.glob("*node-1_caisson.log"))
+    [directory] = kept.glob("*another_reason*")
+    assert str(directory) in done.stdout and list(directory.glob("*node-3_caisson.log"))
+
+
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_an_interruption_leaves_no_nodes_and_no_directories(binary, tmp_path, workers):
+    write_tests(tmp_path, WAITS_FOR_INTERRUPTION)
+    files = tmp_path / "files"
+    files.mkdir()
+    run = subprocess.Popen([sys.executable, "-m", "pytest", "-q", "-n", workers, "--basetemp=temporary", "cluster"],
+                           cwd=tmp_path, start_new_session=True,
+                           env={**os.environ, "CAISSON_OUTCOMES": "", "CAISSON_CLUSTERS": "", "TMPDIR": str(files),
+                                "PYTHONPATH": str(HELPERS)})
+    try:
+        caisson.wait_until((tmp_path / "ready").exists, 60, "the nodes run")
+        nodes = [pathlib.Path("/proc", path.read_text().strip()) for path in files.glob("*/node-*.pid")]
+    finally:
+        os.killpg(run.pid, signal.SIGINT)
+    assert run.wait(60) == pytest.ExitCode.INTERRUPTED
+    assert [node.exists() for node in nodes] == [False] * 4
+    caisson.wait_until(lambda: not list(files.iterdir()), 30, "the directories are removed")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, for the namespaces and mounts in which a page runs")
+@pytest.mark.parametrize("commands, message", [("caisson crash now 2>/dev/null | cat", "CRASHED(?s:.*)with SIGSEGV"),
+                                               ("false", "logs of the nodes are kept")], ids=["crash", "failure"])
+def test_a_page_runs_the_program_under_test_and_keeps_the_logs(tmp_path, monkeypatch, commands, message):
+    program, place, kept = tmp_path / "program", tmp_path / "place", tmp_path / "kept"
+    # For `serve`, the sandbox only needs something that answers /readyz.
+    program.write_text('#!/bin/sh\n[ "$1" = serve ] || kill -SEGV $$\ntouch readyz\n'
+                       'exec /usr/bin/python3 -m http.server --bind "${3%:*}" "${3#*:}"\n')
+    program.chmod(0o755)
+    place.mkdir()
+    monkeypatch.setattr(caisson, "BINARY", program)
+    monkeypatch.setattr(crashes, "KEPT_LOGS", kept)
+    monkeypatch.setenv("CAISSON_TEST_LOGS", str(kept))
+    monkeypatch.setattr(manual, "with_steps", lambda _: ([manual.Block(1, "sh", "", commands)], []))
+    with pytest.raises(AssertionError, match=message):
+        manual.run(tmp_path / "page.md", place)
+    assert list(kept.glob("*/tmp_images_log"))
+
+
+def test_a_directory_without_nodes_does_not_pass_the_check(tmp_path):
+    done = subprocess.run([sys.executable, crashes.__file__, tmp_path / "missing"], capture_output=True, text=True,
+                          timeout=60)
+    assert done.returncode == 1 and "no node was started in" in done.stderr, done
 
 
 def test_a_crash_fails_a_program_that_runs_without_pytest(binary, tmp_path):
