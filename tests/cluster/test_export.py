@@ -261,7 +261,13 @@ def test_skopeo_reads_it_and_is_read(cluster, other, image, at, tmp_path):
     home.mkdir()
     skopeo = Client("skopeo", home, cluster.admin)
     at(cluster, "export", image, "--to", bundle)
-    skopeo.run("copy", "--all", "--preserve-digests", f"oci-archive:{bundle}:{image}:1.0", f"oci:{tmp_path}/theirs:1.0")
+    source = f"oci-archive:{bundle}"
+    if os.geteuid() != 0 and " 1.9." in skopeo.run("--version"):
+        # This skopeo tries to give the files their owner from the archive, so do what the manual says.
+        (tmp_path / "unpacked").mkdir()
+        subprocess.run(["tar", "-xf", bundle, "-C", tmp_path / "unpacked"], check=True)
+        source = f"oci:{tmp_path}/unpacked"
+    skopeo.run("copy", "--all", "--preserve-digests", f"{source}:{image}:1.0", f"oci:{tmp_path}/theirs:1.0")
     at(other, "import", tmp_path / "theirs", "--into", f"{image}/skopeo")
     digest = contents(cluster, image)["1.0"][0]
     assert contents(other, f"{image}/skopeo")["1.0"][0] == digest

@@ -104,8 +104,10 @@ def test_the_password_is_told_when_the_start_fails_behind_it(binary, tmp_path, l
     """The registry exists by then, and this password is the only way to log in."""
     host, _, port = listen.rpartition(":")
     with socket.create_server((host, int(port))), \
-            at_terminal([binary, "serve", "--listen", listen], tmp_path) as read:
-        text = read("cannot start: ")
+            Terminal("serve", "--listen", listen, program=binary, cwd=tmp_path) as terminal:
+        terminal.process.node.may_exit = True
+        text = terminal.expect("cannot start: ")
+        terminal.wait(code=1)
     assert re.search(r"^Admin password \(shown once\): \w{32}$", text, re.M), text
 
 
