@@ -56,6 +56,15 @@ def test_a_command_reads_the_sentence_only_without_a_reason(run, error, is_earli
     assert ("runs an earlier version" in done.stderr) == is_earlier, done
 
 
+@pytest.mark.parametrize("details, is_named", [({}, True), ({"reason": "INVALID"}, False)])
+def test_apply_finds_the_file_by_the_sentence_only_without_a_reason(run, tmp_path, details, is_named):
+    (tmp_path / "web.yaml").write_text("kind: group\nname: web\nmembers: []\n")
+    error = {"code": "INVALID", "message": "the group web: it is refused", "detail": details}
+    with receiver.Receiver(receiver.Answer(400, json.dumps({"errors": [error]}).encode())) as server:
+        done = run("apply", "-f", str(tmp_path / "web.yaml"), "--yes", "--server", server.url)
+    assert "it is refused" in done.stderr and ("web.yaml" in done.stderr) == is_named, done
+
+
 def test_only_the_remedy_gets_a_new_spelling(cluster):
     words = "moving the caisson environment; then run: caisson freeze lift now"
     name = new_pipeline(cluster)
