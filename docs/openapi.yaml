@@ -890,6 +890,7 @@ paths:
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
         - {name: since, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
+        - {name: attached_to, in: query, description: 'A tag or a digest: list only the attachments of this image and of its parts', schema: {type: string}}
         - {$ref: '#/components/parameters/pageSize'}
         - {$ref: '#/components/parameters/pageAfter'}
       responses:
@@ -914,6 +915,7 @@ paths:
                         time: {type: string, format: date-time}
                         by: {type: string}
                         can_return: {type: boolean}
+                        subject: {type: string, description: The digest that a deleted attachment belongs to}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/undelete:
     post:

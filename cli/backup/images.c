@@ -75,7 +75,8 @@ static void run_repair(struct thread_pool_job *job)
 
         image_copier_count(repair->copier, error, &why);
         if (error != OK) {
-            cli_note("%s:%s lacks content: %s", self->order.target, self->tag, why.text);
+            cli_note("%s:%s could not be checked or repaired: %s", self->order.target, self->tag,
+                     why.text);
             repair->result->n_failed++;
         }
     }

@@ -157,7 +157,11 @@ static void size_cell(struct cli_table *table, const json_t *platforms)
         json_integer_set(sum, json_integer_value(sum) +
                                   json_member_int(json_array_get(platforms, i), "bytes", 0));
     }
-    cli_cell_size(table, sum);
+    if (json_array_size(platforms) > 0) {
+        cli_cell_size(table, sum);
+    } else { /* Its images are missing, or nested too deeply. */
+        cli_table_cell(table, "unknown");
+    }
     json_decref(sum);
 }
 

@@ -129,16 +129,54 @@ static struct cli_call call_for(const char *repository, const char *tag, const c
                                                digest[0] != '\0' ? digest : NULL)};
 }
 
+/* The catalog does not record whether an attachment was deleted with its image or on purpose, as a
+ * withdrawn signature is. So the user chooses which ones return. */
+static void note_attachments(const struct cli_client *client, const struct cli_image *image)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/deleted?repository=%s&attached_to=%s", image->repository,
+                         image->digest[0] != '\0' ? image->digest : image->tag),
+        .is_quiet = true};
+    struct cli_reply reply;
+    bool is_known = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200;
+    const json_t *items = json_object_get(reply.body, "deleted");
+
+    for (size_t i = 0; i < json_array_size(items) && is_known; i++) {
+        const json_t *item = json_array_get(items, i);
+        char name[CLI_URL_MAX];
+
+        /* Earlier releases ignore the filter, and list everything. */
+        is_known = json_object_get(item, "subject") != NULL;
+        if (is_known && json_is_true(json_object_get(item, "can_return"))) {
+            cli_note("an attachment that was deleted at %s is left out; to restore it: caisson tag "
+                     "restore %s",
+                     cli_text(item, "time"), name_of(item, name));
+        }
+    }
+    if (!is_known) {
+        cli_note("if the image has deleted attachments, they are left out: see `caisson tag list "
+                 "%s --deleted`",
+                 image->repository);
+    }
+    cli_reply_release(&reply);
+}
+
 static int restore_one(const struct cli_args *args, struct cli_image *image)
 {
     int code = cli_image_recall(args->client, image);
 
-    return code != CLI_OK
-               ? code
-               : cli_change(args, &(struct cli_change){.call = call_for(image->repository,
-                                                                        image->tag, image->digest),
-                                                       .name = CLI_IMAGE_TEXT(image),
-                                                       .print = print_restored});
+    if (code != CLI_OK) {
+        return code;
+    }
+    code = cli_change(
+        args, &(struct cli_change){.call = call_for(image->repository, image->tag, image->digest),
+                                   .name = CLI_IMAGE_TEXT(image),
+                                   .print = print_restored});
+    if (code == CLI_OK && !args->is_dry_run) {
+        note_attachments(args->client, image);
+    }
+    return code;
 }
 
 /* --- all that a repository has lost ----------------------------------------------------------- */
@@ -161,6 +199,25 @@ static json_t *batch_body(const char *repository, const json_t *batch)
     return json_pack("{s:s, s:o}", "repository", repository, "images", images);
 }
 
+/* The server's refusal does not name the image, so this adds the name. */
+static int restore_item(const struct cli_client *client, const char *repository, const json_t *item)
+{
+    const struct cli_call call = call_of(repository, item);
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+    json_t *error = json_array_get(json_object_get(reply.body, "errors"), 0);
+    char name[CLI_URL_MAX];
+
+    if (error != NULL) {
+        json_object_set_new(
+            error, "message",
+            json_sprintf("%s: %s", name_of(item, name), cli_text(error, "message")));
+    }
+    code = code != CLI_OK ? code : cli_reply_check(&reply);
+    cli_reply_release(&reply);
+    return code;
+}
+
 /* Restore the items of a batch, and append to done those that are. If the server refuses the batch,
  * or is too old for one, each item gets its own chance and its own message. */
 static int restore_batch(const struct cli_client *client, const char *repository,
@@ -175,13 +232,8 @@ static int restore_batch(const struct cli_client *client, const char *repository
     cli_reply_release(&reply);
     for (size_t i = 0; i < json_array_size(batch) && code != CLI_NO_QUORUM; i++) {
         json_t *item = json_array_get(batch, i);
-        int last = CLI_OK;
+        int last = is_whole ? CLI_OK : restore_item(client, repository, item);
 
-        if (!is_whole) {
-            const struct cli_call one = call_of(repository, item);
-
-            last = cli_fetch(client, &one, NULL);
-        }
         if (last != CLI_OK) {
             code = last;
             continue;

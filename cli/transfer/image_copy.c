@@ -41,6 +41,8 @@ struct image {
     struct image_order *order;
     bool is_repair;         /* See image_copy_repair(). */
     struct digest_set seen; /* Visited manifests: lists of referrers may be circular. */
+    /* The levels from the outermost index that the cluster lacks down to the current manifest. */
+    unsigned new_levels;
     /* While its blobs are copied, the copier's lock guards these, and order->has_changed. */
     enum error error;
     struct reason why;
@@ -290,18 +292,29 @@ static void add_part(struct image *image, const struct digest *digest)
     }
 }
 
+/* A dry run sends no index that the cluster could refuse, so it has to predict the refusal. */
+static bool would_be_too_deep(const struct image *image)
+{
+    struct target *target = image->copier->target;
+
+    return image->new_levels > IMAGE_DEPTH_MAX && target_pretends(target) &&
+           target_limits_depth(target);
+}
+
 /* Copy a platform or a referrer of the manifest at this depth. what: as for note_lack(). */
 static enum error copy_part(struct image *image, const struct digest *digest, const char *what,
                             unsigned depth, struct reason *why)
 {
+    unsigned new_levels = image->new_levels;
     enum error error;
 
     if (!digest_set_add(&image->seen, digest)) {
         return OK;
     }
-    error = depth >= STEPS_MAX ? image_fail_too_deep(why)
+    error = depth >= STEPS_MAX || would_be_too_deep(image) ? image_fail_too_deep(why)
             : image->is_repair ? repair_manifest(image, digest, depth + 1, why)
                                : copy_manifest(image, digest, depth + 1, why);
+    image->new_levels = new_levels;
     if (error == OK) {
         add_part(image, digest);
     } else if (error == ERROR_NOT_FOUND) {
@@ -340,6 +353,7 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
 {
     struct source *source = image->copier->source;
     bool had_changed = image->order->has_changed;
+    unsigned new_levels = image->new_levels;
     struct digests digests = {0};
     enum error error;
 
@@ -353,9 +367,11 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
     } else if (digests.n > DIGESTS_MAX) {
         error = fail(why, ERROR_TOO_LARGE, "more than %u signatures refer to it", DIGESTS_MAX);
     }
+    image->new_levels = 0; /* An attachment is not a part of the indexes above its subject. */
     for (size_t i = 0; i < digests.n && error == OK; i++) {
         error = copy_part(image, &digests.items[i], "the attachment", depth, why);
     }
+    image->new_levels = new_levels;
     image->order->has_changed = had_changed; /* A new signature leaves the image the same. */
     free(digests.items);
     return error;
@@ -513,6 +529,9 @@ static enum error copy_manifest(struct image *image, const struct digest *digest
 
     digest_format(digest, text);
     error = target_find(target, order->target, text, &here, why);
+    if (image->new_levels > 0 || here.digest.algorithm == 0) {
+        image->new_levels++;
+    }
     if (error == OK && here.is_whole && tag == NULL) {
         return copy_news(image, digest, depth, why);
     }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/escape.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "cli/report.h"
 #include "cli/transfer/counted.h"
@@ -11,6 +12,7 @@
 #include "node/registry/pushed_at.h"
 #include "node/remotes/upstream/reader.h"
 #include "store/catalog/bucket/objects.h"
+#include "store/catalog/level.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -75,6 +77,23 @@ void target_pretend(struct target *target, bool is_on)
 bool target_pretends(const struct target *target)
 {
     return target->pretends;
+}
+
+bool target_limits_depth(struct target *target)
+{
+    const struct endpoint_ask ask = {.method = "GET", .path = "/api/v1/cluster"};
+    struct endpoint_answer answer;
+    struct reason why;
+    json_t *cluster = NULL;
+    int64_t level = LEVEL_VERIFIED;
+
+    if (endpoint_ask(target->endpoint, &ask, &answer, &why) == OK && answer.status == 200 &&
+        json_parse(buffer_view(&answer.body), answer.body.size, &cluster, NULL) == OK) {
+        level = json_member_int(cluster, "level", LEVEL_FIRST);
+    }
+    json_decref(cluster);
+    endpoint_answer_release(&answer);
+    return level >= LEVEL_VERIFIED;
 }
 
 struct endpoint *target_endpoint(const struct target *target)

@@ -26,6 +26,8 @@ struct endpoint *target_endpoint(const struct target *target);
 /* For dry runs: while is_on, all that would write succeeds without a request. Not thread-safe. */
 void target_pretend(struct target *target, bool is_on);
 bool target_pretends(const struct target *target);
+/* Ask whether the cluster's feature level limits the depth of indexes. True if it does not tell. */
+bool target_limits_depth(struct target *target);
 
 /* From now on, let the cluster adopt layers that are in its bucket already, and send only the
  * others. Not thread-safe. ERROR_NOT_FOUND: it has no bucket; ERROR_DENIED. */

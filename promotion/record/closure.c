@@ -98,11 +98,13 @@ static bool follow(struct search *search, const struct digest *digest)
 
 static bool enqueue(struct search *search, size_t entry)
 {
-    _Static_assert(IMAGE_DEPTH_MAX == 8, "old logs and the sentence below rely on this limit");
+    _Static_assert(IMAGE_DEPTH_MAX == 8, "old logs and the sentences below rely on this limit");
 
     if (search->depth > IMAGE_DEPTH_MAX) {
         search_fail(search, ERROR_TOO_LARGE, &search->closure->entries[entry].digest,
-                    "is more than 8 steps away from the image that would move");
+                    catalog_level(search->txn) < LEVEL_VERIFIED
+                        ? "is more than 8 steps away from the image that would move"
+                        : "is nested too deeply: the limit is 8 levels of indexes and attachments");
         return false;
     }
     CHECK(search->n_queued < search->closure->capacity);

@@ -1,5 +1,6 @@
 """Every feature works on indexes that are nested up to the limit. Deeper ones of an earlier level stay readable."""
 import json
+import re
 import sys
 
 import pytest
@@ -7,6 +8,7 @@ import pytest
 import caisson
 import command
 import versions
+from artifacts import push_artifact
 from caches import Mirror
 from restores import _restored  # noqa: F401 (a fixture)
 
@@ -102,7 +104,8 @@ def test_an_image_at_the_limit_is_restored_and_copied(node, tmp_path):
     export_and_import(node, tmp_path)
     nested.check_pull(f"copy/{WEB}")
     cli(node, "backup", "create", tmp_path / "backup")
-    cli(node, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again")
+    for options in (["--dry-run"], []):
+        cli(node, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", *options)
     nested.check_pull(f"again/{WEB}")
 
 
@@ -142,11 +145,65 @@ def test_refusals_of_a_deeper_image_name_the_limit(too_deep, tmp_path):
     put_pipeline(cluster, ScanWorker(cluster, "dev/*"))
     assert cluster.call(1, f"/v2/{WEB}/manifests/1?stored=true", "HEAD").status == 206
     assert REFUSAL in cli(cluster, "scan", "run", f"{WEB}:1", code=1)
-    assert f"more than {LIMIT} steps" in cli(cluster, "promote", f"{WEB}:1", "--to", "prod", code=1)
+    assert REFUSAL in cli(cluster, "promote", f"{WEB}:1", "--to", "prod", code=1)
     assert REFUSAL in export_and_import(cluster, tmp_path, code=1)
+    verified = cli(cluster, "image", "verify", f"{WEB}:1", code=1)
+    assert REFUSAL in verified and "would move" not in verified
+    assert re.search(r"Size: +unknown", cli(cluster, "image", "show", f"{WEB}:1"))
+
+
+def test_the_deletion_of_a_deeper_image_is_undone(too_deep):
+    for kind, name in (("image", f"{WEB}:1"), ("repository", WEB)):
+        said = cli(too_deep.cluster, kind, "delete", name, "--yes")
+        cli(too_deep.cluster, *re.search(r"caisson (tag restore .*)", said)[1].split())
+        too_deep.check_pull()
+
+
+def test_a_dry_run_predicts_the_refusal_of_a_deeper_image(too_deep, tmp_path):
+    cluster = too_deep.cluster
+    cli(cluster, "backup", "create", tmp_path / "backup")
+    restore = ("backup", "restore", tmp_path / "backup", "--repository", WEB)
+    assert REFUSAL in cli(cluster, *restore, "--into", "again", "--dry-run", code=1)
+    assert REFUSAL in cli(cluster, *restore, "--into", "again", code=1)
+    if len(too_deep.manifests) > 2 * LIMIT:
+        assert f"{WEB}:1 could not be checked" in cli(cluster, *restore, code=1)
+    else:
+        cli(cluster, *restore, "--dry-run")
+
+
+def test_level_7_keeps_its_limits_and_sentences(fresh_cluster, tmp_path):
+    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="7"):
+        cluster = fresh_cluster(nodes=1)
+    versions.wait_announced(cluster)
+    Nested(cluster, LIMIT + 1)
+    assert "8 steps away from the image that would move" in cli(cluster, "image", "verify", f"{WEB}:1", code=1)
+    cli(cluster, "backup", "create", tmp_path / "backup")
+    cli(cluster, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", "--dry-run")
     cli(cluster, "repository", "delete", WEB, "--yes")
-    assert REFUSAL in cli(cluster, "tag", "restore", f"{WEB}:1", "--yes", code=1)
-    assert cluster.call(1, f"/v2/{WEB}/manifests/{too_deep.image}").status == 404
+    assert f"{WEB}:1: repository {WEB} has had no such image" in cli(cluster, "tag", "restore", WEB, code=1)
+
+
+def test_a_restore_names_the_attachments_that_it_leaves_out(node):
+    def attach(manifest):
+        subject = json.loads(index_of(manifest))["manifests"][0]
+        return push_artifact(node, WEB, b"sbom", artifactType="application/spdx+json", subject=subject)["digest"]
+
+    def left_out():
+        return set(re.findall(r"left out.*caisson tag restore (\S+)", cli(node, "tag", "restore", f"{WEB}:1")))
+
+    nested = Nested(node, 1)
+    signature = nested.image.replace(":", "-") + ".sig"
+    node.push_image(1, WEB, signature, "signature")
+    names = {f"{WEB}@{attach(manifest)}" for manifest in nested.manifests} | {f"{WEB}:{signature}"}
+    node.push_image(1, WEB, "other", "other")
+    attach(node.image("other")[2])
+    cli(node, "repository", "delete", WEB, "--yes")
+    assert left_out() == names
+    for name in names:
+        assert "left out" not in cli(node, "tag", "restore", name)
+        assert node.call(1, f"/v2/{WEB}/manifests/{name[len(WEB) + 1:]}").status == 200
+    assert left_out() == set()
+    assert node.call(1, f"/api/v1/deleted?repository={WEB}&attached_to=none").status == 400
 
 
 def test_a_mirror_fetches_up_to_the_limit_and_reports_deeper_images(node):

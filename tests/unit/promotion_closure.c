@@ -127,7 +127,7 @@ static void test_closure__depth_is_bounded(void **state)
     closure_release(&closure);
     assert_int_equal(shop_attach(fixture, "dev/shop/web", "one more", &last, &last), OK);
     assert_int_equal(find(fixture, &root, &closure, &why), ERROR_TOO_LARGE);
-    assert_non_null(strstr(why.text, "8 steps"));
+    assert_non_null(strstr(why.text, "the limit is 8 levels"));
 }
 
 /* The same digest as a blob first and as a manifest later must still be followed. */

@@ -185,12 +185,10 @@ static void test_restore__has_the_limit_of_its_level(void **state)
         unsigned level, depth, n_deleted;
         enum error error;
     } cases[] = {
-        {LEVEL_GUARANTEES, 4, 5, OK},
-        {LEVEL_GUARANTEES, 5, 6, ERROR_MANIFEST_UNKNOWN},
-        {LEVEL_GUARANTEES, 9, 1, OK},
-        {LEVEL_VERIFIED, 8, 9, OK},
-        {LEVEL_VERIFIED, 9, 10, ERROR_TOO_LARGE},
-        {LEVEL_VERIFIED, 9, 1, ERROR_TOO_LARGE},
+        {LEVEL_GUARANTEES, 4, 5, OK},   {LEVEL_GUARANTEES, 5, 6, ERROR_MANIFEST_UNKNOWN},
+        {LEVEL_GUARANTEES, 9, 1, OK},   {LEVEL_VERIFIED, 8, 9, OK},
+        {LEVEL_VERIFIED, 9, 10, OK},    {LEVEL_VERIFIED, 9, 1, OK},
+        {LEVEL_VERIFIED, 100, 101, OK}, {LEVEL_VERIFIED, 101, 102, ERROR_TOO_LARGE},
     };
 
     (void)state;

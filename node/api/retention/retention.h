@@ -37,7 +37,8 @@ extern const struct route routes_tag_expiries[];
 /* Deleted images, in node/api/retention/undelete.c.
  *
  *   GET  /api/v1/deleted   ?repository=, since=: {"deleted": [{"repository", "tag", "digest",
- *                          "time", "by", "can_return"}]}; tag null: a manifest without one
+ *                          "time", "by", "can_return"}]}; tag null: a manifest without one.
+ *                          Attachments have "subject"; attached_to= lists those of one image
  *   POST /api/v1/undelete  {"repository", "tag", "digest"}, one of the last two: 200 with all
  *                          three
  *   GET  /api/v1/untagged  ?repository=: {"untagged": [{"repository", "digest", "since", "size",

@@ -1,5 +1,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/digest_set.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pack.h"
@@ -12,7 +13,9 @@
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
@@ -34,7 +37,9 @@ struct listing {
     /* For deleted images. */
     uint64_t after_ms;
     json_t *list;
-    json_t *digests; /* Digests in the list, as keys. */
+    json_t *digests;   /* Digests in the list, as keys. */
+    bool has_subjects; /* Only list the attachments of these manifests: */
+    struct digest_set subjects;
 };
 
 /* Read ?repository=&n=&last=. The caller must be allowed to pull from the repository. */
@@ -68,9 +73,66 @@ static bool take_digest(struct listing *listing, const struct digest *digest)
 
 /* --- deleted images --------------------------------------------------------------------------- */
 
+/* The manifest that a deleted tag or manifest was attached to; algorithm 0: none. */
+static struct digest subject_of(const struct listing *listing, struct bytes tag,
+                                const struct digest *digest)
+{
+    struct manifest_record facts = {.size = 0}, present;
+    struct deleted_manifest deleted;
+    struct digest subject;
+
+    if (tag_subject(tag, &subject)) {
+        return subject;
+    }
+    if (catalog_manifest(listing->txn, listing->repository, digest, &present) != OK &&
+        catalog_deleted_manifest(listing->txn, listing->repository, digest, &deleted) == OK) {
+        facts.media_type = deleted.media_type;
+        manifest_facts(listing->txn, digest, &facts);
+    }
+    return facts.subject;
+}
+
+static bool is_wanted(const struct listing *listing, struct bytes tag, const struct digest *digest)
+{
+    struct digest subject;
+
+    if (!listing->has_subjects) {
+        return true;
+    }
+    subject = subject_of(listing, tag, digest);
+    return subject.algorithm != 0 && digest_set_has(&listing->subjects, &subject);
+}
+
+/* Read ?attached_to=, a tag or a digest. The caller releases listing->subjects in any case. */
+static enum error read_subjects(struct api_call *call, struct listing *listing)
+{
+    struct bytes reference = api_query(call, "attached_to");
+    struct image_cursor cursor;
+    struct tag_record tag;
+    struct digest root;
+
+    if (reference.size == 0) {
+        return OK;
+    }
+    if (tag_is_valid(reference) &&
+        catalog_tag(listing->txn, listing->repository, reference, &tag) == OK) {
+        root = tag.digest;
+    } else if (digest_parse(reference, &root) != OK) {
+        return fail(call->why, ERROR_INVALID, "attached_to must be an existing tag or a digest");
+    }
+    listing->has_subjects = true;
+    digest_set_add(&listing->subjects, &root); /* It may be deleted itself. */
+    image_cursor_open(&cursor, listing->txn, listing->repository, &root, IMAGE_WITH_REFERRERS);
+    while (image_cursor_next(&cursor)) {
+        digest_set_add(&listing->subjects, &cursor.at->digest);
+    }
+    return image_cursor_close(&cursor, call->why);
+}
+
 static void add_deleted(const struct listing *listing, struct bytes tag,
                         const struct digest *digest, uint64_t time_ms, struct bytes actor)
 {
+    struct digest subject = subject_of(listing, tag, digest);
     struct manifest_record manifest;
     struct deleted_manifest deleted;
     char text[DIGEST_TEXT_MAX];
@@ -81,11 +143,12 @@ static void add_deleted(const struct listing *listing, struct bytes tag,
     digest_format(digest, text);
     json_object_set_new(listing->digests, text, json_true());
     json_array_append_new(listing->list,
-                          json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "repository",
+                          json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o*}", "repository",
                                     json_of_text(listing->repository), "tag",
                                     tag.size > 0 ? json_of_text(tag) : json_null(), "digest",
                                     json_of_digest(digest), "time", json_of_time(time_ms), "by",
-                                    json_of_text(actor), "can_return", (int)can_return));
+                                    json_of_text(actor), "can_return", (int)can_return, "subject",
+                                    subject.algorithm != 0 ? json_of_digest(&subject) : NULL));
 }
 
 static void add_deleted_tags(struct listing *listing)
@@ -94,7 +157,8 @@ static void add_deleted_tags(struct listing *listing)
 
     LAST_INTERVAL_FOR_EACH_BACK (last, listing->txn, listing->repository,
                                  listing->page.after.name) {
-        if (last.to_index == 0 || last.to_ms < listing->after_ms) {
+        if (last.to_index == 0 || last.to_ms < listing->after_ms ||
+            !is_wanted(listing, last.tag, &last.digest)) {
             continue;
         }
         if (!list_page_take(&listing->page,
@@ -124,7 +188,8 @@ static bool add_if_untagged(struct listing *listing, const struct deleted_manife
     if (bytes_equal(deleted->repository, listing->repository) &&
         deleted->time_ms >= listing->after_ms && unpack_array(&in) == 0 &&
         catalog_manifest(listing->txn, listing->repository, &deleted->digest, &manifest) != OK &&
-        !is_listed(listing, &deleted->digest) && take_digest(listing, &deleted->digest)) {
+        is_wanted(listing, BYTES_NONE, &deleted->digest) && !is_listed(listing, &deleted->digest) &&
+        take_digest(listing, &deleted->digest)) {
         add_deleted(listing, BYTES_NONE, &deleted->digest, deleted->time_ms, deleted->actor);
     }
     return !list_page_is_full(&listing->page);
@@ -164,12 +229,16 @@ static enum error deleted_list(struct api_call *call)
         reason_prefix(call->why, "since");
         return ERROR_INVALID;
     }
-    listing.list = json_array();
-    listing.digests = json_object();
-    fill_deleted(&listing);
-    json_decref(listing.digests);
-    list_page_end(call, &listing.page, json_pack("{s:o}", "deleted", listing.list));
-    return OK;
+    error = read_subjects(call, &listing);
+    if (error == OK) {
+        listing.list = json_array();
+        listing.digests = json_object();
+        fill_deleted(&listing);
+        json_decref(listing.digests);
+        list_page_end(call, &listing.page, json_pack("{s:o}", "deleted", listing.list));
+    }
+    digest_set_release(&listing.subjects);
+    return error;
 }
 
 /* --- restoring -------------------------------------------------------------------------------- */

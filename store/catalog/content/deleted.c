@@ -15,8 +15,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
-#include "store/catalog/content/image_cursor.h"
-#include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/tags.h"
@@ -35,6 +33,9 @@
     (TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX + ORIGIN_SIZE_MAX + 64u)
 #define DEPTH_BEFORE  4u  /* The depth limit below LEVEL_VERIFIED. */
 #define INTERVALS_MAX 16u /* Of a tag's history, searched for its former place. */
+/* This only bounds the recursion. It is far above the limit for pushes, because a repository may
+ * hold deeper indexes, and their deletion must be reversible, too. */
+#define RESTORE_DEPTH_MAX 100u
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -347,8 +348,11 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
     struct buffer record, references;
     struct bytes value;
 
-    if (restoring->depth > IMAGE_DEPTH_MAX) {
-        restoring->outcome->error = image_fail_too_deep(&restoring->outcome->why);
+    if (restoring->depth > RESTORE_DEPTH_MAX) {
+        (void)outcome_fail(restoring->outcome, ERROR_TOO_LARGE,
+                           "at most %u levels of nested indexes can be restored at once: restore "
+                           "an inner index first",
+                           RESTORE_DEPTH_MAX);
         return false;
     }
     if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_VERIFIED) ||
@@ -371,11 +375,6 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
         facts.origin = deleted.origin;
         manifest_make(context->txn, restoring->repository, digest, &facts, context->time_ms);
         (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
-    }
-    /* The recursion has not entered the children that were still there. */
-    if (restoring->outcome->error == OK && restoring->depth == 0) {
-        restoring->outcome->error = image_check_depth(context->txn, restoring->repository, digest,
-                                                      &restoring->outcome->why);
     }
     buffer_release(&references);
     buffer_release(&record);

@@ -6,7 +6,8 @@
 
 /* From LEVEL_VERIFIED on, an index enters a repository only if the cursor can walk all that the
  * repository has of it (store/catalog/content/image_cursor.h). Commands that add one manifest use
- * manifest_admit(). Those that add a whole image check its root, once. */
+ * manifest_admit(). Those that add a whole image check its root, once. Only the restore of a
+ * deleted image is exempt, because the repository had it before. */
 
 struct catalog_txn;
 struct command_context;
