@@ -4,7 +4,6 @@
 #include "tests/lib/test.h"
 
 #include <arpa/inet.h>
-#include <linux/filter.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -14,7 +13,7 @@ static struct {
     uv_loop_t loop;
     struct curl_loop curl;
     CURL *easy;
-    int listener;
+    int listener, filler;
     bool is_used;
     /* What the owner opens and polls when it hears that libcurl is done with the socket. */
     int other, other_error;
@@ -38,19 +37,19 @@ static void uses_socket(CURL *easy, curl_socket_t fd, bool is_used)
     }
 }
 
+/* The kernel ignores new connections while the queue of a listener is full, so fill it. */
 static void listen_deaf(char url[32])
 {
-    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-    struct sock_fprog filter = {.len = 1, .filter = &drop};
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof address;
 
     trial.listener = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(
-        setsockopt(trial.listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
     assert_int_equal(bind(trial.listener, (struct sockaddr *)&address, size), 0);
-    assert_int_equal(listen(trial.listener, 1), 0);
+    assert_int_equal(listen(trial.listener, 0), 0);
     assert_int_equal(getsockname(trial.listener, (struct sockaddr *)&address, &size), 0);
+    trial.filler = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(trial.filler, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(poll(&(struct pollfd){.fd = trial.listener, .events = POLLIN}, 1, 60000), 1);
     snprintf(url, 32, "http://127.0.0.1:%d/", ntohs(address.sin_port));
 }
 
@@ -87,6 +86,7 @@ static void cancel_and_close(void)
     assert_int_equal(uv_run(&trial.loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&trial.loop), 0);
     close(trial.other);
+    close(trial.filler);
     close(trial.listener);
 }
 
@@ -98,11 +98,11 @@ static void test_cancel__the_loop_keeps_no_closed_descriptor(void **state)
 
 static void test_connect__a_late_one_sends_its_request(void **state)
 {
-    int any = 0, accepted;
+    int accepted;
     char request[4];
 
     (void)state;
-    assert_int_equal(setsockopt(trial.listener, SOL_SOCKET, SO_DETACH_FILTER, &any, sizeof any), 0);
+    assert_int_equal(close(accept(trial.listener, NULL, NULL)), 0); /* Makes room in the queue. */
     accepted = accept(trial.listener, NULL, NULL);
     while (poll(&(struct pollfd){.fd = accepted, .events = POLLIN}, 1, 10) == 0) {
         assert_int_not_equal(uv_run(&trial.loop, UV_RUN_NOWAIT), 0);
