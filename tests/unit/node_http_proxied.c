@@ -180,7 +180,8 @@ static void test_cors__others_may_not_and_nobody_may_change_anything(void **stat
                   "POST /v2/push HTTP/1.1\r\n" H
                   "Origin: https://ui.example\r\nSec-Fetch-Site: cross-site\r\n" LAST);
     assert_int_equal(occurrences("HTTP/1.1 403 "), 2);
-    assert_int_equal(occurrences("CROSS_SITE"), 2);
+    assert_int_equal(occurrences("\"code\":\"CROSS_SITE\""), 2);
+    assert_int_equal(occurrences("\"reason\":\"CROSS_SITE\""), 2);
 }
 
 static int set_up(void **state)
