@@ -67,7 +67,7 @@ void provider_failed(struct provider_failures *failures, const char *provider,
                      enum failure_kind kind, const char *format, ...)
 {
     struct provider_failure *last;
-    struct reason reason;
+    struct reason reason = {""};
     struct slot *slot;
     va_list args;
     bool is_news;
