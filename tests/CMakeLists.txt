@@ -83,9 +83,15 @@ function(add_test_files label)
             target_link_libraries(${target} PRIVATE no_threads)
         endif()
         add_test(NAME ${label}/${name} COMMAND ${target})
+        # Tests fork hundreds of children that exit at once; TSan would have each wait a second.
+        set(tsan_options atexit_sleep_ms=0)
+        # A child that stops at an injected disk fault or power cut is not meant to join its threads.
+        file(STRINGS ${file} stops_abruptly REGEX "EXIT_FAIL_STOP" LIMIT_COUNT 1)
+        if(stops_abruptly)
+            string(APPEND tsan_options :report_thread_leaks=0)
+        endif()
         set_tests_properties(${label}/${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout}
-            # Tests fork hundreds of children that exit at once; TSan would have each wait a second.
-            ENVIRONMENT "TSAN_OPTIONS=atexit_sleep_ms=0")
+            ENVIRONMENT "TSAN_OPTIONS=${tsan_options}")
         if(CAISSON_COVERAGE)
             # Two tests that link the same objects in different orders get the same %m, but cannot share a file.
             set_property(TEST ${label}/${name} APPEND PROPERTY ENVIRONMENT

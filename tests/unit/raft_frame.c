@@ -65,7 +65,8 @@ static void assert_same_fields(const struct raft_message *a, const struct raft_m
     case RAFT_IO_APPEND_ENTRIES_RESULT:
         assert_int_equal(a->append_entries_result.term, b->append_entries_result.term);
         assert_int_equal(a->append_entries_result.rejected, b->append_entries_result.rejected);
-        assert_int_equal(a->append_entries_result.last_log_index, b->append_entries_result.last_log_index);
+        assert_int_equal(a->append_entries_result.last_log_index,
+                         b->append_entries_result.last_log_index);
         break;
     case RAFT_IO_REQUEST_VOTE:
         assert_int_equal(a->request_vote.term, b->request_vote.term);
