@@ -11,10 +11,10 @@ import pytest
 
 import alerts
 import caisson
+import clocks
 import command
 import disks
 import fault_io
-import faults
 import harness
 from artifacts import damage
 from clients import Layout, need
@@ -76,7 +76,7 @@ def nearly_full_disk(cluster):
 
 @contextlib.contextmanager
 def wrong_clock(cluster):
-    faketime = faults.find_faketime()
+    faketime = str(clocks.faketime() or "")
     if not faketime:
         pytest.skip("libfaketime (Debian's faketime) is not installed")
     cluster.restart(VICTIM, LD_PRELOAD=faketime, FAKETIME="+1h", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
