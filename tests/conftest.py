@@ -2,7 +2,8 @@
 also fails every test during which something crashed: see tests/cluster/crashes.py.
 
 The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped`, `failed` or `crashed`, the seconds
-that the test took, and its name as pytest takes it. A test that crashed must not be tried again."""
+that the test took, and its name as pytest takes it. A test that crashed must not be tried again. One that
+pytest-timeout stopped counts as crashed."""
 import collections
 import contextlib
 import os
@@ -28,7 +29,8 @@ ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-
                  "rclone", "samba", "umoci", "zsh"}
 ORDER = ("passed", "skipped", "failed", "crashed")
 CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: |"
-                              r"caisson: (precondition|postcondition|check|impossible) failed: ")
+                              r"caisson: (precondition|postcondition|check|impossible) failed: |"
+                              r"Failed: Timeout \(?>")
 HELPERS = pathlib.Path(__file__).resolve().parent / "cluster"
 STATES = tempfile.mkdtemp(prefix="caisson-states.")
 outcomes = {}

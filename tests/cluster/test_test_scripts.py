@@ -103,6 +103,13 @@ def test_it():
     pathlib.Path("seen").touch()
     assert not is_first, "{}"
 """
+HANGS_ONCE = """
+import pathlib, signal
+def test_it():
+    if not pathlib.Path("seen").exists():
+        pathlib.Path("seen").touch()
+        signal.pause()
+"""
 BROKEN_BY_ITS_NEIGHBOUR = """
 left = []
 def test_first():
@@ -115,15 +122,17 @@ def test_second():
 @pytest.mark.parametrize("source, flaky, failed", [
     (FAILS_ONCE.format("too slow"), 1, 0),
     (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
+    (HANGS_ONCE, 0, 1),
     (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
     ("", 0, 1),
-], ids=["flaky", "sanitizer", "neighbour", "no test"])
+], ids=["flaky", "sanitizer", "hang", "neighbour", "no test"])
 def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
     shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
     write(tmp_path / "test_probe.py", source)
     done = call(sys.executable, "-c", f"""
 import runpy
 runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})
+runner["pytest"].__globals__["TEST_SECONDS"] = {1 if source is HANGS_ONCE else 120}
 runner["run_whole"](lambda: runner["pytest"](1, "test_probe.py"))
 print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
     assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
