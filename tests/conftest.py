@@ -68,12 +68,15 @@ class CrashWatch:
         if threading.current_thread() is threading.main_thread():
             signal.signal(signal.SIGINT, crashes.interrupt)
 
-    @pytest.fixture(scope="module", autouse=True)
-    def _no_node_outlives_its_file(self):
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_teardown(self, item, nextitem):
+        """No node outlives its file. This is not a fixture, because pytest 7 would end that before the fixtures that
+        the file's last test does not use, and these would find their nodes killed."""
         yield
-        if not self.crashes.interrupted.is_set():
-            self.clusters.clear()
-        self.crashes.stop_all()
+        if nextitem is None or nextitem.path != item.path:
+            if not self.crashes.interrupted.is_set():
+                self.clusters.clear()
+            self.crashes.stop_all()
 
     @pytest.fixture(autouse=True)
     def _states_of_shared_clusters(self):

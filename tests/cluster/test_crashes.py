@@ -108,6 +108,30 @@ def test_crashed_command_that_is_never_polled():
 def test_failed_for_another_reason(cluster):
     pytest.fail("the answer is wrong")
 '''
+LEAVES_NODES = """
+import pathlib
+import pytest
+import caisson
+
+@pytest.fixture(scope="module")
+def own():
+    cluster = caisson.Cluster(1)
+    yield cluster
+    assert cluster.is_running(1), "only this fixture stops its node"
+    cluster.close()
+
+def test_first(own):
+    pathlib.Path("forgotten").write_text(str(caisson.Cluster(1).pid(1)))
+
+def test_last():
+    pass
+"""
+FINDS_NO_NODES = """
+import pathlib
+
+def test_it():
+    assert not pathlib.Path("/proc", pathlib.Path("forgotten").read_text(), "exe").exists()
+"""
 WAITS_FOR_INTERRUPTION = """
 import pathlib
 import caisson
@@ -145,6 +169,16 @@ def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_pa
     assert any("signal 15: stopping" in log.read_text() for log in directory.glob("*node-1_caisson.log"))
     [directory] = kept.glob("*another_reason*")
     assert str(directory) in done.stdout and list(directory.glob("*node-3_caisson.log"))
+
+
+def test_forgotten_nodes_are_stopped_after_the_fixtures_of_their_file(binary, tmp_path):
+    write_tests(tmp_path, LEAVES_NODES)
+    (tmp_path / "cluster" / "test_then.py").write_text(FINDS_NO_NODES)
+    done = subprocess.run([sys.executable, "-m", "pytest", "-q", "--basetemp=temporary", "cluster"], cwd=tmp_path,
+                          capture_output=True, text=True, timeout=300,
+                          env={**os.environ, "CAISSON_OUTCOMES": "", "CAISSON_CLUSTERS": str(tmp_path),
+                               "PYTHONPATH": str(HELPERS)})
+    assert done.returncode == 0 and "3 passed" in done.stdout, done.stdout
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])
