@@ -45,3 +45,11 @@ enum error nested_chain(struct catalog_fixture *fixture, const char *repository,
     }
     return error;
 }
+
+void nested_beyond_limit(struct catalog_fixture *fixture, const char *repository)
+{
+    static const unsigned children[] = {8, 0};
+
+    assert_int_equal(nested_chain(fixture, repository, 8), OK);
+    assert_int_equal(nested_put(fixture, repository, 9, children, 2, "deep"), OK);
+}

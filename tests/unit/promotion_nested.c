@@ -68,6 +68,49 @@ static void test_promotion__a_shortcut_does_not_hide_the_depth(void **state)
     }
 }
 
+static void test_size__a_partly_read_image_allows_no_growth(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, LEVEL_GUARANTEES);
+        nested_beyond_limit(&fixture, WEB);
+        assert_int_equal(shop_gate(&fixture, "\"type\":\"soak\",\"min\":\"1h\""), OK);
+        fixture.time_ms += 2 * HOUR_MS;
+        assert_int_equal(shop_create(&fixture, "A", "prod", WEB, "deep").error, OK);
+        assert_string_equal(shop_commit(&fixture, "A").code, "");
+        raise_level(&fixture, level);
+        assert_int_equal(shop_gate(&fixture, "\"type\":\"size\",\"maxGrowthVsCurrent\":\"20%\""),
+                         OK);
+        fixture_image(&fixture, WEB, "a much larger image", "deep");
+        assert_int_equal(shop_create(&fixture, "B", "prod", WEB, "deep").error, OK);
+        assert_string_equal(shop_commit(&fixture, "B").code,
+                            level == LEVEL_VERIFIED ? "IMAGE_GREW" : "");
+        fixture_end(&fixture);
+    }
+}
+
+static void test_approvals__anybody_may_have_built_an_unread_part(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, LEVEL_GUARANTEES);
+        nested_beyond_limit(&fixture, WEB);
+        assert_int_equal(
+            shop_gate(&fixture,
+                      "\"type\":\"approvals\",\"rules\":[{\"users\":[\"alice\"],\"min\":1}]"),
+            OK);
+        assert_int_equal(shop_create(&fixture, "A", "prod", WEB, "deep").error, OK);
+        raise_level(&fixture, level);
+        assert_int_equal(shop_decide(&fixture, "alice", "A", true).status,
+                         level == LEVEL_VERIFIED ? ERROR_NOT_ELIGIBLE : OK);
+        fixture_end(&fixture);
+    }
+}
+
 enum guard { LEASE_ON_IMAGE, LEASE_ON_INDEX, HOLD_ON_IMAGE, LEASE_ELSEWHERE };
 
 /* Does a strict rule keep all tags of the chain? */
@@ -114,6 +157,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_gates__see_the_depth_of_their_level),
         cmocka_unit_test(test_promotion__a_shortcut_does_not_hide_the_depth),
+        cmocka_unit_test(test_size__a_partly_read_image_allows_no_growth),
+        cmocka_unit_test(test_approvals__anybody_may_have_built_an_unread_part),
         cmocka_unit_test(test_retention__leases_and_holds_reach_every_level),
     };
 

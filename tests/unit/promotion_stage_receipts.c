@@ -14,6 +14,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/keep_fixture.h"
+#include "tests/lib/nested_fixture.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/sweep_fixture.h"
 #include "tests/lib/virtual_fixture.h"
@@ -469,6 +470,28 @@ static void test_receipts__need_their_level(void **state)
     fixture_end(&fixture);
 }
 
+static void test_receipts__a_quarantine_may_cover_an_unread_part(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    shop_open_at(&fixture, LEVEL_GUARANTEES);
+    assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
+    nested_beyond_limit(&fixture, "dev/shop/web");
+    (void)promote_tag(&fixture, "A", "deep");
+    (void)promote(&fixture, "B");
+    shop_announce(&fixture, 1, LEVEL_VERIFIED);
+    shop_announce(&fixture, 2, LEVEL_VERIFIED);
+    (void)lead(&fixture);
+    assert_true(has(&fixture, "9") && has(&fixture, "B"));
+    quarantine(&fixture, "H1",
+               (struct hold){.digest = digest_of_text("another image"), .blocks_pull = true});
+    (void)lead(&fixture);
+    assert_false(has(&fixture, "9"));
+    assert_true(has(&fixture, "B"));
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -483,6 +506,7 @@ int main(void)
         SHOP_TEST(test_receipts__are_changed_by_nobody_else),
         SHOP_TEST(test_receipts__outlast_retention_and_caches),
         cmocka_unit_test(test_receipts__need_their_level),
+        cmocka_unit_test(test_receipts__a_quarantine_may_cover_an_unread_part),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
