@@ -25,7 +25,7 @@ MARKS = {
 }
 # A test without one of these marks must not start these programs: after scripts/test alone, a machine lacks them.
 ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-registry", "dockerd", "fish", "go",
-                 "haproxy", "helm", "jq", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
+                 "haproxy", "helm", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
                  "rclone", "samba", "umoci", "zsh"}
 ORDER = ("passed", "skipped", "failed", "crashed")
 CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: |"

@@ -13,15 +13,21 @@ from sign_on import ACCESS, Place, log_in
 pytestmark = pytest.mark.long
 
 
-@pytest.fixture(name="place", scope="module")
-def _place(binary):  # pylint: disable=unused-argument
+@contextlib.contextmanager
+def open_place(**options):
     with contextlib.closing(caisson.Cluster(nodes=1, extra="access_networks: [127.0.0.0/8]\n")) as cluster:
         try:
-            made = issuers.Issuer([cluster.url(1) + f"{ACCESS}/callback"])
+            made = issuers.Issuer([cluster.url(1) + f"{ACCESS}/callback"], **options)
         except npm_tool.CannotRun as why:
             pytest.skip(str(why))
         with made as issuer:
             yield Place(cluster, issuer)
+
+
+@pytest.fixture(name="place", scope="module")
+def _place(binary):  # pylint: disable=unused-argument
+    with open_place() as place:
+        yield place
 
 
 def configure(place, **more):
@@ -107,6 +113,18 @@ def test_a_wrong_name_claim_takes_no_groups(place):
     assert configure(place, recheck="1s", name_claim="mistyped").status == 200
     change(place, "liv", groups=["backend"])
     caisson.wait_until(lambda: groups(place, session) == ["sso-backend"], 120, "the group")
+
+
+def test_a_failing_userinfo_endpoint_takes_no_groups(binary):  # pylint: disable=unused-argument
+    with open_place(thin=True) as place:
+        assert configure(place, recheck="1s").status == 200
+        session = enter(place, "len")
+        place.issuer.set_trouble("no userinfo")
+        wait_for_failure(place, "silent")
+        assert groups(place, session) == ["sso-backend"]
+        change(place, "len", groups=[])
+        place.issuer.set_trouble(None)
+        caisson.wait_until(lambda: groups(place, session) == [], 120, "the end of the group")
 
 
 def test_without_a_token_access_lapses(place):

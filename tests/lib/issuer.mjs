@@ -55,7 +55,8 @@ provider.on('refresh_token.saved', token => appendFileSync(`${settings.people}.t
 provider.use(async (ctx, next) => {
   const {trouble} = claimsOf('')
   if (trouble !== 'down') await next()
-  if (trouble === 'down' || (trouble === 'loses answers' && ctx.path === '/token')) {
+  if (trouble === 'down' || (trouble === 'loses answers' && ctx.path === '/token') ||
+      (trouble === 'no userinfo' && ctx.path === '/me')) {
     ctx.status = 502
     ctx.body = 'Bad Gateway'
   }

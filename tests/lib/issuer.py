@@ -106,7 +106,8 @@ class Issuer:
         new.rename(self.directory / "people")
 
     def set_trouble(self, trouble):
-        """None; "down"; or "loses answers": it issues tokens, but a proxy answers with 502."""
+        """None; "down"; "loses answers": it issues tokens, but a proxy answers with 502; or "no userinfo": only that
+        endpoint answers with 502."""
         self.people[""] = {"trouble": trouble}
         self.save()
 

@@ -303,6 +303,35 @@ static void test_quota__a_partial_walk_promises_no_room(void **state)
     assert_int_equal(room_beside_lease(LEVEL_VERIFIED, 9), 0);
 }
 
+/* The room in a repository with one image, while a manifest arrives that names a part of it. */
+static uint64_t room_beside_arrival(const char *repository, enum reference_kind kind,
+                                    const char *content)
+{
+    const struct reference reference = {.kind = kind, .digest = digest_of_text(content)};
+    const struct arrival arrival = {text_of(repository), &reference, 1};
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+    struct usage room;
+
+    begin(&fixture, LEVEL_VERIFIED);
+    (void)cache_one(&fixture, CACHED, "one", "v1");
+    catalog_read(fixture.catalog, &txn);
+    room = freeable_usage(&txn, text_of("**"), &arrival, fixture.time_ms);
+    catalog_read_end(&txn);
+    fixture_end(&fixture);
+    return room.bytes;
+}
+
+static void test_quota__what_an_arriving_manifest_names_is_no_room(void **state)
+{
+    const size_t manifest = strlen("one"), layer = strlen("layer of one");
+
+    (void)state;
+    assert_int_equal(room_beside_arrival(WEB, REFERENCE_LAYER, "layer of one"), manifest + layer);
+    assert_int_equal(room_beside_arrival(CACHED, REFERENCE_LAYER, "layer of one"), manifest);
+    assert_int_equal(room_beside_arrival(CACHED, REFERENCE_MANIFEST, "one"), 0);
+}
+
 static void test_digest_set__does_not_contain_a_digest_of_zeros(void **state)
 {
     struct digest digest = nested_digest(0);
@@ -327,6 +356,7 @@ int main(void)
         cmocka_unit_test(test_remote__has_the_same_limit),
         cmocka_unit_test(test_eviction__takes_a_deep_image_whole_and_no_other),
         cmocka_unit_test(test_quota__a_partial_walk_promises_no_room),
+        cmocka_unit_test(test_quota__what_an_arriving_manifest_names_is_no_room),
         cmocka_unit_test(test_digest_set__does_not_contain_a_digest_of_zeros),
     };
 
