@@ -38,6 +38,7 @@
     X(PROMOTION_ONLY)                                                                              \
     X(QUARANTINED)                                                                                 \
     X(RANGE)                                                                                       \
+    X(REFERENCED)                                                                                  \
     X(ROUTE_UNKNOWN)                                                                               \
     X(SETTINGS_CHANGED)                                                                            \
     X(SIZE_INVALID)                                                                                \

@@ -62,6 +62,7 @@ void exchange_fail_referred(struct exchange *exchange, const struct digest *dige
     struct digest each;
     struct bytes name;
     char text[DIGEST_TEXT_MAX], tag[TAG_MAX_SIZE + 16] = "";
+    char message[1024];
     struct catalog_txn txn;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
@@ -82,9 +83,12 @@ void exchange_fail_referred(struct exchange *exchange, const struct digest *dige
         return;
     }
     digest_format(&found, text);
-    exchange_fail_as(exchange, 405, "DENIED", NULL,
-                     "manifest %s%s in " BYTES_FMT " refers to it: delete that first", text, tag,
-                     BYTES_ARG(repository));
+    snprintf(message, sizeof message,
+             "manifest %s%s in " BYTES_FMT " refers to it: delete that first", text, tag,
+             BYTES_ARG(repository));
+    exchange_fail_with(exchange, &(struct oci_error){405, "DENIED", REASON_REFERENCED},
+                       json_pack("{s:s}", "hint", "delete the manifests that refer to it first"),
+                       message);
 }
 
 void exchange_fail_write(struct exchange *exchange, const struct command_result *result)

@@ -37,6 +37,7 @@ def test_every_node_gives_the_same_reason(cluster):
             ("FIELD_UNKNOWN", "INVALID", "PUT", f"{API}/leases", {"colour": "blue"}),
             ("MANIFEST_UNKNOWN", "MANIFEST_UNKNOWN", "GET", f"/v2/{web}/manifests/2", None),
             ("DIGEST_INVALID", "DIGEST_INVALID", "GET", f"/v2/{web}/blobs/sha256:0", None),
+            ("REFERENCED", "DENIED", "DELETE", f"/v2/{web}/blobs/{caisson.digest_of(cluster.image(name)[1])}", None),
             ("QUARANTINED", "DENIED", "GET", f"/v2/{web}/manifests/1", None),
             ("PROMOTION_ONLY", "DENIED", "PUT", f"/v2/test/{name}/web/manifests/1", {})]:
         for node in NODES:
