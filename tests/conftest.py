@@ -74,9 +74,9 @@ class CrashWatch:
         the file's last test does not use, and these would find their nodes killed."""
         yield
         if nextitem is None or nextitem.path != item.path:
-            if not self.crashes.interrupted.is_set():
-                self.clusters.clear()
             self.crashes.stop_all()
+            while self.clusters and not self.crashes.interrupted.is_set():
+                self.clusters.pop().release()
 
     @pytest.fixture(autouse=True)
     def _states_of_shared_clusters(self):
@@ -109,6 +109,8 @@ def pytest_configure(config):
         config.pluginmanager.register(CrashWatch(config))
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
+    # pytest only warns about an exception in a thread, such as a failed assertion in a client.
+    config.addinivalue_line("filterwarnings", "error::pytest.PytestUnhandledThreadExceptionWarning")
     sys.addaudithook(refuse_programs_of_long_run)
     os.environ.pop("XDG_RUNTIME_DIR", None)
     keep_logins_apart()

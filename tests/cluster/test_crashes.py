@@ -179,6 +179,7 @@ def test_forgotten_nodes_are_stopped_after_the_fixtures_of_their_file(binary, tm
                           env={**os.environ, "CAISSON_OUTCOMES": "", "CAISSON_CLUSTERS": str(tmp_path),
                                "PYTHONPATH": str(HELPERS)})
     assert done.returncode == 0 and "3 passed" in done.stdout, done.stdout
+    caisson.wait_until(lambda: not list(tmp_path.glob("caisson-test.*")), 30, "the removal of their directories")
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])

@@ -110,6 +110,13 @@ def test_it():
         pathlib.Path("seen").touch()
         signal.pause()
 """
+FAILS_IN_A_THREAD = """
+import threading
+def test_it():
+    thread = threading.Thread(target=lambda: 1 / 0)
+    thread.start()
+    thread.join()
+"""
 BROKEN_BY_ITS_NEIGHBOUR = """
 left = []
 def test_first():
@@ -123,9 +130,10 @@ def test_second():
     (FAILS_ONCE.format("too slow"), 1, 0),
     (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
     (HANGS_ONCE, 0, 1),
+    (FAILS_IN_A_THREAD, 0, 1),
     (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
     ("", 0, 1),
-], ids=["flaky", "sanitizer", "hang", "neighbour", "no test"])
+], ids=["flaky", "sanitizer", "hang", "thread", "neighbour", "no test"])
 def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
     shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
     write(tmp_path / "test_probe.py", source)
@@ -136,3 +144,17 @@ runner["pytest"].__globals__["TEST_SECONDS"] = {1 if source is HANGS_ONCE else 1
 runner["run_whole"](lambda: runner["pytest"](1, "test_probe.py"))
 print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
     assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
+
+
+def test_a_silent_command_is_stopped_and_fails():
+    done = call(sys.executable, "-c", f"""
+import runpy
+step = runpy.run_path({str(SCRIPTS / "run-tests")!r})["step"]
+step.__globals__["SILENT_SECONDS"] = 1
+step("it ends well when interrupted", "bash", "-c", "trap 'exit 0' INT; sleep 100")""")
+    assert done.stdout.startswith("FAILED") and "printed nothing for 1 s" in done.stdout, done
+
+
+def test_a_test_that_does_not_exist_is_named():
+    done = call(SCRIPTS / "test", "test_blobs::test_nothing")
+    assert done.returncode == 64 and "has no test called 'test_nothing'" in done.stderr, done
