@@ -21,6 +21,7 @@
 #include "raft/disk/storage.h"
 #include "raft/gossip.h"
 #include "raft/guard_io.h"
+#include "raft/health.h"
 #include "raft/io.h"
 #include "raft/io_snapshot.h"
 #include "raft/leader_lost.h"
@@ -84,6 +85,12 @@ static void moved(void *data)
 
     core_schedule(consensus);
     if (consensus->raft.state == RAFT_UNAVAILABLE) {
+        if (consensus->guard.is_contradicted) {
+            fail_stop("the other nodes lack changes that the cluster had acknowledged, so the disk "
+                      "of one was probably restored from an old image. Do not empty this node's "
+                      "data directory: it may have the only copy. Stop the others, and run "
+                      "`caisson cluster recover` here");
+        }
         if (consensus->life != LIFE_CLOSING) {
             fail_stop("libraft has given up: %s", raft_errmsg(&consensus->raft));
         }
@@ -94,9 +101,9 @@ static void moved(void *data)
         return;
     }
     log_move(consensus, leader);
-    if (consensus->raft.state == RAFT_CANDIDATE &&
-        consensus->term != consensus->raft.current_term) {
-        election_on_start(consensus);
+    if (consensus->term != consensus->raft.current_term) {
+        gossip_hurry(
+            consensus); /* A leader that hands over waits for a successor that has begun. */
     }
     consensus->state = consensus->raft.state;
     consensus->leader = leader;
@@ -199,6 +206,13 @@ static void low_space(void *data, bool is_low)
     space_changed(consensus);
 }
 
+static void vote_stored(void *data)
+{
+    struct consensus *consensus = data;
+
+    election_on_vote_stored(consensus, io_vote_stored(&consensus->io));
+}
+
 void consensus_machine_is_full(struct consensus *consensus, bool is_full)
 {
     consensus->is_machine_full = consensus->guard.is_machine_full = is_full;
@@ -270,6 +284,8 @@ static void timer_cb(uv_timer_t *timer)
         return;
     }
     pace_tick(consensus);
+    health_tick(consensus);
+    leader_check_transfers(consensus);
     check_majority(consensus);
     leader_check_search(consensus);
     look_for_first_leader(consensus);
@@ -314,6 +330,7 @@ static enum error open_disk_and_network(struct consensus *consensus,
         .id = options->id,
         .segment_size = options->segment_size,
         .low_space = low_space,
+        .vote_stored = vote_stored,
         .data = consensus,
     };
     struct transport_options network = {
@@ -398,6 +415,7 @@ enum error consensus_open(const struct consensus_options *options, struct consen
     consensus->loop = options->loop;
     consensus->id = options->id;
     consensus->machine = options->machine;
+    consensus->disk_watch = options->disk_watch;
     consensus->is_retired = options->is_retired;
     consensus->data = options->data;
     consensus->gossip.kept_free = options->kept_free;
@@ -492,6 +510,7 @@ enum error consensus_start(struct consensus *consensus, struct reason *why)
     replay_begin(consensus);
     uv_timer_start(&consensus->timer, timer_cb, consensus->heartbeat_ms, consensus->heartbeat_ms);
     moved(consensus);
+    health_tick(consensus);
     membership_tick(consensus);
     status_publish(consensus);
     return OK;

@@ -17,6 +17,7 @@
  * stops the process (fail_stop): a node that cannot rely on its log must not vote. */
 
 struct consensus;
+struct disk_watch;
 struct tls_context;
 
 /* --- the machine that the log drives --------------------------------------------------------- */
@@ -98,6 +99,9 @@ struct consensus_options {
     uint64_t segment_size;        /* 0: LOG_SEGMENT_DEFAULT. */
     uint64_t
         kept_free; /* Bytes of the disk that this member keeps free; only told to the others. */
+    /* Watches the disks of the log and of the machine; borrowed while open. NULL: only the log's
+     * own writes show whether the disk works. */
+    struct disk_watch *disk_watch;
     /* True: this id has left the cluster, refuse its links (its certificate is still good). May be
      * NULL. */
     bool (*is_retired)(void *data, uint64_t id);
@@ -208,8 +212,8 @@ struct member {
  * (see consensus_options.address): links go to the new one, and a snapshot is taken, so that the
  * members find each other after a crash of all. */
 void consensus_want_members(struct consensus *consensus, const struct member *members, size_t n);
-/* Move leadership to a caught-up voter (id 0: any). ERROR_NOT_FOUND, ERROR_UNAVAILABLE.
- * Asynchronous: the outcome shows in the status. */
+/* Move leadership to a caught-up voter that is not sick (id 0: any). ERROR_NOT_FOUND,
+ * ERROR_UNAVAILABLE. Asynchronous: the outcome shows in the status. */
 enum error consensus_transfer(struct consensus *consensus, uint64_t id,
                               struct reason *why) MUST_USE;
 /* The same for an operator who asks for it: if the other member does not take over in time, as on a
@@ -227,6 +231,38 @@ const char *consensus_role_name(enum consensus_role role);
 struct log_progress {
     uint64_t term, commit_index, applied_index, last_index, snapshot_index;
     uint64_t log_bytes, snapshot_bytes;
+};
+
+/* Whether a member makes progress, by its own fresh report (raft/health.h). The numbers are sent to
+ * other members: only append. */
+enum member_health {
+    HEALTH_UNKNOWN, /* It has not reported for some seconds, or never. */
+    HEALTH_UNTOLD,  /* It reports, but is an earlier version that does not report its health. */
+    HEALTH_GOOD,
+    HEALTH_DISK_SLOW,  /* Its disk is slow, but it keeps serving, because the others are no help. */
+    HEALTH_BEHIND,     /* Committed entries have waited for seconds to be applied there. */
+    HEALTH_DISK_HANGS, /* Its disk does not answer, or is much slower than the others. */
+    HEALTH_DISK_FAILS, /* Writes or reads of its disk end with errors. */
+    HEALTH_STUCK,      /* Only of this member: the thread that runs the log is blocked. */
+    HEALTH_N
+};
+
+/* For programs: "disk_hangs". These names are a public interface. */
+const char *health_name(enum member_health health);
+/* For people, a clause: "its disk hangs or is very slow". */
+const char *health_text(enum member_health health);
+/* It should get neither clients nor leadership. False for HEALTH_UNKNOWN, which is not good either.
+ */
+bool health_is_sick(enum member_health health);
+/* It is sick, and cannot store or read content. */
+bool health_has_bad_disk(enum member_health health);
+
+/* What the caller of consensus_report() has found out about this member. */
+struct member_report {
+    uint64_t troubles; /* Bits whose meaning is up to the caller. */
+    uint64_t
+        reached[CONSENSUS_MEMBERS_MAX]; /* Ids of members that it reaches outside of the log. */
+    size_t n_reached;
 };
 
 struct member_status {
@@ -249,11 +285,21 @@ struct member_status {
     uint64_t signs;        /* consensus_signs() there; 0 from an old version. */
     bool is_leaving;       /* consensus_say_leaving() there, told_ms_ago before now. */
     uint64_t left_ms_ago;  /* Since it last said so, also if it is back; UINT64_MAX: never. */
+    enum member_health health;
+    /* The rest is 0 for HEALTH_UNKNOWN and HEALTH_UNTOLD. In the sets, bit i stands for members[i]
+     * of this status; a member always hears and reaches itself. */
+    uint64_t disk_wait_ms;    /* How long its disk keeps it waiting. */
+    uint32_t hears;           /* Its links for the log to these members are up, and in use. */
+    bool has_report;          /* consensus_report() was called there, */
+    uint64_t reported_ms_ago; /* so long ago, */
+    uint64_t troubles;        /* with these. */
+    uint32_t reaches;
 };
 
 struct consensus_status {
     uint64_t id, leader; /* 0: no leader known. */
     enum consensus_role role;
+    enum member_health health; /* Of this member. */
     struct log_progress progress;
     uint64_t fsync_p50_us, fsync_p99_us;     /* Of the log's last 1,024 syncs. */
     uint64_t fsync_count, fsync_sum_us;      /* Since the start; */
@@ -272,11 +318,17 @@ struct consensus_status {
 void consensus_note(struct consensus *consensus, uint64_t note);
 /* The same for a second number. */
 void consensus_signs(struct consensus *consensus, uint64_t signs);
+/* The same for a report, which is copied. The others see its age, so repeat it while it holds. */
+void consensus_report(struct consensus *consensus, const struct member_report *report);
 /* This member is about to stop: the others see it in their status until it has started again. On
  * the loop. */
 void consensus_say_leaving(struct consensus *consensus);
-/* A copy of the newest published status; from any thread. */
+/* A copy of the newest published status; from any thread. If the loop has published none for some
+ * seconds, this member is HEALTH_STUCK, has no quorum, and knows the health of no other. */
 void consensus_status(const struct consensus *consensus, struct consensus_status *out);
+/* Should content go around this member, because it reports a bad disk or has stopped reporting?
+ * From any thread, and much cheaper than consensus_status(). */
+bool consensus_avoids(const struct consensus *consensus, uint64_t member);
 /* Is the member in the log's configuration, and its link up? A node is connected to itself. */
 bool consensus_is_connected(const struct consensus_status *status, uint64_t member);
 

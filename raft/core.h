@@ -7,6 +7,7 @@
 #include "raft/envelope.h"
 #include "raft/gossip.h"
 #include "raft/guard.h"
+#include "raft/health.h"
 #include "raft/io.h"
 #include "raft/links/frame.h"
 #include "raft/membership.h"
@@ -44,6 +45,7 @@ struct consensus {
     char cluster[HELLO_CLUSTER_MAX + 1];
     char address[HELLO_ADDRESS_MAX + 1];
     struct machine machine;
+    struct disk_watch *disk_watch;
     bool (*is_retired)(void *data, uint64_t id);
     void *data;
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
@@ -78,6 +80,7 @@ struct consensus {
     struct membership membership;
     struct gossip gossip;
     struct divergence divergence;
+    struct health health;
     struct slow_disk slow_disk;
     struct replay replay;
     struct pace pace;
@@ -100,8 +103,11 @@ struct consensus {
     struct snapshot_wait snapshot_waits[CONSENSUS_MEMBERS_MAX];
     bool has_moved; /* Role, leader or term changed; handled in the next turn. */
 
-    uv_mutex_t status_lock; /* Guards status alone. */
+    uv_mutex_t status_lock; /* Guards the rest. */
     struct consensus_status status;
+    uint64_t status_ms; /* When it was published, on the monotonic clock. */
+    struct member_report report;
+    uint64_t report_ms; /* Likewise; 0: there is none. */
 };
 
 /* Without a reachable majority, requests fail after waiting this long. */

@@ -20,9 +20,10 @@
 /* The body of a FRAME_STATE: peer_message with number: wall clock, term, index: last index, and
  * bytes: [commit, applied, snapshot, log bytes, snapshot bytes, free, total, [id, mark, ...],
  * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs, wants a
- * snapshot]. Later versions append to the outer array; early ones end before the hashes, or any
- * later field. */
-#define STATE_FIELDS         15u
+ * snapshot, [health, disk's wait, [heard id, ...], has a report, its age, troubles, [reached id,
+ * ...]]]. Later versions append to the outer array; early ones end before the hashes, or any later
+ * field. */
+#define STATE_FIELDS         16u
 #define STATE_FIELDS_MIN     8u
 #define STATE_FIELDS_HASH    9u
 #define STATE_FIELDS_NOTE    10u
@@ -30,7 +31,9 @@
 #define STATE_FIELDS_SYNC    12u
 #define STATE_FIELDS_KEPT    13u
 #define STATE_FIELDS_SIGNS   14u
-#define STATE_SIZE           2048u
+#define STATE_FIELDS_WISH    15u
+#define HEALTH_FIELDS        7u
+#define STATE_SIZE           4096u
 
 static struct gossip_state *find(struct gossip *gossip, uint64_t id)
 {
@@ -127,6 +130,46 @@ static void pack_marks(const struct consensus *consensus, struct buffer *out)
     }
 }
 
+void gossip_own_links(struct consensus *consensus, struct gossip_links *out)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+
+    out->n_heard = 0;
+    for (unsigned i = 0; i < configuration->n && i < CONSENSUS_MEMBERS_MAX; i++) {
+        if (membership_is_linked(consensus, configuration->servers[i].id)) {
+            out->heard[out->n_heard++] = configuration->servers[i].id;
+        }
+    }
+    uv_mutex_lock(&consensus->status_lock);
+    out->has_report = consensus->report_ms != 0;
+    out->reported_ms_ago = out->has_report ? clock_monotonic_ms() - consensus->report_ms : 0;
+    out->report = consensus->report;
+    uv_mutex_unlock(&consensus->status_lock);
+}
+
+static void pack_ids(struct buffer *out, const uint64_t *ids, size_t n)
+{
+    pack_array(out, n);
+    for (size_t i = 0; i < n; i++) {
+        pack_uint(out, ids[i]);
+    }
+}
+
+static void pack_health(struct consensus *consensus, struct buffer *out)
+{
+    struct gossip_links links;
+
+    gossip_own_links(consensus, &links);
+    pack_array(out, HEALTH_FIELDS);
+    pack_uint(out, consensus->health.own);
+    pack_uint(out, consensus->health.disk_wait_ms);
+    pack_ids(out, links.heard, links.n_heard);
+    pack_bool(out, links.has_report);
+    pack_uint(out, links.reported_ms_ago);
+    pack_uint(out, links.report.troubles);
+    pack_ids(out, links.report.reached, links.report.n_reached);
+}
+
 static void send_state(struct consensus *consensus, uint64_t to)
 {
     const struct gossip *gossip = &consensus->gossip;
@@ -154,6 +197,7 @@ static void send_state(struct consensus *consensus, uint64_t to)
     pack_uint(&bytes, gossip->kept_free);
     pack_uint(&bytes, __atomic_load_n(&gossip->signs, __ATOMIC_RELAXED));
     pack_bool(&bytes, consensus->wants_snapshot);
+    pack_health(consensus, &bytes);
     CHECK(buffer_status(&bytes) == OK);
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
@@ -200,6 +244,11 @@ static void serve_snapshot_wishes(struct consensus *consensus)
     if (is_wanted && core_leads(consensus)) {
         (void)core_barrier(consensus);
     }
+}
+
+void gossip_hurry(struct consensus *consensus)
+{
+    consensus->gossip.due_ms = 0;
 }
 
 void gossip_tick(struct consensus *consensus)
@@ -265,14 +314,56 @@ void consensus_signs(struct consensus *consensus, uint64_t signs)
 void consensus_say_leaving(struct consensus *consensus)
 {
     consensus->gossip.is_leaving = true;
-    consensus->gossip.due_ms = 0; /* With the next tick. */
+    gossip_hurry(consensus);
+}
+
+void consensus_report(struct consensus *consensus, const struct member_report *report)
+{
+    PRE(report->n_reached <= CONSENSUS_MEMBERS_MAX);
+    uv_mutex_lock(&consensus->status_lock);
+    consensus->report = *report;
+    consensus->report_ms = clock_monotonic_ms();
+    uv_mutex_unlock(&consensus->status_lock);
+}
+
+static bool take_ids(struct unpacker *in, uint64_t ids[CONSENSUS_MEMBERS_MAX], size_t *n)
+{
+    *n = unpack_array(in);
+    if (*n > CONSENSUS_MEMBERS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < *n; i++) {
+        ids[i] = unpack_uint(in);
+    }
+    return true;
+}
+
+/* False: it is malformed. */
+static bool take_health(struct unpacker *in, struct gossip_state *out)
+{
+    struct gossip_links *links = &out->links;
+    uint64_t health;
+
+    if (unpack_array(in) != HEALTH_FIELDS) {
+        return false;
+    }
+    health = unpack_uint(in);
+    out->health = health < HEALTH_N ? (enum member_health)health : HEALTH_UNKNOWN;
+    out->disk_wait_ms = unpack_uint(in);
+    if (!take_ids(in, links->heard, &links->n_heard)) {
+        return false;
+    }
+    links->has_report = unpack_bool(in);
+    links->reported_ms_ago = unpack_uint(in);
+    links->report.troubles = unpack_uint(in);
+    return take_ids(in, links->report.reached, &links->report.n_reached);
 }
 
 void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_message *message)
 {
     struct gossip_state *state =
         core_server(consensus, from) == NULL ? NULL : find_or_add(consensus, from);
-    struct gossip_state heard = {.id = from};
+    struct gossip_state heard = {.id = from, .health = HEALTH_UNTOLD};
     struct unpacker in;
     size_t n_fields;
 
@@ -308,7 +399,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.kept_free = n_fields > STATE_FIELDS_SYNC ? unpack_uint(&in) : consensus->gossip.kept_free;
     heard.signs = n_fields > STATE_FIELDS_KEPT ? unpack_uint(&in) : 0;
     heard.wants_snapshot = n_fields > STATE_FIELDS_SIGNS && unpack_bool(&in);
-    if (unpack_status(&in) != OK) {
+    if ((n_fields > STATE_FIELDS_WISH && !take_health(&in, &heard)) || unpack_status(&in) != OK) {
         return;
     }
     heard.mark = state->mark;

@@ -5,8 +5,8 @@
 #include "raft/divergence.h"
 
 /* Status that members exchange outside of Raft. Once a second, and as the first message on a new
- * link, each member sends every other its log positions, disk space and clock, and the marks that
- * it knows.
+ * link, each member sends every other its log positions, disk space, clock and health, whom it
+ * reaches, and the marks that it knows.
  *
  * A mark is the index up to which a member has stored the log for good: the member acknowledged
  * these entries and they are committed, so no leader can truncate them. The leader learns the marks
@@ -23,6 +23,15 @@ struct peer_message;
 /* States of former members are dropped when room is needed. */
 #define GOSSIP_STATES_MAX ((size_t)2 * CONSENSUS_MEMBERS_MAX)
 
+/* Whom a member reaches, and its troubles. */
+struct gossip_links {
+    uint64_t heard[CONSENSUS_MEMBERS_MAX]; /* Ids of members, over the log's links. */
+    size_t n_heard;
+    bool has_report;
+    uint64_t reported_ms_ago;
+    struct member_report report;
+};
+
 struct gossip_state {
     uint64_t id; /* 0: free. */
     uint64_t mark;
@@ -37,6 +46,9 @@ struct gossip_state {
     int64_t clock_skew_ms;
     int64_t clock_offset_ms; /* Its wall clock less this loop's clock: raft/log_clock.h. */
     struct told_points told;
+    enum member_health health;
+    uint64_t disk_wait_ms;
+    struct gossip_links links;
 };
 
 struct gossip {
@@ -53,6 +65,10 @@ struct gossip {
 void gossip_look_at_clock(struct consensus *consensus);
 /* Send when it is time. */
 void gossip_tick(struct consensus *consensus);
+/* Send with the next tick: the others should know of a change soon. */
+void gossip_hurry(struct consensus *consensus);
+/* This member's own, as it would tell them now. */
+void gossip_own_links(struct consensus *consensus, struct gossip_links *out);
 /* A link to the member is up. */
 void gossip_on_link_up(struct consensus *consensus, uint64_t id);
 /* FRAME_STATE. */

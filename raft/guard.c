@@ -263,7 +263,8 @@ static bool is_too_much(const struct guard *guard, const struct raft_append_entr
     raft_index waiting = raft_last_index(guard_raft(guard)) - guard_stored_end(guard);
     bool is_long = waiting > GUARD_WAITING_MAX || guard->waiting_bytes > GUARD_WAITING_BYTES_MAX;
 
-    return request->n_entries > 0 && (guard->is_machine_full || (guard->is_log_full && is_long));
+    return request->n_entries > 0 &&
+           (guard->is_machine_full || ((guard->is_log_full || guard->is_log_stalled) && is_long));
 }
 
 static void drop_entries(struct raft_append_entries *request)
@@ -359,6 +360,9 @@ static void recv_append_entries(struct guard *guard, struct raft_message *messag
     hidden = guard_configuration_hide(guard, request);
     guard->recv(&guard->io, message);
     guard_configuration_show(guard, hidden);
+    /* libraft 0.15 explains its other reasons to stop here. */
+    guard->is_contradicted = guard_raft(guard)->state == RAFT_UNAVAILABLE &&
+                             guard_raft(guard)->errmsg[0] == '\0';
     note_leader(guard, term);
 }
 

@@ -80,8 +80,11 @@ struct guard {
     /* Set by the owner. is_log_full: the disk has no space for more log. Waiting entries stay in
      * memory, at most GUARD_WAITING_MAX and GUARD_WAITING_BYTES_MAX; more are refused.
      * is_machine_full: the machine has no room for further entries. The member takes none, and does
-     * not stand for election. */
-    bool is_log_full, is_machine_full;
+     * not stand for election. is_log_stalled: the disk hangs; the same limits apply. */
+    bool is_log_full, is_machine_full, is_log_stalled;
+    /* For the owner: libraft has stopped, because the leader's log contradicts a committed entry.
+     */
+    bool is_contradicted;
     /* Private. */
     struct raft_io *inner;
     raft_io_tick_cb tick;

@@ -65,6 +65,9 @@ static void idle_cb(uv_idle_t *idle)
     struct io *io = idle->data;
 
     complete_all(io);
+    if (io->is_started) {
+        storage_write_vote(io->storage);
+    }
     uv_idle_stop(&io->idle);
 }
 
@@ -91,6 +94,60 @@ const char *io_plain_address(const char *member_address)
     return at != NULL ? at + 1 : member_address;
 }
 
+struct io_held {
+    struct list link;
+    struct raft_message message;
+    char address[IO_ADDRESS_MAX];
+};
+
+/* Keeps the newest message of each kind for each member, which bounds the memory while a disk
+ * hangs. False: the message is lost. Only a leader sends other kinds, and its vote is durable. */
+static bool hold(struct io *io, const struct raft_message *message)
+{
+    struct io_held *held;
+
+    if (message->type != RAFT_IO_REQUEST_VOTE && message->type != RAFT_IO_REQUEST_VOTE_RESULT &&
+        message->type != RAFT_IO_APPEND_ENTRIES_RESULT) {
+        return false;
+    }
+    LIST_FOR_EACH (link, &io->held) {
+        held = container_of(link, struct io_held, link);
+        if (held->message.server_id == message->server_id && held->message.type == message->type) {
+            list_remove(link);
+            free(held);
+            break;
+        }
+    }
+    held = memory_zero(sizeof *held);
+    held->message = *message;
+    snprintf(held->address, sizeof held->address, "%s", message->server_address);
+    held->message.server_address = held->address;
+    list_append(&io->held, &held->link);
+    return true;
+}
+
+static void release_held(struct io *io)
+{
+    LIST_FOR_EACH (link, &io->held) {
+        struct io_held *held = container_of(link, struct io_held, link);
+
+        list_remove(link);
+        if (io->is_started) {
+            (void)transport_send(io->transport, &held->message);
+        }
+        free(held);
+    }
+}
+
+/* False: the message is lost. */
+static bool send_or_hold(struct io *io, const struct raft_message *message)
+{
+    if (!storage_vote_is_durable(io->storage)) {
+        return hold(io, message);
+    }
+    return message->type != RAFT_IO_INSTALL_SNAPSHOT && transport_send(io->transport, message);
+}
+
 static int io_send(struct raft_io *raft_io, struct raft_io_send *request,
                    const struct raft_message *message, raft_io_send_cb cb)
 {
@@ -99,7 +156,7 @@ static int io_send(struct raft_io *raft_io, struct raft_io_send *request,
     struct io_done *done;
 
     plain.server_address = io_plain_address(message->server_address);
-    if (message->type == RAFT_IO_INSTALL_SNAPSHOT &&
+    if (message->type == RAFT_IO_INSTALL_SNAPSHOT && storage_vote_is_durable(io->storage) &&
         !io_snapshot_is_backing_off(io, message->server_id)) {
         io_send_snapshot(io, request, &plain, cb);
         return 0;
@@ -108,10 +165,7 @@ static int io_send(struct raft_io *raft_io, struct raft_io_send *request,
     done->send = request;
     done->send_cb = cb;
     /* libraft probes a peer again if a send to it failed. */
-    done->status = message->type != RAFT_IO_INSTALL_SNAPSHOT &&
-                           transport_send(io->transport, &plain)
-                       ? 0
-                       : RAFT_NOCONNECTION;
+    done->status = send_or_hold(io, &plain) ? 0 : RAFT_NOCONNECTION;
     return 0;
 }
 
@@ -162,32 +216,37 @@ static int io_recover(struct raft_io *raft_io, const struct raft_configuration *
     return RAFT_INVALID; /* A lost quorum is restored from a backup, not by rewriting a log. */
 }
 
-/* libraft sets its election timer after these two return. Measured from the loop's old time, a slow
- * disk would already have used up the time-out, and one election would follow another. */
-static uint64_t now_after_disk(struct io *io)
+/* The write begins in the next turn, so that it includes the vote that often follows a term. */
+static void vote_changes(struct io *io)
 {
-    uv_update_time(io->loop);
-    return uv_now(io->loop);
+    if (storage_vote_is_durable(io->storage)) {
+        io->vote_ms = uv_now(io->loop);
+    }
+    uv_idle_start(&io->idle, idle_cb);
 }
 
 static int io_set_term(struct raft_io *raft_io, raft_term term)
 {
     struct io *io = io_of(raft_io);
-    uint64_t since = now_after_disk(io);
 
+    vote_changes(io);
     storage_set_term(io->storage, term);
-    io->vote_ms = now_after_disk(io) - since;
     return 0;
 }
 
 static int io_set_vote(struct raft_io *raft_io, raft_id id)
 {
     struct io *io = io_of(raft_io);
-    uint64_t since = now_after_disk(io);
 
+    vote_changes(io);
     storage_set_vote(io->storage, id);
-    io->vote_ms += now_after_disk(io) - since;
     return 0;
+}
+
+uint64_t io_vote_stored(struct io *io)
+{
+    release_held(io);
+    return uv_now(io->loop) - io->vote_ms;
 }
 
 static int io_append(struct raft_io *raft_io, struct raft_io_append *request,
@@ -230,7 +289,9 @@ static int io_random(struct raft_io *raft_io, int min, int max)
 void io_tick(struct io *io)
 {
     PRE(io->is_started);
-    io->tick(&io->raft_io);
+    if (storage_vote_is_durable(io->storage)) {
+        io->tick(&io->raft_io);
+    }
 }
 
 static void timer_cb(uv_timer_t *timer)
@@ -303,6 +364,7 @@ static void io_close(struct raft_io *raft_io, raft_io_close_cb cb)
 
     io->close_cb = cb;
     io->is_started = false;
+    release_held(io);
     uv_timer_stop(&io->timer);
     transport_close(io->transport, transport_closed_cb, io);
 }
@@ -311,6 +373,7 @@ void io_init(struct io *io, uv_loop_t *loop, struct snapshot_content content)
 {
     *io = (struct io){.loop = loop, .content = content};
     list_init(&io->done);
+    list_init(&io->held);
     list_init(&io->sends);
     uv_timer_init(loop, &io->timer);
     uv_idle_init(loop, &io->idle);

@@ -11,6 +11,9 @@
  * stands between it and libraft. Errors reach libraft only through callbacks: an unsent message is
  * lost, a failed write stops the process.
  *
+ * libraft takes a term and a vote as durable once it has set them, but the loop must not wait for
+ * the disk. So until they are durable, its messages are held back, and it gets no ticks.
+ *
  * Members are written "<id>@<address>" in libraft's configuration, so that a member may come back
  * at an address under a new id while the old one is still being removed; io strips the id before
  * the transport sees it. */
@@ -30,6 +33,7 @@ struct io {
     uv_idle_t idle;         /* Active while something waits in done. */
     struct mailbox mailbox; /* For pool threads that need the loop. */
     struct list done;       /* Callbacks due in the next turn of the loop. */
+    struct list held;       /* Messages that wait for the vote. */
     struct list sends;      /* Snapshots on their way to peers. */
     uint64_t refused_by,
         refused_ms;     /* The last transfer that failed: see io_snapshot_is_backing_off(). */
@@ -39,7 +43,7 @@ struct io {
     raft_io_tick_cb tick;
     raft_io_recv_cb recv;
     raft_io_close_cb close_cb;
-    uint64_t vote_ms; /* How long the disk took to store the last term and its vote. */
+    uint64_t vote_ms; /* When term or vote ceased to be durable. */
     bool is_started;
 };
 
@@ -50,6 +54,9 @@ void io_init(struct io *io, uv_loop_t *loop, struct snapshot_content content);
 void io_receive(struct io *io, struct raft_message *message);
 /* Run libraft's tick ahead of time, once started. */
 void io_tick(struct io *io);
+/* For storage_options.vote_stored: sends what was held back. Returns how long term and vote were
+ * not durable, in milliseconds. */
+uint64_t io_vote_stored(struct io *io);
 
 /* "<id>@<address>" into out, and the address in it. */
 void io_member_address(char out[IO_ADDRESS_MAX], uint64_t id, const char *address);

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "raft/core.h"
+#include "raft/links/transport.h"
 #include "raft/links/transport_peers.h"
 #include "raft/replay.h"
 
@@ -13,6 +14,8 @@
 #define LOST_MS 5000u
 /* How long a vote may take on the others' disks, as a multiple of the time it took here. */
 #define VOTE_TIMES 2
+/* A disk that took longer had a hang, which says nothing about the others. */
+#define VOTE_MS_MAX 10000u
 
 /* The number of voters before this member, without the last leader; false: it is not a voter. */
 static bool place_of(const struct consensus *consensus, unsigned *place)
@@ -56,10 +59,37 @@ void leader_lost(struct consensus *consensus)
     }
 }
 
-void election_on_start(struct consensus *consensus)
+void election_on_vote_stored(struct consensus *consensus, uint64_t took_ms)
 {
-    consensus->raft.candidate_state.randomized_election_timeout +=
-        (unsigned)(VOTE_TIMES * consensus->io.vote_ms);
+    struct raft *raft = &consensus->raft;
+    uint64_t now = core_now(consensus), start = raft->election_timer_start + took_ms;
+
+    raft->election_timer_start = start < now ? start : now;
+    if (raft->state == RAFT_CANDIDATE && !raft->candidate_state.in_pre_vote) {
+        raft->candidate_state.randomized_election_timeout +=
+            (unsigned)(VOTE_TIMES * (took_ms < VOTE_MS_MAX ? took_ms : VOTE_MS_MAX));
+    }
+}
+
+void leader_check_transfers(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+    uint64_t lately_ms = consensus->election_timeout_ms / 2;
+
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        uint64_t id = raft->configuration.servers[i].id;
+        struct transport_peer peer;
+
+        if (!transport_peer(consensus->io.transport, id, &peer) || !peer.up) {
+            continue;
+        }
+        if (raft->state == RAFT_LEADER && peer.taking_ms_ago <= lately_ms) {
+            raft->leader_state.progress[i].recent_recv = true;
+        } else if (raft->state == RAFT_FOLLOWER && id == raft->follower_state.current_leader.id &&
+                   peer.giving_ms_ago <= lately_ms) {
+            raft->election_timer_start = consensus->guard.heard = core_now(consensus);
+        }
+    }
 }
 
 void election_check_pre_vote(struct consensus *consensus)

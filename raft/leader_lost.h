@@ -1,6 +1,8 @@
 #ifndef RAFT_LEADER_LOST_H
 #define RAFT_LEADER_LOST_H
 
+#include <stdint.h>
+
 struct consensus;
 
 /* The link to the leader broke, so its process has probably ended. A follower does not wait for the
@@ -10,9 +12,13 @@ struct consensus;
  * leader is alive, the others refuse the pre-vote, and its heartbeats count again once the link is
  * up. */
 void leader_lost(struct consensus *consensus);
-/* This member is a candidate in a new term, and has stored its own vote. The others must store
- * theirs too: wait as long as their disks may take before starting another election. */
-void election_on_start(struct consensus *consensus);
+/* Term and vote are durable now, which took so many milliseconds. That time does not count towards
+ * the election time-out. A candidate also waits as long as the others may need to store their
+ * votes. */
+void election_on_vote_stored(struct consensus *consensus, uint64_t took_ms);
+/* At every tick: on a slow link, heartbeats wait behind entries. While these move, a follower
+ * counts its leader as heard, and a leader its follower. */
+void leader_check_transfers(struct consensus *consensus);
 /* At every tick: a pre-vote binds nobody, so ask again soon after a refusal, but only after all
  * other voters had their turn. A voter may refuse only because it has not noticed yet that the
  * leader is gone. */

@@ -14,6 +14,7 @@
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/gossip.h"
+#include "raft/health.h"
 #include "raft/io.h"
 #include "raft/links/frame.h"
 #include "raft/links/transport.h"
@@ -30,6 +31,8 @@
 #define FULL_AGAIN_MS 10000u
 /* A requested hand-over is retried for ten seconds. */
 #define HANDOVER_TIMEOUTS 16u
+/* Writes wait for at most five seconds while a successor stores its vote. */
+#define SUCCESSOR_TIMEOUTS 8u
 
 struct membership_change {
     struct raft_change request;
@@ -69,6 +72,14 @@ bool membership_is_reachable(const struct consensus *consensus, uint64_t id)
     limit = limit < 1500 ? 1500 : limit;
     return consensus->io.transport != NULL && transport_peer(consensus->io.transport, id, &peer) &&
            peer.heard_ms_ago <= limit;
+}
+
+bool membership_is_linked(const struct consensus *consensus, uint64_t id)
+{
+    struct transport_peer peer;
+
+    return id != consensus->id && membership_is_reachable(consensus, id) &&
+           transport_peer(consensus->io.transport, id, &peer) && peer.up;
 }
 
 /* True if a majority of the voters would be reachable with plus as a voter and without minus (0: no
@@ -303,15 +314,13 @@ static void transfer_cb(struct raft_transfer *request)
     core_schedule(consensus);
 }
 
-static bool can_take_over(const struct consensus *consensus, uint64_t id,
-                          struct transport_peer *peer)
+static bool can_take_over(const struct consensus *consensus, uint64_t id)
 {
-    return membership_is_reachable(consensus, id) &&
-           transport_peer(consensus->io.transport, id, peer) && peer->up;
+    return membership_is_linked(consensus, id) && !health_is_sick(health_of(consensus, id));
 }
 
-/* The reachable voter with the longest log; among equals, the one heard last; 0: none. libraft's
- * own choice may be down. */
+/* The voter that can take over and has the longest log; among equals, the one heard last; 0: none.
+ * libraft's own choice may be down. */
 static uint64_t successor(const struct consensus *consensus)
 {
     const struct raft *raft = &consensus->raft;
@@ -324,7 +333,8 @@ static uint64_t successor(const struct consensus *consensus)
         struct transport_peer peer;
 
         if (server->role == RAFT_VOTER && server->id != consensus->id &&
-            can_take_over(consensus, server->id, &peer) &&
+            can_take_over(consensus, server->id) &&
+            transport_peer(consensus->io.transport, server->id, &peer) &&
             (best == 0 || its_match > match ||
              (its_match == match && peer.heard_ms_ago < heard_ms_ago))) {
             best = server->id;
@@ -339,7 +349,6 @@ enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct r
 {
     struct membership *membership = &consensus->membership;
     const struct raft_server *server = core_server(consensus, id);
-    struct transport_peer peer;
     int rv;
 
     if (consensus->raft.state != RAFT_LEADER || membership->is_transferring) {
@@ -350,12 +359,16 @@ enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct r
     if (id != 0 && (server == NULL || server->role != RAFT_VOTER || id == consensus->id)) {
         return fail(why, ERROR_NOT_FOUND, "member %016" PRIx64 " is not another voter", id);
     }
-    if (id != 0 && !can_take_over(consensus, id, &peer)) {
+    if (id != 0 && !membership_is_linked(consensus, id)) {
         return fail(why, ERROR_UNAVAILABLE, "that member cannot be reached: it cannot lead now");
+    }
+    if (id != 0 && !can_take_over(consensus, id)) {
+        return fail(why, ERROR_UNAVAILABLE, "that member cannot lead now, because %s",
+                    health_text(health_of(consensus, id)));
     }
     id = id != 0 ? id : successor(consensus);
     if (id == 0) {
-        return fail(why, ERROR_UNAVAILABLE, "no other voter can be reached");
+        return fail(why, ERROR_UNAVAILABLE, "no other voter can be reached and is healthy");
     }
     membership->transfer.data = consensus;
     rv = raft_transfer(&consensus->raft, &membership->transfer, id, transfer_cb);
@@ -365,6 +378,7 @@ enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct r
     }
     FAILPOINT("transfer.after_start");
     membership->is_transferring = true;
+    membership->transfer_ms = core_now(consensus);
     LOG_INFO("handing leadership over");
     return OK;
 }
@@ -380,6 +394,23 @@ enum error consensus_hand_over(struct consensus *consensus, uint64_t id, struct 
                                         HANDOVER_TIMEOUTS * consensus->election_timeout_ms;
     }
     return error;
+}
+
+/* A successor that reports a newer term has begun its election, and is storing its own vote. If
+ * this leader took entries again meanwhile, the successor would lack them, and depose it without
+ * winning. */
+static void wait_for_successor(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+    const struct gossip_state *state =
+        raft->transfer != NULL ? gossip_of(consensus, raft->transfer->id) : NULL;
+    uint64_t now = core_now(consensus);
+
+    if (state != NULL && state->progress.term > raft->current_term &&
+        now - consensus->membership.transfer_ms <
+            (uint64_t)SUCCESSOR_TIMEOUTS * consensus->election_timeout_ms) {
+        raft->transfer->start = now;
+    }
 }
 
 /* libraft gives up a transfer after an election time-out, and this member remains leader. It then
@@ -464,10 +495,9 @@ static uint64_t roomiest(const struct consensus *consensus)
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
         const struct gossip_state *state = gossip_of(consensus, server->id);
-        struct transport_peer peer;
 
         if (server->role == RAFT_VOTER && server->id != consensus->id && state != NULL &&
-            state->free_bytes > most && can_take_over(consensus, server->id, &peer)) {
+            state->free_bytes > most && can_take_over(consensus, server->id)) {
             best = server->id;
             most = state->free_bytes;
         }
@@ -507,6 +537,7 @@ void membership_tick(struct consensus *consensus)
 
     link_members(consensus);
     save_moves(consensus);
+    wait_for_successor(consensus);
     hand_over_again(consensus);
     if (consensus->is_low_space && core_leads(consensus) && core_voters(consensus) > 1) {
         hand_over_if_full(consensus);

@@ -22,6 +22,7 @@ struct membership {
     struct membership_change *change; /* Under way. */
     struct raft_transfer transfer;
     bool is_transferring;
+    uint64_t transfer_ms;                         /* When it began. */
     uint64_t handover_to;                         /* consensus_hand_over(): */
     uint64_t handover_until_ms, handover_next_ms; /* repeated until then; 0: not wanted. */
     uint64_t known[CONSENSUS_MEMBERS_MAX];        /* Linked to, */
@@ -40,5 +41,7 @@ bool membership_address_fits(uint64_t id, const char *address);
 bool membership_sees_majority(const struct consensus *consensus);
 /* This node has heard the member within two election time-outs, or is that member. */
 bool membership_is_reachable(const struct consensus *consensus, uint64_t id);
+/* It is another member and reachable, and this node's link to it is up. */
+bool membership_is_linked(const struct consensus *consensus, uint64_t id);
 
 #endif

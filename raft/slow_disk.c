@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
+#include "raft/health.h"
 
 /* The highest index that a majority without this member has stored; 0: there is no such
  * majority. */
@@ -59,13 +60,28 @@ static void count_wait(struct consensus *consensus, uint64_t now, uint64_t waite
     }
 }
 
+/* Also as a new leader, whose first entry may never be stored. */
+static void hand_over_if_sick(struct consensus *consensus, uint64_t now)
+{
+    const struct health *health = &consensus->health;
+    struct reason why;
+
+    if (consensus->raft.state == RAFT_LEADER && health_has_bad_disk(health->own) &&
+        health->is_dispensable && now >= consensus->slow_disk.again_ms &&
+        consensus_transfer(consensus, 0, &why) == OK) {
+        consensus->slow_disk.again_ms = now + 2 * (uint64_t)consensus->election_timeout_ms;
+        LOG_WARN("this node gives up leadership, because %s", health_text(health->own));
+    }
+}
+
 void slow_disk_tick(struct consensus *consensus)
 {
     struct slow_disk *slow = &consensus->slow_disk;
     uint64_t stored = consensus->raft.last_stored, now = core_now(consensus), index;
 
+    hand_over_if_sick(consensus, now);
     if (!core_leads(consensus)) {
-        *slow = (struct slow_disk){.index = 0};
+        *slow = (struct slow_disk){.again_ms = slow->again_ms};
         return;
     }
     slow->led_ms = slow->led_ms != 0 ? slow->led_ms : now;

@@ -8,7 +8,10 @@
  * fail. So a leader hands over if a majority of the others had to wait for its own sync several
  * times within some seconds. If all disks are slow, none waits for the leader's, and nothing
  * happens. If all are slow now and then, any leader makes the others wait, and each election costs
- * the voters more syncs: so a new leader stays for a while. */
+ * the voters more syncs: so a new leader stays for a while.
+ *
+ * A leader whose disk hangs or fails (raft/health.h) hands over at once, if the others can do
+ * without it. The hand-over needs no write here. */
 
 struct consensus;
 
@@ -23,6 +26,7 @@ struct slow_disk {
     uint64_t led_ms;          /* When this member became leader; 0: it is not. */
     uint64_t first_ms;        /* Of the counted waits. */
     unsigned times;
+    uint64_t again_ms; /* The earliest time for another hand-over for a bad disk. */
 };
 
 /* At every tick. */

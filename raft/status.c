@@ -2,12 +2,14 @@
 
 #include "raft/status.h"
 
+#include "base/clock.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
 #include "raft/divergence.h"
 #include "raft/gossip.h"
 #include "raft/guard.h"
+#include "raft/health.h"
 #include "raft/io.h"
 #include "raft/links/transport.h"
 #include "raft/log_clock.h"
@@ -135,6 +137,50 @@ static void fill_self(const struct consensus *consensus, struct consensus_status
     }
 }
 
+static uint32_t set_of(const struct consensus_status *status, uint64_t self, const uint64_t *ids,
+                       size_t n)
+{
+    uint32_t set = 0;
+
+    for (size_t i = 0; i < status->n_members; i++) {
+        bool is_in = status->members[i].member.id == self;
+
+        for (size_t k = 0; k < n && !is_in; k++) {
+            is_in = status->members[i].member.id == ids[k];
+        }
+        set |= (uint32_t)is_in << i;
+    }
+    return set;
+}
+
+static void fill_health(struct consensus *consensus, const struct consensus_status *status,
+                        struct member_status *out)
+{
+    uint64_t id = out->member.id;
+    struct gossip_links links;
+
+    out->health = health_of(consensus, id);
+    if (out->health == HEALTH_UNKNOWN || out->health == HEALTH_UNTOLD) {
+        return;
+    }
+    if (id == consensus->id) {
+        gossip_own_links(consensus, &links);
+        out->disk_wait_ms = consensus->health.disk_wait_ms;
+    } else {
+        const struct gossip_state *state = gossip_of(consensus, id);
+
+        links = state->links;
+        out->disk_wait_ms = state->disk_wait_ms;
+    }
+    out->hears = set_of(status, id, links.heard, links.n_heard);
+    if (links.has_report) {
+        out->has_report = true;
+        out->reported_ms_ago = links.reported_ms_ago + out->told_ms_ago;
+        out->troubles = links.report.troubles;
+        out->reaches = set_of(status, id, links.report.reached, links.report.n_reached);
+    }
+}
+
 static void fill_disk(const struct consensus *consensus, struct consensus_status *out)
 {
     struct storage_status disk;
@@ -157,6 +203,7 @@ void status_publish(struct consensus *consensus)
         .id = consensus->id,
         .leader = consensus->leader,
         .role = role_of(consensus),
+        .health = consensus->health.own,
         .progress.term = raft->current_term,
         .progress.commit_index = replay_committed(consensus),
         .progress.applied_index = raft_last_applied(raft),
@@ -174,21 +221,68 @@ void status_publish(struct consensus *consensus)
     for (unsigned i = 0; i < raft->configuration.n && i < CONSENSUS_MEMBERS_MAX; i++) {
         fill_member(consensus, i, &status.members[status.n_members++]);
     }
+    for (size_t i = 0; i < status.n_members; i++) {
+        fill_health(consensus, &status, &status.members[i]);
+    }
     fill_disk(consensus, &status);
     fill_self(consensus, &status);
     uv_mutex_lock(&consensus->status_lock);
     consensus->status = status;
+    consensus->status_ms = clock_monotonic_ms();
     uv_mutex_unlock(&consensus->status_lock);
+}
+
+/* --- for any thread --------------------------------------------------------------------------- */
+
+/* Readers change nothing but the lock. */
+static uv_mutex_t *lock_of(const struct consensus *consensus)
+{
+    return (uv_mutex_t *)(uintptr_t)&consensus->status_lock;
+}
+
+/* A blocked loop cannot say that it is blocked, so the reader does. */
+static void mark_stuck(struct consensus_status *status)
+{
+    status->health = HEALTH_STUCK;
+    status->has_quorum = false;
+    for (size_t i = 0; i < status->n_members; i++) {
+        struct member_status *member = &status->members[i];
+
+        member->health = member->member.id == status->id ? HEALTH_STUCK : HEALTH_UNKNOWN;
+        member->disk_wait_ms = member->reported_ms_ago = member->troubles = 0;
+        member->hears = member->reaches = 0;
+        member->has_report = false;
+    }
 }
 
 void consensus_status(const struct consensus *consensus, struct consensus_status *out)
 {
-    /* Only the lock changes. */
-    uv_mutex_t *lock = (uv_mutex_t *)(uintptr_t)&consensus->status_lock;
+    uint64_t age_ms;
 
-    uv_mutex_lock(lock);
+    uv_mutex_lock(lock_of(consensus));
     *out = consensus->status;
-    uv_mutex_unlock(lock);
+    age_ms = clock_monotonic_ms() - consensus->status_ms;
+    uv_mutex_unlock(lock_of(consensus));
+    if (age_ms > GOSSIP_MS + health_stall_ms(consensus)) {
+        mark_stuck(out);
+    }
+}
+
+bool consensus_avoids(const struct consensus *consensus, uint64_t member)
+{
+    bool is_avoided = false;
+
+    uv_mutex_lock(lock_of(consensus));
+    for (size_t i = 0; i < consensus->status.n_members; i++) {
+        const struct member_status *told = &consensus->status.members[i];
+
+        if (told->member.id == member) {
+            is_avoided = health_has_bad_disk(told->health) ||
+                         (told->has_told && told->health == HEALTH_UNKNOWN);
+        }
+    }
+    uv_mutex_unlock(lock_of(consensus));
+    return is_avoided;
 }
 
 bool consensus_is_connected(const struct consensus_status *status, uint64_t member)

@@ -260,7 +260,7 @@ void blob_fetch_start(struct blob_answer *answer)
             uint64_t id = record->holders[i];
 
             if (id != peers_self(answer->worker->peers) &&
-                peers_is_down(answer->worker->peers, id) == (down == 1)) {
+                peers_avoids(answer->worker->peers, id) == (down == 1)) {
                 fetch->order[fetch->n++] = id;
             }
         }

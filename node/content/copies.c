@@ -450,7 +450,7 @@ static void copies_plan(struct copies *job, const struct copies_options *options
         job->n_slots++;
         slot->job = job;
         slot->member = ids[i];
-        slot->is_down = peers_is_down(job->worker->peers, ids[i]) ||
+        slot->is_down = peers_avoids(job->worker->peers, ids[i]) ||
                         slow_members_rate(&job->worker->content->slow, ids[i], now) == 0;
         if (members_contain(known.holders, known.n_holders, ids[i]) &&
             !members_contain(options->staged, options->n_staged, ids[i])) {

@@ -56,7 +56,7 @@ void fetch_call(struct worker *worker, const struct session *session, uint64_t i
     catalog_read_end(&txn);
     n = members_for(worker, record.slot, ids);
     for (size_t i = 0; i < n && i < copies; i++) {
-        if (ids[i] != peers_self(worker->peers) && !peers_is_down(worker->peers, ids[i]) &&
+        if (ids[i] != peers_self(worker->peers) && !peers_avoids(worker->peers, ids[i]) &&
             !members_contain(session->holders, session->n_holders, ids[i]) &&
             !members_contain(record.holders, record.n_holders, ids[i])) {
             call_one(worker, ids[i], &session->digest, index);
@@ -71,7 +71,7 @@ bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const
     size_t n_up = 0;
 
     for (size_t i = 0; i < n; i++) {
-        n_up += !peers_is_down(worker->peers, holders[i]);
+        n_up += !peers_avoids(worker->peers, holders[i]);
     }
     return n_up >= 2 && blob->size >= WAIT_SIZE && now_ms >= blob->created_ms &&
            now_ms - blob->created_ms < WAIT_MS;

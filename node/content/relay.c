@@ -72,7 +72,7 @@ static size_t choose_one(struct worker *worker, const uint64_t *ids, size_t n)
     for (size_t i = 0; i < n; i++) {
         uint64_t rate = slow_members_rate(&worker->content->slow, ids[i], now);
 
-        if (ids[i] != 0 && !peers_is_down(worker->peers, ids[i]) && (found == n || rate > best)) {
+        if (ids[i] != 0 && !peers_avoids(worker->peers, ids[i]) && (found == n || rate > best)) {
             found = i;
             best = rate;
         }

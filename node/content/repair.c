@@ -515,7 +515,7 @@ static size_t want_holders(struct repair *repair, const struct want *want,
     for (int down = 0; down <= 1; down++) {
         for (size_t i = 0; i < n_others; i++) {
             if (members_contain(live, n_live, others[i]) &&
-                peers_is_down(repair->worker->peers, others[i]) == (down == 1)) {
+                peers_avoids(repair->worker->peers, others[i]) == (down == 1)) {
                 out[n++] = others[i];
             }
         }

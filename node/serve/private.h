@@ -24,6 +24,7 @@ struct config;
 struct config_reader;
 struct consensus;
 struct content;
+struct disk_watch;
 struct issuers;
 struct promoter;
 struct tls_context;
@@ -54,6 +55,7 @@ struct node {
     size_t n_rows;
     struct catalog *catalog;
     struct blob_store *blobs;
+    struct disk_watch *disk_watch;
     struct consensus *consensus;
     struct control *control;
     struct bootstrap *bootstrap;

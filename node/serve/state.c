@@ -1,6 +1,7 @@
 #include "node/serve/state.h"
 
 #include "base/bytes.h"
+#include "base/disk_watch.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -122,6 +123,17 @@ static void keep_in_place(const char *data_dir)
     }
 }
 
+/* Log and catalog may be mounted from other disks than the content. */
+static struct disk_watch *watch_disks(const char *data_dir)
+{
+    char log[PATH_MAX], meta[PATH_MAX];
+    const char *const directories[] = {data_dir, log, meta};
+
+    snprintf(log, sizeof log, "%s/log", data_dir);
+    snprintf(meta, sizeof meta, "%s/meta", data_dir);
+    return disk_watch_open(directories, sizeof directories / sizeof directories[0]);
+}
+
 static enum error open_store(struct node *node, struct reason *why)
 {
     char directory[PATH_MAX];
@@ -218,6 +230,7 @@ static enum error open_log(struct node *node, struct reason *why)
         .snapshot_trailing = node->config->snapshot_trailing,
         .segment_size = node->config->log_segment_size,
         .kept_free = node->config->free_space_mark,
+        .disk_watch = node->disk_watch,
         .is_retired = log_is_retired,
         .data = node,
     };
@@ -264,6 +277,7 @@ enum error node_state_open(struct node *node, struct reason *why)
                      node->config->acme_directory);
         }
         renewal_at_start(node);
+        node->disk_watch = watch_disks(node->config->data_dir);
         error = open_log(node, why);
     }
     return error;
@@ -273,6 +287,7 @@ void node_state_close(struct node *node)
 {
     control_release(node->control);
     bootstrap_release(node->bootstrap);
+    disk_watch_close(node->disk_watch);
     catalog_close(node->catalog);
     blob_store_close(node->blobs);
     tls_context_release(node->peer_tls);

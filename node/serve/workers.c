@@ -174,6 +174,7 @@ static enum error open_worker(struct node *node, struct worker *worker, struct r
 {
     const struct connection_limits limits = connection_limits_now(node->n_workers);
     const struct peers_options peers = {.catalog = node->catalog,
+                                        .consensus = node->consensus,
                                         .cluster = node->self.cluster,
                                         .self = node->self.id,
                                         .certificate = node_certificate(node),

@@ -94,7 +94,7 @@ void log_thread_queue(struct log_thread *log, struct log_request *request)
     request->done = 0;
     uv_mutex_lock(&log->lock);
     PRE(!log->is_stopping);
-    list_append(&log->queue, &request->link);
+    list_append(request->kind == LOG_VOTE ? &log->votes : &log->queue, &request->link);
     uv_mutex_unlock(&log->lock);
     uv_cond_signal(&log->wake); /* After the unlock, or the thread would wake up only to wait. */
 }
@@ -119,6 +119,16 @@ uint64_t log_thread_bytes(struct log_thread *log)
 bool log_thread_is_low(struct log_thread *log)
 {
     return segment_preparer_is_low(&log->preparer);
+}
+
+uint64_t log_thread_wait_ms(struct log_thread *log)
+{
+    uint64_t wait_ms;
+
+    uv_mutex_lock(&log->lock);
+    wait_ms = log->busy_ms != 0 ? clock_monotonic_ms() - log->busy_ms : 0;
+    uv_mutex_unlock(&log->lock);
+    return log_thread_is_low(log) ? 0 : wait_ms;
 }
 
 /* --- the thread's side ----------------------------------------------------------------------- */
@@ -175,8 +185,34 @@ static void commit_batch(struct log_thread *log)
     FAILPOINT("log.after_sync");
     uv_mutex_lock(&log->lock);
     sync_times_add(&log->times, took);
+    log->busy_ms = clock_monotonic_ms();
     uv_mutex_unlock(&log->lock);
     give_back(log);
+}
+
+/* Of the waiting votes, the last one replaces the others. */
+static void store_votes(struct log_thread *log)
+{
+    const struct log_request *last;
+    struct list votes;
+
+    uv_mutex_lock(&log->lock);
+    list_move(&log->votes, &votes);
+    log->busy_ms = clock_monotonic_ms();
+    uv_mutex_unlock(&log->lock);
+    if (list_is_empty(&votes)) {
+        return;
+    }
+    last = container_of(votes.previous, struct log_request, link);
+    vote_file_set(log->vote, last->term, last->vote);
+    uv_mutex_lock(&log->lock);
+    LIST_FOR_EACH (item, &votes) {
+        list_remove(item);
+        list_append(&log->finished, item);
+    }
+    log->busy_ms = clock_monotonic_ms();
+    uv_mutex_unlock(&log->lock);
+    wake_loop(log);
 }
 
 /* Begin a batch in the rest of the segment. False: no room even for a small one. */
@@ -275,6 +311,7 @@ static void roll(struct log_thread *log)
     next.nonce = random_u64();
     while ((error = segment_preparer_take(&log->preparer, next.number, &fd)) == ERROR_BUSY) {
         trim_early(log);
+        store_votes(log);
     }
     if (error != OK) {
         fail_stop("the log is full and there is no space for its next segment of %llu bytes in %s",
@@ -361,6 +398,8 @@ static void process(struct log_thread *log, struct log_request *request)
         trim(log, request->index); /* First, because it may free the space for the next segment. */
         begin_or_roll(log);
         break;
+    case LOG_VOTE:
+        IMPOSSIBLE("a vote in the queue of the log");
     }
     log->is_cutting = false;
     list_append(&log->written, &request->link);
@@ -368,6 +407,10 @@ static void process(struct log_thread *log, struct log_request *request)
 
 static void process_all(struct log_thread *log)
 {
+    store_votes(log); /* First: no entry on the disk may have a newer term than the vote file. */
+    if (list_is_empty(&log->taken)) {
+        return;
+    }
     begin_or_roll(log);
     LIST_FOR_EACH (item, &log->taken) {
         list_remove(item);
@@ -377,16 +420,22 @@ static void process_all(struct log_thread *log)
     give_back(log); /* Trims alone leave nothing to sync. */
 }
 
+static bool is_idle(const struct log_thread *log)
+{
+    return list_is_empty(&log->queue) && list_is_empty(&log->votes);
+}
+
 static void log_main(void *data)
 {
     struct log_thread *log = data;
 
     uv_mutex_lock(&log->lock);
     for (;;) {
-        while (list_is_empty(&log->queue) && !log->is_stopping) {
+        log->busy_ms = 0;
+        while (is_idle(log) && !log->is_stopping) {
             uv_cond_wait(&log->wake, &log->lock);
         }
-        if (list_is_empty(&log->queue)) {
+        if (is_idle(log)) {
             break;
         }
         list_move(&log->queue, &log->taken);
@@ -400,11 +449,12 @@ static void log_main(void *data)
 /* --- life ------------------------------------------------------------------------------------ */
 
 void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *directory,
-                      struct log_loaded *loaded, void (*low_space)(void *data, bool is_low),
-                      void *data)
+                      struct vote_file *vote, struct log_loaded *loaded,
+                      void (*low_space)(void *data, bool is_low), void *data)
 {
     PRE(loaded->fd >= 0 && loaded->segments.n > 0);
     *log = (struct log_thread){.directory = directory,
+                               .vote = vote,
                                .segment = loaded->open,
                                .position = loaded->position,
                                .segments = loaded->segments,
@@ -414,6 +464,7 @@ void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *direc
     loaded->fd = -1;
     loaded->segments = (struct segment_list){0};
     list_init(&log->queue);
+    list_init(&log->votes);
     list_init(&log->finished);
     list_init(&log->written);
     batch_init(&log->batch, segment_batch_max(&log->segment));

@@ -7,13 +7,15 @@
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_preparer.h"
 #include "raft/disk/sync_times.h"
+#include "raft/disk/vote_file.h"
 
 #include <raft.h>
 #include <uv.h>
 
 /* The thread that writes and syncs the log. The loop queues requests in the order that they must
  * have on disk. The thread puts all waiting requests into one batch (up to a slot's size), writes
- * it, syncs once, and returns the requests to the loop in the same order.
+ * it, syncs once, and returns the requests to the loop in the same order. Only a vote may overtake
+ * earlier requests, so that a member whose disk is full can still vote.
  *
  * A failed write or sync stops the process, because the state of the disk is unknown then, and a
  * second sync could falsely succeed. */
@@ -22,7 +24,8 @@ enum log_request_kind {
     LOG_APPEND,
     LOG_TRUNCATE, /* Entries from index on are gone. */
     LOG_RESTART,  /* All entries are gone, the next one is index. */
-    LOG_TRIM      /* Entries below index are no longer needed. */
+    LOG_TRIM,     /* Entries below index are no longer needed. */
+    LOG_VOTE      /* Store term and vote. */
 };
 
 struct log_request {
@@ -32,6 +35,7 @@ struct log_request {
     uint64_t index; /* LOG_APPEND: of entries[0]. */
     const struct raft_entry *entries;
     unsigned n, done;
+    uint64_t term, vote;
     /* On the loop, once it is durable (LOG_TRIM: once it is handled). The owner frees it. */
     void (*cb)(struct log_request *request);
 };
@@ -45,11 +49,15 @@ struct log_thread {
     struct task events;          /* Wakes the loop. */
     bool has_events;             /* Under the lock: it is on its way. */
     struct list queue, finished; /* Under the lock. */
-    struct sync_times times;     /* Under the lock. */
-    uint64_t log_bytes;          /* Under the lock. */
-    bool is_stopping;            /* Under the lock. */
+    struct list votes;           /* Under the lock. */
+    uint64_t
+        busy_ms; /* Under the lock: when the work under way began or last progressed; 0: idle. */
+    struct sync_times times; /* Under the lock. */
+    uint64_t log_bytes;      /* Under the lock. */
+    bool is_stopping;        /* Under the lock. */
     /* Only for the log thread while it runs. */
     const char *directory;
+    struct vote_file *vote;
     struct segment_header segment;
     struct log_position position;
     struct segment_list segments;
@@ -66,11 +74,11 @@ struct log_thread {
     void *data;
 };
 
-/* Takes file, segments and position from loaded. directory outlives the thread. low_space: as
- * struct storage_options. */
+/* Takes file, segments and position from loaded. directory and vote outlive the thread, which alone
+ * uses vote from now on. low_space: as struct storage_options. */
 void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *directory,
-                      struct log_loaded *loaded, void (*low_space)(void *data, bool is_low),
-                      void *data);
+                      struct vote_file *vote, struct log_loaded *loaded,
+                      void (*low_space)(void *data, bool is_low), void *data);
 /* The log owns the request until its callback. */
 void log_thread_queue(struct log_thread *log, struct log_request *request);
 /* Finish the queued requests (their callbacks still run) and stop both threads. log ends with
@@ -81,5 +89,7 @@ void log_thread_stop(struct log_thread *log, void (*closed_cb)(void *data), void
 void log_thread_times(struct log_thread *log, struct sync_times *out);
 uint64_t log_thread_bytes(struct log_thread *log);
 bool log_thread_is_low(struct log_thread *log);
+/* How long the thread has waited for the disk, in milliseconds; 0 if it is idle or lacks space. */
+uint64_t log_thread_wait_ms(struct log_thread *log);
 
 #endif

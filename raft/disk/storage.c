@@ -207,6 +207,7 @@ enum error storage_open(const struct storage_options *options, struct storage **
     storage->id = options->id;
     storage->entry_max = options->entry_max == 0 ? STORAGE_ENTRY_MAX : options->entry_max;
     storage->low_space = options->low_space;
+    storage->vote_stored = options->vote_stored;
     storage->data = options->data;
     storage->lock_fd = storage->vote.fd = storage->loaded.fd = storage->incoming.fd = -1;
     error = open_files(
@@ -219,6 +220,8 @@ enum error storage_open(const struct storage_options *options, struct storage **
         return error;
     }
     commit_mark_read(storage->log_directory, &storage->mark);
+    storage->term = storage->vote.term;
+    storage->voted_for = storage->vote.vote;
     storage->repaired = storage->loaded.repaired;
     storage->next_index = storage->loaded.start_index + storage->loaded.n;
     *out = storage;
@@ -261,6 +264,7 @@ static void close_now(struct storage *storage)
 void storage_close(struct storage *storage, void (*closed_cb)(void *data), void *data)
 {
     PRE(!storage->is_closing);
+    storage_write_vote(storage);
     storage->is_closing = true;
     storage->closed_cb = closed_cb;
     storage->closed_data = data;
@@ -292,6 +296,7 @@ static void queue_simple(struct storage *storage, enum log_request_kind kind, ui
     request->kind = kind;
     request->index = index;
     request->cb = request_free;
+    storage_write_vote(storage);
     log_thread_queue(&storage->log, request);
 }
 
@@ -307,15 +312,15 @@ void storage_load(struct storage *storage, raft_term *term, raft_id *voted_for,
     struct log_loaded *loaded = &storage->loaded;
 
     PRE(!storage->is_loaded);
-    *term = storage->vote.term;
-    *voted_for = storage->vote.vote;
+    *term = storage->term;
+    *voted_for = storage->voted_for;
     *snapshot = storage_snapshot_get(storage);
     *start_index = loaded->start_index;
     *entries = loaded->entries;
     *n_entries = loaded->n;
     POST(*start_index <= storage->newest.index + 1);
     loaded->entries = NULL;
-    log_thread_start(&storage->log, storage->loop, storage->log_directory, loaded,
+    log_thread_start(&storage->log, storage->loop, storage->log_directory, &storage->vote, loaded,
                      storage->low_space, storage->data);
     storage->is_loaded = true;
     if (storage->needs_restart) {
@@ -326,8 +331,8 @@ void storage_load(struct storage *storage, raft_term *term, raft_id *voted_for,
 
 bool storage_is_empty(const struct storage *storage)
 {
-    return storage->newest.index == 0 && storage->next_index == 1 && storage->vote.term <= 1 &&
-           storage->vote.vote == 0;
+    return storage->newest.index == 0 && storage->next_index == 1 && storage->term <= 1 &&
+           storage->voted_for == 0;
 }
 
 static enum error write_first(struct storage *storage, const struct raft_entry *entry,
@@ -377,6 +382,7 @@ enum error storage_bootstrap(struct storage *storage, const struct raft_configur
     CHECK(raft_configuration_encode(conf, &entry->buf) == 0);
     entry->batch = entry->buf.base;
     vote_file_set(&storage->vote, 1, 0);
+    storage->term = 1;
     error = write_first(storage, entry, why);
     if (error != OK) {
         raft_free(entry->batch);
@@ -393,12 +399,60 @@ enum error storage_bootstrap(struct storage *storage, const struct raft_configur
 
 void storage_set_term(struct storage *storage, raft_term term)
 {
-    vote_file_set(&storage->vote, term, 0);
+    PRE(storage->is_loaded && !storage->is_closing && term >= storage->term);
+    storage->term = term;
+    storage->voted_for = 0;
+    storage->has_new_vote = true;
 }
 
 void storage_set_vote(struct storage *storage, raft_id id)
 {
-    vote_file_set(&storage->vote, storage->vote.term, id);
+    PRE(storage->is_loaded && !storage->is_closing);
+    storage->voted_for = id;
+    storage->has_new_vote = true;
+}
+
+bool storage_vote_is_durable(const struct storage *storage)
+{
+    return !storage->has_new_vote && storage->n_votes == 0;
+}
+
+struct vote_request {
+    struct log_request log;
+    struct storage *storage;
+};
+
+static void vote_done(struct log_request *request)
+{
+    struct vote_request *vote = container_of(request, struct vote_request, log);
+    struct storage *storage = vote->storage;
+
+    free(vote);
+    CHECK(storage->n_votes > 0);
+    storage->n_votes--;
+    if (!storage_vote_is_durable(storage)) {
+        return;
+    }
+    storage_install_resume(storage);
+    if (storage->vote_stored != NULL && !storage->is_closing) {
+        storage->vote_stored(storage->data);
+    }
+}
+
+void storage_write_vote(struct storage *storage)
+{
+    struct vote_request *vote;
+
+    if (!storage->has_new_vote) {
+        return;
+    }
+    vote = memory_zero(sizeof *vote);
+    vote->storage = storage;
+    vote->log = (struct log_request){
+        .kind = LOG_VOTE, .term = storage->term, .vote = storage->voted_for, .cb = vote_done};
+    storage->has_new_vote = false;
+    storage->n_votes++;
+    log_thread_queue(&storage->log, &vote->log);
 }
 
 struct append_request {
@@ -436,6 +490,7 @@ void storage_append(struct storage *storage, struct raft_io_append *req,
                                        .n = n,
                                        .cb = append_done};
     storage->next_index += n;
+    storage_write_vote(storage);
     log_thread_queue(&storage->log, &append->log);
 }
 
@@ -483,6 +538,12 @@ void storage_committed(const struct storage *storage, uint64_t *index, uint64_t 
 {
     *index = storage->mark.index;
     *term = storage->mark.term;
+}
+
+uint64_t storage_wait_ms(struct storage *storage)
+{
+    PRE(storage->is_loaded);
+    return log_thread_wait_ms(&storage->log);
 }
 
 void storage_status(struct storage *storage, struct storage_status *out)

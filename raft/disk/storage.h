@@ -41,6 +41,9 @@ struct storage_options {
      * no new commands. The rest of the current segment stays usable; after that, appends wait for
      * space. On the loop; may be NULL. */
     void (*low_space)(void *data, bool is_low);
+    /* storage_vote_is_durable() has become true again. On the loop, and not after storage_close();
+     * may be NULL. */
+    void (*vote_stored)(void *data);
     void *data;
 };
 
@@ -73,10 +76,16 @@ bool storage_is_empty(const struct storage *storage);
 enum error storage_bootstrap(struct storage *storage, const struct raft_configuration *conf,
                              struct reason *why) MUST_USE;
 
-/* --- term and vote: durable on return (two syncs each) --------------------------------------- */
+/* --- term and vote, after load ---------------------------------------------------------------- */
 
+/* These change only the memory, so that a term and its vote take one update of two syncs. They
+ * reach the disk before any later entry or installed snapshot, and at a close. */
 void storage_set_term(struct storage *storage, raft_term term); /* Forgets the vote. */
 void storage_set_vote(struct storage *storage, raft_id id);
+/* Begin to write them, if they have changed. */
+void storage_write_vote(struct storage *storage);
+/* While this is false, no other member may learn of them. */
+bool storage_vote_is_durable(const struct storage *storage);
 
 /* --- the log --------------------------------------------------------------------------------- */
 
@@ -138,6 +147,8 @@ struct storage_status {
 };
 
 void storage_status(struct storage *storage, struct storage_status *out);
+/* How long the log's write under way has waited for the disk, in milliseconds. After load. */
+uint64_t storage_wait_ms(struct storage *storage);
 
 /* Work on the pool has ended; continue closing if that waited for it. */
 void storage_job_done(struct storage *storage);

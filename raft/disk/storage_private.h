@@ -35,13 +35,18 @@ struct storage {
     uint64_t id;
     size_t entry_max;
     void (*low_space)(void *data, bool is_low);
+    void (*vote_stored)(void *data);
     void *data;
-    struct vote_file vote;
+    struct vote_file vote;    /* The log thread's from storage_load() on. */
+    uint64_t term, voted_for; /* As last set. */
+    bool has_new_vote;        /* These have not been given to the log thread yet. */
+    unsigned n_votes;         /* Requests that it has not finished. */
     struct log_loaded loaded; /* Until storage_load(). */
     struct log_thread log;    /* From storage_load() on. */
     uint64_t next_index;
     struct snapshot_about newest; /* index 0: there is none. */
     struct incoming incoming;
+    struct storage_snapshot *awaits_vote; /* An installation that has not begun; counts as a job. */
     /* The percentiles after so many syncs: sorting at each tick would keep an idle node busy. */
     struct {
         uint64_t syncs, p50_us, p99_us;
@@ -60,5 +65,8 @@ struct storage {
     bool is_closing;
     bool needs_restart; /* The log ends before, or contradicts, the newest snapshot. */
 };
+
+/* Term and vote are durable: begin the installation that waited for them, if any. */
+void storage_install_resume(struct storage *storage);
 
 #endif

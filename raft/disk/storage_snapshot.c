@@ -490,5 +490,24 @@ void storage_snapshot_install(struct storage *storage, struct storage_snapshot *
         incoming->state = INCOMING_INSTALLING;
         request->status = OK;
     }
-    start_job(storage, request, cb, install_work, install_after);
+    if (storage_vote_is_durable(storage)) {
+        start_job(storage, request, cb, install_work, install_after);
+        return;
+    }
+    /* No snapshot on the disk may have a newer term than the vote file. */
+    storage_write_vote(storage);
+    request->cb = cb;
+    storage->awaits_vote = request;
+    storage->jobs++;
+}
+
+void storage_install_resume(struct storage *storage)
+{
+    struct storage_snapshot *request = storage->awaits_vote;
+
+    if (request != NULL) {
+        storage->awaits_vote = NULL;
+        start_job(storage, request, request->cb, install_work, install_after);
+        storage_job_done(storage);
+    }
 }

@@ -227,6 +227,16 @@ bool link_send(struct link *link, struct bytes frame, size_t bound)
     return true;
 }
 
+size_t link_queued(const struct link *link)
+{
+    return stream_queued(&link->stream);
+}
+
+bool link_is_in_frame(const struct link *link)
+{
+    return link->in.size > 0;
+}
+
 void link_close(struct link *link, enum error error, const char *text)
 {
     if (is_closing(link)) {

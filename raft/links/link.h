@@ -35,6 +35,7 @@ struct link {
     char address[HELLO_ADDRESS_MAX + 1]; /* Its listening address, from its hello. */
     struct snapshot_receive *receive;    /* The owner's. */
     uint64_t heard_ms;                   /* Monotonic time of the last bytes, or of the start. */
+    uint64_t answered_ms;                /* The owner's: heard_ms at the last pong. */
     /* Private. */
     struct stream stream;
     const struct link_events *events;
@@ -53,6 +54,10 @@ struct link *link_connect(uv_loop_t *loop, const char *address, uint64_t id,
                           const struct link_events *events, void *data, struct reason *why);
 /* Queue a frame. False if the link is not up, or more than bound bytes already wait. */
 bool link_send(struct link *link, struct bytes frame, size_t bound);
+/* The bytes that wait to be sent. */
+size_t link_queued(const struct link *link);
+/* Has a part of a frame arrived, but not its end? */
+bool link_is_in_frame(const struct link *link);
 /* The loop then calls down with this error and text (may be OK and ""). */
 void link_close(struct link *link, enum error error, const char *text);
 

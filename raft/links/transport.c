@@ -39,6 +39,7 @@
 #define SILENCE_MS_DEFAULT 3000
 #define OPENING_MS         3000 /* Limit for connecting and TLS, and some margin. */
 #define LISTEN_BACKLOG     128
+#define BACKLOG_SIZE       (64u * 1024)
 #define OUT_SIZE_KEPT      (4u * 1024 * 1024)
 
 /* --- links ----------------------------------------------------------------------------------- */
@@ -118,6 +119,7 @@ static enum error incoming_up(struct transport *transport, struct link *link,
                     transport->n_peers);
     }
     peer_has_told(peer, hello->address);
+    link->answered_ms = link->heard_ms;
     LIST_FOR_EACH (item, &transport->incoming) {
         struct link *other = container_of(item, struct link, item);
 
@@ -231,6 +233,14 @@ static size_t bound_of(const struct raft_message *message)
     return bulk ? TRANSPORT_BULK_MAX : TRANSPORT_SMALL_MAX;
 }
 
+/* libraft repeats entries at each heartbeat until they are acknowledged. On a slow link, the copies
+ * would delay everything else for many times as long as the entries take. */
+static bool is_repeated(const struct peer *peer, const struct raft_append_entries *request)
+{
+    return request->term == peer->sent_term && request->prev_log_index < peer->sent_index &&
+           link_queued(peer->link) > BACKLOG_SIZE;
+}
+
 bool transport_send(struct transport *transport, const struct raft_message *message)
 {
     struct peer *peer = transport_reach(transport, message->server_id, message->server_address);
@@ -238,7 +248,8 @@ bool transport_send(struct transport *transport, const struct raft_message *mess
     unsigned done = 0;
 
     PRE(message->type != RAFT_IO_INSTALL_SNAPSHOT);
-    if (peer == NULL || peer->link == NULL || !peer->link->up) {
+    if (peer == NULL || peer->link == NULL || !peer->link->up ||
+        (n > 0 && is_repeated(peer, &message->append_entries))) {
         return false;
     }
     do {
@@ -250,6 +261,10 @@ bool transport_send(struct transport *transport, const struct raft_message *mess
         }
         if (!link_send(peer->link, buffer_view(out), bound_of(message))) {
             return false;
+        }
+        if (n > 0) {
+            peer->sent_term = message->append_entries.term;
+            peer->sent_index = message->append_entries.prev_log_index + done;
         }
     } while (done < n);
     return true;
@@ -270,22 +285,26 @@ bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kin
            link_send(peer->link, buffer_view(out), TRANSPORT_BULK_MAX);
 }
 
+static uint64_t age_of(uint64_t then, uint64_t now)
+{
+    return then == 0 ? UINT64_MAX : now > then ? now - then : 0;
+}
+
 bool transport_peer(const struct transport *transport, uint64_t id, struct transport_peer *out)
 {
     const struct peer *peer = transport_find(transport, id);
+    uint64_t now = clock_monotonic_ms();
 
     memset(out, 0, sizeof *out);
-    out->heard_ms_ago = UINT64_MAX;
+    out->heard_ms_ago = out->giving_ms_ago = out->taking_ms_ago = UINT64_MAX;
     if (peer == NULL) {
         return false;
     }
     out->up = peer->link != NULL && peer->link->up;
     out->round_trip_us = peer->round_trip_us;
-    if (peer->heard_ms != 0) {
-        uint64_t now = clock_monotonic_ms();
-
-        out->heard_ms_ago = now > peer->heard_ms ? now - peer->heard_ms : 0;
-    }
+    out->heard_ms_ago = age_of(peer->heard_ms, now);
+    out->giving_ms_ago = age_of(peer->giving_ms, now);
+    out->taking_ms_ago = age_of(peer->taking_ms, now);
     snprintf(out->error, sizeof out->error, "%s", peer->error);
     return true;
 }
@@ -324,6 +343,25 @@ static void tick_peer(struct transport *transport, struct peer *peer, uint64_t n
     }
 }
 
+/* On a slow link, the peer's pings wait behind its entries. Bytes that arrive show that it is
+ * alive, and it learns that they arrive. */
+static void note_progress(struct transport *transport, struct link *link)
+{
+    struct peer *peer = link->up && !link->is_refused ? transport_find(transport, link->id) : NULL;
+    bool lacks_ping = link->heard_ms - link->answered_ms > 2 * (uint64_t)transport->options.ping_ms;
+
+    if (peer == NULL || link->heard_ms == link->answered_ms) {
+        return;
+    }
+    if (link_is_in_frame(link)) {
+        peer->giving_ms = link->heard_ms;
+        peer->heard_ms = link->heard_ms > peer->heard_ms ? link->heard_ms : peer->heard_ms;
+    }
+    if (link_is_in_frame(link) || lacks_ping) {
+        transport_send_pong(link, PONG_PROGRESS);
+    }
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct transport *transport = container_of(timer, struct transport, tick);
@@ -337,7 +375,10 @@ static void on_tick(uv_timer_t *timer)
         tick_peer(transport, container_of(item, struct peer, item), now, ping);
     }
     LIST_FOR_EACH (item, &transport->incoming) {
-        close_if_silent(transport, container_of(item, struct link, item), now);
+        struct link *link = container_of(item, struct link, item);
+
+        note_progress(transport, link);
+        close_if_silent(transport, link, now);
     }
     snapshot_send_flush(transport);
 }

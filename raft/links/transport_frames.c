@@ -24,7 +24,9 @@ static enum error take_pong(struct peer *peer, const struct frame *frame, struct
     uint64_t then;
     enum error error = frame_decode_number(frame->body, &then, why);
 
-    if (error == OK && then <= now) {
+    if (error == OK && then == PONG_PROGRESS) {
+        peer->taking_ms = peer->heard_ms;
+    } else if (error == OK && then <= now) {
         peer->round_trip_us = (now - then) / 1000 + 1;
     }
     return error;
@@ -62,21 +64,28 @@ static enum error outgoing_frame(struct peer *peer, const struct frame *frame, s
     }
 }
 
-static enum error take_ping(struct link *link, const struct frame *frame, struct reason *why)
+void transport_send_pong(struct link *link, uint64_t number)
 {
     struct buffer out;
-    uint64_t number;
-    enum error error = frame_decode_number(frame->body, &number, why);
+    enum error error;
 
-    if (error != OK) {
-        return error;
-    }
     buffer_init(&out, 64);
     error = frame_encode_number(&out, FRAME_PONG, number);
     CHECK(error == OK);
     (void)link_send(link, buffer_view(&out), TRANSPORT_SMALL_MAX);
     buffer_release(&out);
-    return OK;
+    link->answered_ms = link->heard_ms;
+}
+
+static enum error take_ping(struct link *link, const struct frame *frame, struct reason *why)
+{
+    uint64_t number;
+    enum error error = frame_decode_number(frame->body, &number, why);
+
+    if (error == OK) {
+        transport_send_pong(link, number);
+    }
+    return error;
 }
 
 static enum error take_message(struct transport *transport, struct link *link,

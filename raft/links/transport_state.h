@@ -19,6 +19,9 @@
 #define TRANSPORT_BULK_MAX  (8u * 1024 * 1024)
 #define TRANSPORT_SMALL_MAX (12u * 1024 * 1024)
 #define SNAPSHOT_WINDOW     (4u * SNAPSHOT_PIECE_MAX)
+/* The number in a pong that answers no ping, but says that bytes are arriving. Earlier versions
+ * take it as a sign of life, too. */
+#define PONG_PROGRESS UINT64_MAX
 /* The offset of an ack that refuses the snapshot. */
 #define SNAPSHOT_REFUSED UINT64_MAX
 
@@ -41,6 +44,9 @@ struct peer {
     struct link *link; /* NULL: waiting for retry_ms. */
     uint64_t backoff_ms, retry_ms;
     uint64_t round_trip_us, heard_ms;
+    uint64_t giving_ms, taking_ms; /* See struct transport_peer; 0: never. */
+    uint64_t sent_term,
+        sent_index; /* The request with the last entries that were queued, and their end. */
     bool forgotten; /* Freed once its link is down. */
     char error[160];
     struct snapshot_send *sending;

@@ -64,10 +64,15 @@ static const char *missing_of_log(const struct consensus_status *log)
 {
     uint64_t lag;
 
+    if (health_has_bad_disk(log->health)) {
+        return health_text(log->health);
+    }
     if (!log->has_quorum) {
         return "no quorum: too few members reachable, or an election is under way";
     }
-    return member_is_behind(log, log->id, &lag) ? "catching up with the log" : NULL;
+    return log->health == HEALTH_BEHIND || member_is_behind(log, log->id, &lag)
+               ? "catching up with the log"
+               : NULL;
 }
 
 static void publish(struct readiness *readiness, enum stage stage, const char *missing)

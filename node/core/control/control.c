@@ -171,6 +171,12 @@ void control_signs(struct control *control, uint64_t signs)
     consensus_signs(control->consensus, signs);
 }
 
+void control_report(struct control *control, const struct member_report *report)
+{
+    PRE(control->consensus != NULL);
+    consensus_report(control->consensus, report);
+}
+
 void control_status(struct control *control, struct consensus_status *out)
 {
     PRE(control->consensus != NULL);

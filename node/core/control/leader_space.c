@@ -40,6 +40,7 @@ uint64_t member_with_most_space(const struct consensus_status *log, const struct
         const struct member_status *member = &log->members[i];
 
         if (member->member.id != log->id && member->connected && member->has_told &&
+            member->health != HEALTH_UNKNOWN && !health_is_sick(member->health) &&
             !member->is_leaving && !member_is_full(member) &&
             member->free_bytes - member->kept_free > most &&
             !placement_is_witness(members, member->member.id) &&

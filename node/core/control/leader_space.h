@@ -17,8 +17,9 @@ struct placement;
 /* Has the member less free space than its own free_space_mark? One without a report may have space.
  */
 bool member_is_full(const struct member_status *member);
-/* The reachable member with the most free space above its mark that is no witness and not about to
- * stop; 0: none. to_lead: consider only members that could take over from this leader now. */
+/* The reachable and healthy member with the most free space above its mark that is no witness and
+ * not about to stop; 0: none. to_lead: consider only members that could take over from this leader
+ * now. */
 uint64_t member_with_most_space(const struct consensus_status *log, const struct placement *members,
                                 bool to_lead);
 

@@ -19,6 +19,7 @@
 #include "node/core/peers/private.h"
 #include "node/core/peers/request.h"
 #include "node/core/peers/sender.h"
+#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
@@ -123,6 +124,7 @@ struct peers *peers_open(const struct peers_options *options)
     PRE(strlen(options->cluster) == 32);
     peers->loop = options->loop;
     peers->catalog = options->catalog;
+    peers->consensus = options->consensus;
     peers->self = options->self;
     peers->connections_max = options->connections_max;
     memcpy(peers->cluster, options->cluster, sizeof peers->cluster);
@@ -223,6 +225,12 @@ bool peers_is_down(const struct peers *peers, uint64_t member)
         }
     }
     return false;
+}
+
+bool peers_avoids(const struct peers *peers, uint64_t member)
+{
+    return peers_is_down(peers, member) ||
+           (peers->consensus != NULL && consensus_avoids(peers->consensus, member));
 }
 
 void peers_mark(struct peers *peers, uint64_t member, bool is_down)

@@ -19,15 +19,17 @@
  * comes, as the last event. Events never run inside the call that causes them. */
 
 struct catalog;
+struct consensus;
 struct peer_request;
 struct peers;
 struct sender;
 
 struct peers_options {
     uv_loop_t *loop;
-    struct catalog *catalog; /* Members' data addresses. */
-    const char *cluster;     /* 32 hex digits, in every node certificate. */
-    uint64_t self;           /* This member's id. */
+    struct catalog *catalog;           /* Members' data addresses. */
+    const struct consensus *consensus; /* Members' health; NULL: all count as healthy. */
+    const char *cluster;               /* 32 hex digits, in every node certificate. */
+    uint64_t self;                     /* This member's id. */
     /* PEM texts, copied. All empty: plain HTTP (unit tests on loopback only). */
     struct bytes certificate, key, ca;
     size_t connections_max; /* Concurrent connections; further requests wait. 0: no limit. */
@@ -46,6 +48,9 @@ bool peers_is_closing(const struct peers *peers);
 uint64_t peers_self(const struct peers *peers);
 /* True if a connection to this member failed within the last seconds: ask another one first. */
 bool peers_is_down(const struct peers *peers, uint64_t member);
+/* True if it is down, or its disk may hang: content goes to other members first, and comes from
+ * them. */
+bool peers_avoids(const struct peers *peers, uint64_t member);
 
 #define PEERS_MAX 16
 

@@ -35,6 +35,7 @@ struct peer_down {
 struct peers {
     uv_loop_t *loop;
     struct catalog *catalog;
+    const struct consensus *consensus;
     uint64_t self;
     char cluster[33];
     char *certificate, *key, *ca;

@@ -1,0 +1,191 @@
+#include "raft/health.h"
+
+#include "base/disk_watch.h"
+#include "base/log.h"
+#include "raft/core.h"
+#include "raft/disk/storage.h"
+#include "raft/gossip.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define STALL_TIMEOUTS 4u /* Election time-outs. */
+#define BEHIND_STALLS  2u
+#define HANG_STALLS    3u
+#define FASTER_TIMES   4u
+
+_Static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
+
+static const struct {
+    const char *name, *text;
+} words[HEALTH_N] = {
+    [HEALTH_UNKNOWN] = {"unknown", "it has not reported its health lately"},
+    [HEALTH_UNTOLD] = {"not_reported", "its version does not report its health"},
+    [HEALTH_GOOD] = {"good", "it stores and applies changes"},
+    [HEALTH_DISK_SLOW] = {"disk_slow", "its disk is slow"},
+    [HEALTH_BEHIND] = {"behind", "it is catching up with the log"},
+    [HEALTH_DISK_HANGS] = {"disk_hangs", "its disk hangs or is very slow"},
+    [HEALTH_DISK_FAILS] = {"disk_fails", "its disk fails to write or to read"},
+    [HEALTH_STUCK] = {"stuck", "its log has stopped moving, probably because its disk hangs"},
+};
+
+const char *health_name(enum member_health health)
+{
+    return words[health].name;
+}
+
+const char *health_text(enum member_health health)
+{
+    return words[health].text;
+}
+
+bool health_has_bad_disk(enum member_health health)
+{
+    return health == HEALTH_DISK_HANGS || health == HEALTH_DISK_FAILS || health == HEALTH_STUCK;
+}
+
+bool health_is_sick(enum member_health health)
+{
+    return health_has_bad_disk(health) || health == HEALTH_BEHIND;
+}
+
+/* --- the decision ----------------------------------------------------------------------------- */
+
+static bool has_better_disk(const struct health_of_other *other, const struct health_evidence *own)
+{
+    uint64_t wait_ms = own->is_failing ? UINT64_MAX : own->disk_wait_ms;
+
+    if (other->health == HEALTH_UNKNOWN || health_has_bad_disk(other->health)) {
+        return false;
+    }
+    if (other->health == HEALTH_UNTOLD) {
+        return wait_ms >= HANG_STALLS * own->stall_ms;
+    }
+    /* It must have finished a probe after this member's wait began. */
+    return other->disk_wait_ms <= wait_ms / FASTER_TIMES &&
+           other->disk_wait_ms + other->told_ms_ago + DISK_WATCH_MS < wait_ms;
+}
+
+void health_decide(const struct health_evidence *evidence, struct health *health)
+{
+    uint64_t wait_ms = evidence->disk_wait_ms;
+    bool is_slow = wait_ms >= evidence->stall_ms;
+    size_t n_better = 0, n_heard = 0;
+
+    for (size_t i = 0; i < evidence->n_others; i++) {
+        n_better += has_better_disk(&evidence->others[i], evidence);
+        n_heard += evidence->others[i].health != HEALTH_UNKNOWN;
+    }
+    health->disk_wait_ms = wait_ms;
+    health->is_dispensable = n_better > evidence->n_voters / 2;
+    if (evidence->is_failing) {
+        health->own = HEALTH_DISK_FAILS;
+    } else if ((is_slow && health->is_dispensable) ||
+               (wait_ms >= HANG_STALLS * evidence->stall_ms && (n_better > 0 || n_heard == 0))) {
+        health->own = HEALTH_DISK_HANGS;
+    } else if (evidence->behind_ms >= BEHIND_STALLS * (evidence->stall_ms + wait_ms)) {
+        health->own = HEALTH_BEHIND;
+    } else {
+        health->own = is_slow ? HEALTH_DISK_SLOW : HEALTH_GOOD;
+    }
+}
+
+/* --- the evidence ----------------------------------------------------------------------------- */
+
+uint64_t health_stall_ms(const struct consensus *consensus)
+{
+    uint64_t stall_ms = (uint64_t)STALL_TIMEOUTS * consensus->election_timeout_ms;
+
+    return stall_ms > HEALTH_STALL_MS ? stall_ms : HEALTH_STALL_MS;
+}
+
+enum member_health health_of(const struct consensus *consensus, uint64_t id)
+{
+    const struct gossip_state *state = gossip_of(consensus, id);
+
+    if (id == consensus->id) {
+        return consensus->health.own;
+    }
+    return state != NULL && state->heard_ms != 0 &&
+                   core_now(consensus) - state->heard_ms <= GOSSIP_MS + health_stall_ms(consensus)
+               ? state->health
+               : HEALTH_UNKNOWN;
+}
+
+/* Returns the highest commit index that another voter has reported lately. */
+static uint64_t look_at_others(const struct consensus *consensus, struct health_evidence *out)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+    uint64_t committed = 0;
+
+    for (unsigned i = 0; i < configuration->n && i < CONSENSUS_MEMBERS_MAX; i++) {
+        const struct raft_server *server = &configuration->servers[i];
+        const struct gossip_state *state = gossip_of(consensus, server->id);
+        enum member_health health = health_of(consensus, server->id);
+
+        if (server->role != RAFT_VOTER || server->id == consensus->id || health == HEALTH_UNKNOWN) {
+            continue;
+        }
+        out->others[out->n_others++] = (struct health_of_other){
+            health, state->disk_wait_ms, core_now(consensus) - state->heard_ms};
+        if (state->progress.commit_index > committed) {
+            committed = state->progress.commit_index;
+        }
+    }
+    return committed;
+}
+
+static uint64_t time_behind(struct consensus *consensus, uint64_t committed)
+{
+    struct health *health = &consensus->health;
+    uint64_t now = core_now(consensus);
+
+    /* Without a leader nothing can be applied, and that is no fault of this member. */
+    if (raft_last_applied(&consensus->raft) >= health->due_index || consensus->leader == 0) {
+        health->due_index = committed;
+        health->due_ms = now;
+    }
+    return now - health->due_ms;
+}
+
+static void log_change(const struct health *health, enum member_health before, int failure)
+{
+    if (health->own == HEALTH_DISK_FAILS) {
+        LOG_ERROR("this node is not ready, because a test of its disk fails: %s",
+                  strerror(failure));
+    } else if (health->own == HEALTH_DISK_HANGS) {
+        LOG_ERROR("this node is not ready, because its disk hangs or is very slow: it has waited "
+                  "%" PRIu64 " ms for a write or a read",
+                  health->disk_wait_ms);
+    } else if (health->own == HEALTH_DISK_SLOW) {
+        LOG_WARN("the disk here is slow: a write or a read has taken %" PRIu64 " ms",
+                 health->disk_wait_ms);
+    } else if (health->own == HEALTH_BEHIND) {
+        LOG_WARN("this node is not ready until it has caught up with the log");
+    } else if (before != HEALTH_UNKNOWN) {
+        LOG_INFO("this node is healthy again");
+    }
+}
+
+void health_tick(struct consensus *consensus)
+{
+    struct health_evidence evidence = {.stall_ms = health_stall_ms(consensus),
+                                       .n_voters = core_voters(consensus)};
+    struct health *health = &consensus->health;
+    enum member_health before = health->own;
+    uint64_t log_wait_ms = storage_wait_ms(consensus->io.storage);
+    struct disk_state disk = {.wait_ms = 0};
+
+    if (consensus->disk_watch != NULL) {
+        disk = disk_watch_look(consensus->disk_watch);
+    }
+    evidence.disk_wait_ms = disk.wait_ms > log_wait_ms ? disk.wait_ms : log_wait_ms;
+    evidence.is_failing = disk.failure != 0;
+    evidence.behind_ms = time_behind(consensus, look_at_others(consensus, &evidence));
+    health_decide(&evidence, health);
+    consensus->guard.is_log_stalled = log_wait_ms >= evidence.stall_ms;
+    if (health->own != before) {
+        log_change(health, before, disk.failure);
+        gossip_hurry(consensus);
+    }
+}

@@ -1,0 +1,50 @@
+#ifndef RAFT_HEALTH_H
+#define RAFT_HEALTH_H
+
+#include "raft/consensus.h"
+
+/* Each member decides its own enum member_health, and tells the others (raft/gossip.h), so that all
+ * say the same about it. The evidence is the disk's probe (base/disk_watch.h), the age of the log's
+ * write under way, and how long committed entries have waited to be applied.
+ *
+ * A slow disk makes a member sick only in comparison: if the others are as slow, moving leadership
+ * or clients to them would only add an outage. The limits grow with the election time-out, which
+ * operators of slow machines raise. */
+
+struct consensus;
+
+/* The least limit. It exceeds the pause between two probes plus that between two reports, so that a
+ * stall of all disks shows in the others' reports before any member compares itself with them. */
+#define HEALTH_STALL_MS 2500u
+
+struct health {
+    enum member_health own;
+    uint64_t disk_wait_ms;
+    bool is_dispensable; /* A majority without this member has much faster disks. */
+    /* Private. */
+    uint64_t due_index, due_ms; /* A committed entry that is not applied yet, and since when. */
+};
+
+/* What the decision depends on. Times are in milliseconds. */
+struct health_evidence {
+    uint64_t stall_ms; /* health_stall_ms() */
+    uint64_t disk_wait_ms, behind_ms;
+    bool is_failing;
+    size_t n_voters;
+    struct health_of_other {
+        enum member_health health; /* HEALTH_UNKNOWN if its report is old. */
+        uint64_t disk_wait_ms, told_ms_ago;
+    } others[CONSENSUS_MEMBERS_MAX]; /* The other voters. */
+    size_t n_others;
+};
+
+/* Pure. Sets own, disk_wait_ms and is_dispensable. */
+void health_decide(const struct health_evidence *evidence, struct health *health);
+/* At every tick. */
+void health_tick(struct consensus *consensus);
+/* A disk that keeps a member waiting for so long is slow. */
+uint64_t health_stall_ms(const struct consensus *consensus);
+/* Of any member. HEALTH_UNKNOWN if its last report is old. */
+enum member_health health_of(const struct consensus *consensus, uint64_t id);
+
+#endif
