@@ -268,8 +268,9 @@ struct member_report {
 struct member_status {
     struct member member;
     enum member_role role;
-    bool connected;         /* A link is up, by this node's view. */
-    uint64_t match_index;   /* Leader only: the last entry that the member has stored. */
+    bool connected;       /* A link is up, by this node's view. */
+    bool has_twin;        /* This node keeps refusing a second process that runs as this member. */
+    uint64_t match_index; /* Leader only: the last entry that the member has stored. */
     uint64_t round_trip_us; /* 0: not measured yet. */
     uint64_t heard_ms_ago;  /* UINT64_MAX: never. */
     /* The member's own report, about once a second (raft/gossip.h); current values for this

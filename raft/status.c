@@ -11,6 +11,7 @@
 #include "raft/guard.h"
 #include "raft/health.h"
 #include "raft/io.h"
+#include "raft/links/duplicate_member.h"
 #include "raft/links/transport.h"
 #include "raft/log_clock.h"
 #include "raft/membership.h"
@@ -111,6 +112,7 @@ static void fill_member(const struct consensus *consensus, unsigned i, struct me
     } else if (consensus->io.transport != NULL &&
                transport_peer(consensus->io.transport, server->id, &peer)) {
         out->connected = peer.up;
+        out->has_twin = duplicate_member_is_running(consensus->io.transport, server->id);
         out->round_trip_us = peer.round_trip_us;
         out->heard_ms_ago = peer.heard_ms_ago;
         fill_told(consensus, out);

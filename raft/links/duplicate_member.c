@@ -59,13 +59,22 @@ static void count_refusal(struct transport *transport, uint64_t id)
         transport->refused_since_ms = now;
         transport->n_refused = 0;
     }
-    if (++transport->n_refused == REFUSALS_N) {
+    if (++transport->n_refused >= REFUSALS_N) {
+        transport->twin_id = id;
+        transport->twin_ms = now;
+    }
+    if (transport->n_refused == REFUSALS_N) {
         LOG_ERROR("two processes run as member %016" PRIx64
                   ": this node listens to one of them only. If one runs on a copy of the data "
                   "directory, stop it now: both could vote. To add a node, start it with an empty "
                   "directory",
                   id);
     }
+}
+
+bool duplicate_member_is_running(const struct transport *transport, uint64_t id)
+{
+    return transport->twin_id == id && clock_monotonic_ms() - transport->twin_ms <= REFUSALS_MS;
 }
 
 void duplicate_member_refuse(struct transport *transport, struct link *link)

@@ -73,7 +73,8 @@ struct transport {
     uint64_t ping_due_ms;
     uint64_t refused_since_ms; /* Start of the count n_refused: raft/links/duplicate_member.c. */
     unsigned n_refused;
-    struct buffer out; /* Scratch for encoding. */
+    uint64_t twin_id, twin_ms; /* The last member that was refused that often, and when. */
+    struct buffer out;         /* Scratch for encoding. */
     void (*closed_cb)(void *data);
     void *closed_data;
 };
