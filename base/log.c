@@ -4,13 +4,13 @@
 #include "base/clock.h"
 #include "base/controls.h"
 #include "base/json.h"
+#include "base/log_writer.h"
 
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
 #define LOG_MESSAGE_MAX 2048
 
@@ -164,9 +164,6 @@ void log_line(enum log_level level, const char *format, ...)
     } else {
         print_json(&line, level, message);
     }
-    /* A log that cannot be written must not stop the registry. */
-    if (write(STDERR_FILENO, line.data, line.size) < 0) {
-        buffer_clear(&line);
-    }
+    log_writer_put(buffer_view(&line));
     buffer_release(&line);
 }

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* Structured log: one JSON object a line on stderr, written with one write(2), from any thread.
+/* Structured log: one JSON object a line on stderr (base/log_writer.h), from any thread.
  * {"ts":"2026-11-23T18:00:00.123Z","level":"info","node":"node-1","request":"0af3...","msg":"..."};
  * control bytes and invalid UTF-8 are escaped, a message is cut at 2 KiB. Never log a password,
  * token or key. */

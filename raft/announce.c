@@ -13,13 +13,13 @@ static raft_index tellable(const struct raft *raft, unsigned i)
     return match < raft->commit_index ? match : raft->commit_index;
 }
 
-void announce_commit(struct consensus *consensus)
+/* due: tell those who have stored this entry; 0: those whom the pace does not put off. */
+static void announce(struct consensus *consensus, raft_index due)
 {
     struct raft *raft = &consensus->raft;
     bool is_due = false;
 
-    if (raft->state != RAFT_LEADER || raft->configuration.n > CONSENSUS_MEMBERS_MAX ||
-        raft->commit_index < raft_last_index(raft)) {
+    if (raft->state != RAFT_LEADER || raft->configuration.n > CONSENSUS_MEMBERS_MAX) {
         return;
     }
     for (unsigned i = 0; i < raft->configuration.n; i++) {
@@ -31,7 +31,7 @@ void announce_commit(struct consensus *consensus)
             *announced = (struct announced){.id = id};
         }
         if (id != consensus->id && index > announced->index &&
-            !pace_puts_off(consensus, announced->index)) {
+            (due != 0 ? index >= due : !pace_puts_off(consensus, announced->index))) {
             announced->index = index;
             /* libraft's tick sends a heartbeat to a follower that seems to have been sent nothing
              * for a while. */
@@ -42,4 +42,16 @@ void announce_commit(struct consensus *consensus)
     if (is_due) {
         io_tick(&consensus->io);
     }
+}
+
+void announce_commit(struct consensus *consensus)
+{
+    if (consensus->raft.commit_index == raft_last_index(&consensus->raft)) {
+        announce(consensus, 0);
+    }
+}
+
+void announce_now(struct consensus *consensus, uint64_t index)
+{
+    announce(consensus, index);
 }

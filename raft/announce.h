@@ -1,6 +1,8 @@
 #ifndef RAFT_ANNOUNCE_H
 #define RAFT_ANNOUNCE_H
 
+#include <stdint.h>
+
 struct consensus;
 
 /* Tell followers of a commit at once. With libraft alone they learn it from the next entry or
@@ -10,5 +12,8 @@ struct consensus;
  * carries the commit index is on its way, and in a busy log only what somebody waits for
  * (raft/pace.h). */
 void announce_commit(struct consensus *consensus);
+/* At the leader: tell the followers that have stored this committed entry, however busy the log
+ * is. */
+void announce_now(struct consensus *consensus, uint64_t index);
 
 #endif

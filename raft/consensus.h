@@ -149,7 +149,7 @@ struct proposal {
     unsigned attempts;
     int state;
     size_t size, weight; /* Weight: see struct machine. */
-    bool is_counted;
+    bool is_counted, is_announced;
     void (*cb)(struct proposal *proposal, enum error error, uint64_t index, struct bytes result);
 };
 
@@ -165,6 +165,11 @@ typedef void (*proposal_cb)(struct proposal *proposal, enum error error, uint64_
  * is copied. */
 void consensus_propose(struct consensus *consensus, struct proposal *proposal, struct bytes command,
                        uint64_t timeout_ms, proposal_cb cb);
+/* The same for a command whose effect members also serve without a quorum. The leader sends the
+ * news of its commit before the result, so that those who stored it apply it even if the leader
+ * dies then. That costs a message to each of them. */
+void consensus_propose_announced(struct consensus *consensus, struct proposal *proposal,
+                                 struct bytes command, uint64_t timeout_ms, proposal_cb cb);
 
 /* --- reading --------------------------------------------------------------------------------- */
 

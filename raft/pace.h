@@ -12,8 +12,9 @@
  *   than applying. To them it looks like a follower that is a little behind, as any may be.
  * - The leader does not announce a commit (raft/announce.h), because the next entry will.
  *
- * consensus_read_index() and proposals never wait for this, consensus_wait_applied() only for a
- * commit that another member was asked for. A machine without publish() is not paced. */
+ * consensus_read_index(), proposals and consensus_propose_announced() never wait for this,
+ * consensus_wait_applied() only for a commit that another member was asked for. A machine without
+ * publish() is not paced. */
 
 struct consensus;
 

@@ -14,9 +14,10 @@ struct peer_message {
     uint64_t number;     /* The asker's number for its question; the answer repeats it. */
     uint64_t timeout_ms; /* FRAME_PROPOSE: how long the asker will still wait. */
     uint64_t term;       /* FRAME_CONFIRM, _RESULT, FRAME_READ_INDEX: the sender's current term. */
-    uint64_t index;      /* Results: the index that was applied, or to wait for. */
-    enum error status;   /* Results: OK, ERROR_UNAVAILABLE, ERROR_TOO_LARGE, ERROR_FULL. */
-    struct bytes bytes;  /* FRAME_PROPOSE: the command; its result. Borrowed. */
+    /* Results: the index that was applied, or to wait for. FRAME_PROPOSE: 1 to announce it. */
+    uint64_t index;
+    enum error status;  /* Results: OK, ERROR_UNAVAILABLE, ERROR_TOO_LARGE, ERROR_FULL. */
+    struct bytes bytes; /* FRAME_PROPOSE: the command; its result. Borrowed. */
 };
 
 void peer_message_encode(struct buffer *out, const struct peer_message *message);

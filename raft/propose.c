@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "raft/announce.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
@@ -187,6 +188,9 @@ static void batch_cb(struct raft_apply *request, int status, void *result)
         CHECK(consensus->n_results == batch->n);
         for (size_t i = 0; i < batch->n; i++) {
             if (batch->proposals[i] != NULL) {
+                if (batch->proposals[i]->is_announced) {
+                    consensus->proposals.unannounced = index;
+                }
                 finish(consensus, batch->proposals[i], OK, index,
                        buffer_view(&consensus->results[i]));
             }
@@ -310,6 +314,7 @@ static bool forward(struct consensus *consensus, struct proposal *proposal, uint
     uint64_t now = core_now(consensus);
     struct peer_message message = {
         .number = proposal->number,
+        .index = proposal->is_announced,
         .timeout_ms = proposal->deadline_ms > now ? proposal->deadline_ms - now : 0,
         .bytes = buffer_view(&proposal->command),
     };
@@ -439,6 +444,7 @@ void proposals_on_forwarded(struct consensus *consensus, uint64_t from,
     relayed->from = from;
     relayed->number = message->number;
     relayed->size = message->bytes.size;
+    relayed->proposal.is_announced = message->index != 0;
     proposals->n_relayed++;
     proposals->relayed_bytes += relayed->size;
     /* A peer cannot make us keep its command for longer than an hour. */
@@ -485,10 +491,29 @@ void proposals_answered(struct consensus *consensus, uint64_t from,
 
 /* --- turn, tick ------------------------------------------------------------------------------ */
 
+/* A new entry carries the commit index anyway, which saves a busy leader the extra messages. */
+static void announce_before_results(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+    raft_index last = raft_last_index(raft), index = consensus->proposals.unannounced;
+
+    consensus->proposals.unannounced = 0;
+    if (index == 0 || consensus->life != LIFE_RUNNING || raft->state != RAFT_LEADER) {
+        return;
+    }
+    if (!consensus->is_low_space && raft->transfer == NULL) {
+        append_queued(consensus);
+    }
+    if (raft_last_index(raft) == last) {
+        announce_now(consensus, index);
+    }
+}
+
 void proposals_turn(struct consensus *consensus)
 {
     struct raft *raft = &consensus->raft;
 
+    announce_before_results(consensus);
     call_back_done(consensus);
     if (consensus->life != LIFE_RUNNING) {
         return;
@@ -596,5 +621,13 @@ void consensus_propose(struct consensus *consensus, struct proposal *proposal, s
                        uint64_t timeout_ms, proposal_cb cb)
 {
     PRE(cb != NULL);
+    proposal->is_announced = false;
     enqueue(consensus, proposal, command, timeout_ms, cb);
+}
+
+void consensus_propose_announced(struct consensus *consensus, struct proposal *proposal,
+                                 struct bytes command, uint64_t timeout_ms, proposal_cb cb)
+{
+    consensus_propose(consensus, proposal, command, timeout_ms, cb);
+    proposal->is_announced = true;
 }

@@ -41,6 +41,7 @@ struct proposals {
     size_t n_batches, batch_weight;
     size_t n_relayed, relayed_bytes;
     size_t n_own, own_bytes;
+    uint64_t unannounced; /* The last applied entry with an announced proposal; 0: none is left. */
     uint64_t next_number;
     bool is_blocked; /* libraft or the link refused; the next tick tries again. */
 };

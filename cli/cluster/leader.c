@@ -14,13 +14,14 @@
 
 #define WAIT_MS 10000
 #define POLL_MS 50
+#define TRIES   3u
 
 static const char *const usage =
     "Usage: caisson cluster transfer-leader [NAME]\n"
     "\n"
     "Moves leadership to the named node, or to any other that has caught up, for\n"
     "example before maintenance of the leader. Writes wait for a moment; none is\n"
-    "lost. Exit codes: 0 another node leads now; 5 no member can take over, or no\n"
+    "lost. Exit codes: 0 that node leads now; 5 it cannot take over, or there is no\n"
     "quorum.\n"
     "\n"
     "Example:\n"
@@ -68,21 +69,22 @@ static void print_leader(const char *id, const char *name)
     json_decref(leader);
 }
 
-static int wait_for_change(const struct cli_client *client, const char *before)
+/* Waits until a node other than before leads. *leader: that member, for the caller to release. */
+static int wait_for_change(const struct cli_client *client, const char *before, json_t **leader)
 {
     uint64_t end = clock_monotonic_ms() + WAIT_MS;
 
+    *leader = NULL;
     do {
         json_t *cluster;
         int code = read_cluster(client, &cluster);
-        const json_t *leader = leader_of(cluster);
-        bool has_moved = leader != NULL && strcmp(cli_text(leader, "id"), before) != 0;
+        const json_t *now = leader_of(cluster);
 
-        if (has_moved) {
-            print_leader(cli_text(leader, "id"), cli_text(leader, "name"));
+        if (now != NULL && strcmp(cli_text(now, "id"), before) != 0) {
+            *leader = json_deep_copy(now);
         }
         json_decref(cluster);
-        if (code != CLI_OK || has_moved) {
+        if (code != CLI_OK || *leader != NULL) {
             return code;
         }
         uv_sleep(POLL_MS);
@@ -91,6 +93,37 @@ static int wait_for_change(const struct cli_client *client, const char *before)
                     "leadership did not move within %d s: the other node is not up "
                     "to date, or cannot be reached",
                     WAIT_MS / 1000);
+}
+
+/* A third node may win the election, and is then asked in turn. wanted: NULL for any node. */
+static int transfer(const struct cli_client *client, const char *before, const char *wanted)
+{
+    json_t *leader = NULL;
+    bool is_done = false;
+    int code = CLI_OK;
+
+    for (unsigned i = 0; i < TRIES && code == CLI_OK && !is_done; i++) {
+        json_t *last = leader;
+
+        leader = NULL;
+        code = ask(client, wanted);
+        if (code == CLI_OK) {
+            code = wait_for_change(client, last != NULL ? cli_text(last, "id") : before, &leader);
+        }
+        is_done = code == CLI_OK &&
+                  (wanted == NULL || strcmp(cli_text(leader, "name"), wanted) == 0);
+        json_decref(last);
+    }
+    if (is_done) {
+        print_leader(cli_text(leader, "id"), cli_text(leader, "name"));
+    } else if (code == CLI_OK) {
+        code = cli_fail(CLI_NO_QUORUM,
+                        "%s did not win the election, and %s leads now: `caisson doctor` shows "
+                        "whether its disk or its links are slow",
+                        wanted, cli_text(leader, "name"));
+    }
+    json_decref(leader);
+    return code;
 }
 
 /* Whether the other node has caught up, only the leader can tell when it hands over. */
@@ -122,8 +155,7 @@ static int run_transfer(const struct cli_args *args)
     if (code == CLI_OK && args->is_dry_run) {
         code = show_dry_run(cluster, cli_text(leader_of(cluster), "name"), wanted);
     } else if (code == CLI_OK) {
-        code = ask(args->client, wanted);
-        code = code == CLI_OK ? wait_for_change(args->client, cli_text(cluster, "leader")) : code;
+        code = transfer(args->client, cli_text(cluster, "leader"), wanted);
     }
     json_decref(cluster);
     return code;

@@ -110,6 +110,7 @@ struct push {
     struct pushed_at pushed;
     struct expiry expiry;
     struct control_propose expire;
+    bool is_new;    /* The repository did not have this manifest. */
     bool is_in_log; /* The entry has the content, which is durable with it. */
     bool is_checking_copy, is_finding_expiry; /* The operations beside the states. */
     bool is_only_new; /* The caller may not move the tag, so this node added the condition. */
@@ -327,7 +328,11 @@ static void propose_manifest(struct push *push)
     push->propose.data = push;
     exchange_hold(exchange);
     FAILPOINT("manifest.before_propose");
-    exchange_propose(exchange, &push->propose, manifest_applied_cb);
+    if (push->is_new) {
+        exchange_propose_content(exchange, &push->propose, manifest_applied_cb);
+    } else {
+        exchange_propose(exchange, &push->propose, manifest_applied_cb);
+    }
 }
 
 static void replicated_cb(struct replicate *request, enum error error, const struct reason *why)
@@ -440,7 +445,8 @@ static enum error check_catalog(struct push *push, struct reason *why)
     enum error error = OK;
 
     catalog_read(exchange_worker(push->exchange)->catalog, &txn);
-    if (catalog_manifest(&txn, name, &push->digest, &known) != OK) {
+    push->is_new = catalog_manifest(&txn, name, &push->digest, &known) != OK;
+    if (push->is_new) {
         error = catalog_quota_manifest_room(&txn, name, push->content.size,
                                             push->manifest.references, push->manifest.n_references,
                                             agreed_time_ms(exchange_worker(push->exchange)), why);

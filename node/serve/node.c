@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/log_writer.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/access/directory/directories.h"
@@ -327,6 +328,7 @@ int node_run(const struct config *config, const struct config_reader *reader)
         /* Files may be open and threads running: the end of the process cleans up. */
         return 1;
     }
+    log_writer_start();
     reload_open(node);
     renewal_start(&node->renewal, node);
     bootstrap_start(node->bootstrap, serve, node);
@@ -337,6 +339,7 @@ int node_run(const struct config *config, const struct config_reader *reader)
     reload_close(&node->reload);
     traffic_close(node->traffic);
     LOG_INFO("stopped");
+    log_writer_stop();
     free(node);
     return 0;
 }

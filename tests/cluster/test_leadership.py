@@ -17,14 +17,7 @@ def test_leadership_moves_from_every_node_to_a_named_one(cluster):
         answer = transfer(cluster, asked, {"member": f"node-{to}"})
         assert answer.status == 202, answer
         assert answer.json()["to"] != answer.json()["from"]
-
-        def leads(asked=asked, to=to):
-            """202 only begins a transfer. On a busy machine it may time out, and has to be asked for again."""
-            if cluster.leader() == to:
-                return True
-            transfer(cluster, asked, {"member": f"node-{to}"})
-            return False
-        caisson.wait_until(leads, 10, f"node-{to} leads")
+        caisson.wait_until(lambda to=to: cluster.leader() == to, 10, f"node-{to} leads")
 
 
 def test_refusals_say_why(cluster):

@@ -169,6 +169,14 @@ void fixture_wait(struct fixture *f, unsigned done)
     }
 }
 
+void fixture_store_vote(struct fixture *f)
+{
+    storage_write_vote(f->storage);
+    while (!storage_vote_is_durable(f->storage)) {
+        uv_run(&f->loop, UV_RUN_ONCE);
+    }
+}
+
 void fixture_append(struct fixture *f, uint64_t index, unsigned n, uint64_t term)
 {
     unsigned before = f->done;

@@ -64,6 +64,9 @@ void fixture_close(struct fixture *f);
 /* Close what is open, and remove the directory. */
 void storage_fixture_end(struct fixture *f);
 
+/* Write term and vote, and wait until they are durable. */
+void fixture_store_vote(struct fixture *f);
+
 /* --- entries --------------------------------------------------------------------------------- */
 
 /* The data of the entry of this index, with its own length and content. */

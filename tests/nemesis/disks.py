@@ -82,6 +82,15 @@ class Disk:
         self.unmount()
         self.mount()
 
+    @contextlib.contextmanager
+    def frozen(self):
+        """Writes hang meanwhile. A process of its own thaws the disk, so that happens even if this one is killed."""
+        assert os.path.ismount(self.path)
+        with subprocess.Popen(["sh", "-c", 'fsfreeze -f "$0" && echo frozen && read -r _; fsfreeze -u "$0"', self.path],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as freezer:
+            assert freezer.stdout.readline() == b"frozen\n"
+            yield
+
     def fill(self, leave=0):
         """A balloon that leaves about so many bytes."""
         state = os.statvfs(self.path)

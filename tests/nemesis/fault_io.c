@@ -58,7 +58,7 @@ static int fails(void)
     return 1;
 }
 
-static int counts(int fd)
+static int is_file(int fd, int *has_name)
 {
     struct stat info;
     int code = errno, is_ours;
@@ -67,8 +67,18 @@ static int counts(int fd)
         return 0;
     }
     is_ours = fstat(fd, &info) == 0 && (S_ISREG(info.st_mode) || S_ISDIR(info.st_mode));
+    *has_name = is_ours && info.st_nlink > 0;
     errno = code;
     return is_ours;
+}
+
+/* The disk's probe has no name. It comes by the clock, so counting it would make the n-th call a
+ * matter of chance. */
+static int counts(int fd)
+{
+    int has_name;
+
+    return is_file(fd, &has_name) && (has_name || atomic_load(&control->io_from_then_on));
 }
 
 #define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
@@ -93,21 +103,23 @@ ssize_t pwritev(int fd, const struct iovec *parts, int n, off_t offset)
     return counts(fd) && fails() ? -1 : NEXT(pwritev)(fd, parts, n, offset);
 }
 
-/* A disk that is about to die, or that many share, answers late. */
-static void wait_for_disk(int64_t late_us)
+/* A disk that is about to die, or that many share, answers late. A shorter delay also ends the
+ * calls that wait already. */
+static void wait_for_disk(_Atomic int64_t *late_us)
 {
-    if (late_us > 0) {
-        usleep((useconds_t)late_us);
+    for (int64_t waited = 0, left; (left = atomic_load(late_us) - waited) > 0; waited += 50000) {
+        usleep((useconds_t)(left < 50000 ? left : 50000));
     }
 }
 
 static int sync_fails(int fd)
 {
-    if (!counts(fd)) {
-        return 0;
+    int has_name;
+
+    if (is_file(fd, &has_name)) {
+        wait_for_disk(&control->sync_us);
     }
-    wait_for_disk(atomic_load(&control->sync_us));
-    return fails();
+    return counts(fd) && fails();
 }
 
 int fsync(int fd)
@@ -197,8 +209,10 @@ ssize_t read(int fd, void *out, size_t size)
 
 static int pread_fails(int fd)
 {
-    if (counts(fd)) {
-        wait_for_disk(atomic_load(&control->pread_us));
+    int has_name;
+
+    if (is_file(fd, &has_name)) {
+        wait_for_disk(&control->pread_us);
     }
     return is_unreadable(fd);
 }

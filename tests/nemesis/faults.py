@@ -4,6 +4,7 @@ import contextlib
 import errno
 
 import caisson
+import fault_io
 
 
 def some(run):
@@ -207,6 +208,14 @@ def slow_disk(run):
     run.faults_of(node).disarm()
 
 
+def hang_disk(run):
+    node = some(run)
+    calls = run.dice.choice(("sync_us", "pread_us"))
+    setattr(run.faults_of(node), calls, fault_io.FOREVER)
+    yield f"node {node}, {'syncs' if calls == 'sync_us' else 'reads'}"
+    run.faults_of(node).disarm()
+
+
 def rot(run):
     """A bit of some file of a node that is down."""
     node = some(run)
@@ -233,5 +242,7 @@ ROTTING = ("log/segment-*", "log/vote", "snapshots/snapshot-*", "meta/*.mdb", "n
            "tls/node.key", "blobs/sha256/*/*")
 NETWORK = (partition, split, bridge, one_way, ring, clog, loss, reset, rate, mtu, delay)
 DISK = (power_cut, power_cut_all, full_disk, no_inodes)
-CALLS = (eio, slow_disk)
+CALLS = (eio, slow_disk, hang_disk)
+# These leave one node running but hurt. Each lasts until a client has made progress in spite of it.
+HALF_DEAD = (pause, partition, one_way, slow_disk, hang_disk)
 ALL = (kill, kill_all, pause, stop, wipe, rot, *NETWORK, *DISK, *CALLS, clock)

@@ -5,7 +5,8 @@
 
 Prints the plan first; the same seed gives the same plan. In the end the network and the disks are
 healed, all nodes run, and the history is judged: linearizable per tag, nothing acknowledged lost,
-promotions once, content whole at every node, one state hash. Exit 0: nothing found; 1: a finding,
+promotions once, content whole at every node, one state hash. While one node is half dead, writes
+must go on. Exit 0: nothing found; 1: a finding,
 with the seed that shows it; 2: too few operations for a verdict. A fault whose tools the machine
 lacks is left out, and said."""
 import argparse
@@ -281,11 +282,27 @@ class Run:
         what = next(steps)
         print(f"  {fault.__name__}: {what}, {seconds:.1f} s", flush=True)
         caisson.let_pass(max(0, seconds - (time.monotonic() - since)))
+        if fault in faults.HALF_DEAD:
+            self.expect_progress(f"{fault.__name__} ({what})")
         next(steps, None)
         if self.network:
             self.network.heal()
         caisson.let_pass(rest)
         self.revive()
+
+    def expect_progress(self, what):
+        """A write that begins after now must be acknowledged."""
+        first, since = len(self.recorder.operations), time.monotonic_ns()
+
+        def has_written():
+            self.revive()  # An earlier fault of a disk may stop its node late.
+            return any(one["op"] == "put" and one["outcome"] == "ok" and one["call"] > since
+                       for one in self.recorder.operations[first:])
+
+        try:
+            caisson.wait_until(has_written, 30, f"a write during {what}")
+        except AssertionError as error:
+            self.surprises.append(str(error))
 
     def expect_exit(self, node):
         """A fault of its disk may stop this node. Any other node that ends is a finding."""

@@ -32,6 +32,32 @@ static void test_vote__term_and_vote_come_back(void **state)
     storage_fixture_end(&f);
 }
 
+/* The sequence number counts the updates of the file. */
+static void test_vote__is_stored_with_its_term_and_before_later_entries(void **state)
+{
+    uint8_t slot[32];
+    struct fixture f;
+    char path[256];
+    int fd;
+
+    (void)state;
+    storage_fixture_init(&f);
+    assert_int_equal(storage_fixture_open(&f), OK);
+    storage_set_term(f.storage, 4);
+    storage_set_vote(f.storage, 9);
+    assert_false(storage_vote_is_durable(f.storage));
+    fixture_append(&f, 1, 1, 4);
+    assert_true(storage_vote_is_durable(f.storage));
+    fixture_path(&f, "log/vote", path);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(pread(fd, slot, sizeof slot, SLOT_B), sizeof slot);
+    close(fd);
+    assert_int_equal(get_u64(slot + 8), 1);
+    assert_int_equal(get_u64(slot + 16), 4);
+    assert_int_equal(get_u64(slot + 24), 9);
+    storage_fixture_end(&f);
+}
+
 /* Any one damage leaves the newest promise, whichever copy it hits. */
 static void test_vote__one_flipped_bit_changes_nothing(void **state)
 {
@@ -68,10 +94,12 @@ static void test_vote__torn_update(void **state)
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
+    fixture_store_vote(&f);
     fixture_path(&f, "log/vote", path);
     fd = open(path, O_RDWR | O_CLOEXEC);
     assert_int_equal(pread(fd, old, SLOT_B, 0), SLOT_B);
     storage_set_vote(f.storage, 3);
+    fixture_store_vote(&f);
     assert_int_equal(pread(fd, new, SLOT_B, 0), SLOT_B);
     fixture_close(&f);
     for (size_t cut = 0; cut <= 160; cut++) {
@@ -118,6 +146,7 @@ static void test_vote__contradiction_is_refused(void **state)
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
+    fixture_store_vote(&f);
     fixture_path(&f, "log/vote", path);
     fd = open(path, O_RDWR | O_CLOEXEC);
     assert_int_equal(pread(fd, old, SLOT_B, 0), SLOT_B);
@@ -218,6 +247,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_vote__term_and_vote_come_back),
+        cmocka_unit_test(test_vote__is_stored_with_its_term_and_before_later_entries),
         cmocka_unit_test(test_vote__one_flipped_bit_changes_nothing),
         cmocka_unit_test(test_vote__torn_update),
         cmocka_unit_test(test_vote__two_damages_are_refused),

@@ -273,8 +273,9 @@ static void propose_run(struct task *task)
         return;
     }
     FAILPOINT("control.before_propose");
-    consensus_propose(control->consensus, &request->proposal, buffer_view(&request->bytes),
-                      CONTROL_ELECTION_MS, propose_applied_cb);
+    (request->is_announced ? consensus_propose_announced : consensus_propose)(
+        control->consensus, &request->proposal, buffer_view(&request->bytes), CONTROL_ELECTION_MS,
+        propose_applied_cb);
 }
 
 /* The cluster's level never falls, so the catalog is only asked until it is reached. */
@@ -336,7 +337,7 @@ void control_propose_authorized(struct worker *worker, struct control_propose *r
 
 void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
 {
-    request->is_dry_run = false;
+    request->is_dry_run = request->is_announced = false;
     control_propose_authorized(worker, request, &(const struct buffer){0}, cb);
 }
 

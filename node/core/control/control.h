@@ -61,6 +61,7 @@ struct control_propose {
      * may borrow its difference. */
     bool is_dry_run;
     struct json_t *difference;
+    bool is_announced; /* See consensus_propose_announced(). */
     /* Private. */
     struct task task;
     struct worker *worker;

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "base/log_writer.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "node/core/config.h"
@@ -25,6 +26,7 @@
 #define LINE_MAX_SIZE 16384u /* With escapes, and each part at its maximum length. */
 #define PATH_MAX_SIZE 1024u
 #define AGENT_MAX     256u
+#define LOG_LOST      "caisson_log_lost_lines_total"
 #define LOST          "caisson_access_log_lost_lines_total"
 
 struct traffic {
@@ -186,4 +188,8 @@ void traffic_print(struct traffic *traffic, struct buffer *out)
                  "# HELP " LOST " Lines that the access log could not take.\n# TYPE " LOST
                  " counter\n" LOST " %" PRIu64 "\n",
                  access_log_lost(traffic->log));
+    buffer_print(out,
+                 "# HELP " LOG_LOST " Lines that standard error did not take.\n# TYPE " LOG_LOST
+                 " counter\n" LOG_LOST " %" PRIu64 "\n",
+                 log_writer_lost());
 }

@@ -8,8 +8,8 @@
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
 
-void exchange_propose(struct exchange *exchange, struct control_propose *request,
-                      control_propose_cb cb)
+static void propose(struct exchange *exchange, struct control_propose *request,
+                    control_propose_cb cb)
 {
     struct buffer auth;
 
@@ -17,6 +17,20 @@ void exchange_propose(struct exchange *exchange, struct control_propose *request
     exchange_issue_auth_context(exchange, &auth);
     control_propose_authorized(exchange_worker(exchange), request, &auth, cb);
     buffer_release(&auth);
+}
+
+void exchange_propose(struct exchange *exchange, struct control_propose *request,
+                      control_propose_cb cb)
+{
+    request->is_announced = false;
+    propose(exchange, request, cb);
+}
+
+void exchange_propose_content(struct exchange *exchange, struct control_propose *request,
+                              control_propose_cb cb)
+{
+    request->is_announced = true;
+    propose(exchange, request, cb);
 }
 
 struct buffer api_command(void)

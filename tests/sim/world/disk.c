@@ -215,7 +215,7 @@ void disk_format(struct disk *disk)
     disk_close_files(disk);
     disk->now.n = disk->durable.n = disk->n_changes = 0;
     collect(disk);
-    disk->slow_until = disk->fail_sync_in = 0;
+    disk->slow_until = disk->hung_until = disk->fail_sync_in = 0;
     disk->is_full = false;
 }
 
@@ -238,7 +238,7 @@ void disk_cut(struct disk *disk)
     for (struct inode *inode = disk->inodes; inode != NULL; inode = inode->next) {
         inode_cut(inode);
     }
-    disk->slow_until = disk->fail_sync_in = 0;
+    disk->slow_until = disk->hung_until = disk->fail_sync_in = 0;
 }
 
 void disk_settle(struct disk *disk)

@@ -43,6 +43,7 @@ struct disk {
     struct inode *inodes;
     uint64_t sync_us;      /* What a sync takes, at least. */
     uint64_t slow_until;   /* Until then it takes much longer. */
+    uint64_t hung_until;   /* Until then no sync ends. */
     uint64_t fail_sync_in; /* The n-th sync from now fails with EIO; 0: none does. */
     bool is_full;          /* No space can be allocated. */
     /* A seeded bug: syncs say that they are done and do nothing. */

@@ -182,6 +182,9 @@ static int sync_wait(struct disk *disk)
         us += draw(0, SLOW_MAX_US);
     }
     fiber_sleep(us);
+    while (engine_now() < disk->hung_until) {
+        fiber_sleep(SLOW_MAX_US);
+    }
     if (disk->fail_sync_in > 0 && --disk->fail_sync_in == 0) {
         return fails(EIO);
     }

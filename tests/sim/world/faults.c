@@ -146,7 +146,14 @@ static void fault_delay(struct world *world)
 
 static void fault_slow_disk(struct world *world)
 {
-    victim(world)->disk.slow_until = engine_now() + draw(100000, 3000000);
+    struct host *host = victim(world);
+
+    if (one_in(4)) {
+        trace_line("fault: the disk of h%u hangs", host->number);
+        host->disk.hung_until = engine_now() + draw(1000000, 10000000);
+    } else {
+        host->disk.slow_until = engine_now() + draw(100000, 3000000);
+    }
 }
 
 static void fault_sync_error(struct world *world)
@@ -325,7 +332,7 @@ void faults_end(struct world *world)
         for (unsigned j = 0; j < world->n_hosts; j++) {
             world->network.delay_us[i][j] = 300;
         }
-        host->disk.slow_until = host->disk.fail_sync_in = 0;
+        host->disk.slow_until = host->disk.hung_until = host->disk.fail_sync_in = 0;
         host->disk.is_full = false;
         if (host->paused_until != UINT64_MAX) {
             host->paused_until = 0;

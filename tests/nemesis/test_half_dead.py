@@ -1,0 +1,208 @@
+"""A node that runs but does not work: its disk hangs, nobody reads its log, or its link is slow. The others go on, the
+node says that it is not ready, and it returns by itself."""
+import concurrent.futures
+import contextlib
+import errno
+import os
+import shutil
+import subprocess
+
+import pytest
+
+import caisson
+import command
+import crashes
+import disks
+import fault_io
+import harness
+import network
+
+pytestmark = pytest.mark.long
+LAYER = 300_000  # Too large for the log.
+
+
+@pytest.fixture
+def cluster(nodes, tmp_path):
+    made = nodes(3, environment={"LD_PRELOAD": str(fault_io.built_in(tmp_path))})
+    yield made
+    for node in made.all():
+        faults(made, node).disarm()
+
+
+def faults(cluster, node):
+    return fault_io.control(cluster.faults_path(node))
+
+
+def others(node):
+    return [node % 3 + 1, (node + 1) % 3 + 1]
+
+
+def readiness(cluster, node):
+    return cluster.call(node, "/readyz", timeout=10).body.decode()
+
+
+def wait_for_push(cluster, node, tag):
+    def push():
+        with contextlib.suppress(caisson.Unavailable):
+            layer = os.urandom(LAYER)
+            digest = cluster.push_blob(node, "dev/app", layer)
+            cluster.push_image(node, "dev/app", tag, tag)
+            return digest, layer
+    return caisson.wait_until(push, 30, f"a push at node {node}\n{cluster.logs()}")
+
+
+def check_that_the_others_go_on(cluster, sick):
+    """Returns a layer that was pushed meanwhile, with its digest."""
+    caisson.wait_until(lambda: "disk hangs" in readiness(cluster, sick), 30, f"node {sick} is not ready")
+    one, other = others(sick)
+    for writer, reader in ((one, other), (other, one)):
+        digest, layer = wait_for_push(cluster, writer, f"at-{writer}")
+        assert cluster.call(reader, f"/v2/dev/app/blobs/{digest}").body == layer
+        assert cluster.call(reader, f"/v2/dev/app/manifests/at-{writer}").status == 200
+    caisson.wait_until(lambda: cluster.status(one)["members"][sick - 1]["role"] != "leader", 30, "another leader")
+    refused = cluster.call(one, "/api/v1/cluster/leader", "POST", {"member": f"node-{sick}"})
+    assert refused.status == 503, refused
+    assert cluster.call(sick, "/readyz").status == 503
+    return digest, layer
+
+
+def check_that_it_returns(cluster, sick, digest, layer):
+    cluster.wait_ready()
+    assert cluster.call(sick, f"/v2/dev/app/blobs/{digest}").body == layer
+    wait_for_push(cluster, sick, "again")
+
+
+@pytest.mark.parametrize("is_leader, calls", [(True, "sync_us"), (True, "pread_us"), (False, "sync_us")],
+                         ids=["leader's syncs", "leader's reads", "follower's syncs"])
+def test_a_disk_hangs_in_an_idle_cluster(cluster, is_leader, calls):
+    sick = cluster.leader() if is_leader else others(cluster.leader())[0]
+    setattr(faults(cluster, sick), calls, fault_io.FOREVER)
+    pushed = check_that_the_others_go_on(cluster, sick)
+    faults(cluster, sick).disarm()
+    check_that_it_returns(cluster, sick, *pushed)
+
+
+def test_the_leaders_file_system_is_frozen():
+    if disks.lacks():
+        pytest.skip(disks.lacks())
+    with disks.Disk(200) as disk, contextlib.closing(harness.Nodes(
+            extra="log_segment_size: 4MiB\nfree_space_mark: 1MiB\n", places={1: disk.path})) as cluster:
+        caisson.wait_until(lambda: cluster.leader() == 1 or not cluster.call(
+            1, "/api/v1/cluster/leader", "POST", {"member": "node-1"}), 30, "node 1 leads")
+        wait_for_push(cluster, 1, "before")
+        with disk.frozen():
+            wait_for_push(cluster, 2, "at-once")
+            pushed = check_that_the_others_go_on(cluster, 1)
+        check_that_it_returns(cluster, 1, *pushed)
+
+
+def test_a_lone_node_with_a_hung_disk_is_not_ready(nodes, tmp_path):
+    cluster = nodes(1, environment={"LD_PRELOAD": str(fault_io.built_in(tmp_path))})
+    faults(cluster, 1).sync_us = fault_io.FOREVER
+    try:
+        caisson.wait_until(lambda: "disk hangs" in readiness(cluster, 1), 30, "it is not ready")
+    finally:
+        faults(cluster, 1).disarm()
+    cluster.wait_ready()
+
+
+def test_an_idle_follower_notices_that_its_disk_fails(cluster):
+    sick = others(cluster.leader())[0]
+    cluster.expect_exit(sick)  # It stops itself if it has to store an entry.
+    control = faults(cluster, sick)
+    control.io_errno, control.io_from_then_on, control.io_at = errno.EIO, True, 1
+    caisson.wait_until(lambda: not cluster.is_up(sick) or "disk fails" in readiness(cluster, sick), 30,
+                       "it is not ready")
+
+
+def test_if_all_disks_are_slow_the_cluster_keeps_its_leader_and_serves(nodes, tmp_path):
+    cluster = nodes(3, extra="election_timeout_ms: 1000",
+                    environment={"LD_PRELOAD": str(fault_io.built_in(tmp_path))})
+    cluster.push_image(1, "dev/app", "before", "before")
+    cluster.wait_copies()
+    term = cluster.status()["term"]
+    for node in cluster.all():
+        faults(cluster, node).sync_us = fault_io.FOREVER
+
+    def serve_and_know():
+        for node in cluster.all():
+            assert readiness(cluster, node) == "ready\n", cluster.logs()
+            assert cluster.call(node, "/v2/dev/app/manifests/before").status == 200
+        return all("the disk here is slow" in cluster.log(node) for node in cluster.all())
+
+    try:
+        caisson.wait_until(serve_and_know, 30, "all notice")
+        caisson.let_pass(2)
+        assert serve_and_know() and cluster.status()["term"] == term, cluster.logs()
+    finally:
+        for node in cluster.all():
+            faults(cluster, node).disarm()
+
+
+def test_leadership_reaches_a_node_that_is_slow_to_vote_while_clients_write(cluster):
+    leader = cluster.leader()
+    slow, other = others(leader)
+    cluster.push_image(other, "dev/app", "before", "before")
+    cluster.wait_copies()
+    faults(cluster, slow).sync_us = 700_000
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        moving = pool.submit(command.run, cluster, "cluster", "transfer-leader", f"node-{slow}")
+        caisson.wait_until(lambda: "handing leadership over" in cluster.log(leader), 30, "the transfer begins")
+        wait_for_push(cluster, other, "meanwhile")
+        assert f"node-{slow} leads now" in moving.result()
+    assert "nothing was heard" not in cluster.log(leader), "the vote kept the node from answering"
+
+
+def test_a_node_goes_on_when_nobody_reads_its_log(nodes):
+    cluster = nodes(3)
+    deaf, gone = others(cluster.leader())
+    assert cluster.stop(deaf) == 0
+    unread, pipe = os.pipe()
+    try:
+        cluster.processes[deaf] = crashes.Process(
+            [str(cluster.binary), "serve", "--config", str(cluster.dir / f"node-{deaf}.yaml")],
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=pipe, start_new_session=True)
+        cluster.wait_ready()
+        with open(f"/proc/self/fd/{pipe}", "wb", 0, opener=lambda path, _: os.open(
+                path, os.O_WRONLY | os.O_NONBLOCK)) as filler:
+            while filler.write(b"\n"):
+                pass
+        cluster.kill(gone)  # The others log that.
+        wait_for_push(cluster, deaf, "unlogged")
+        assert cluster.stop(deaf) == 0
+    finally:
+        os.close(unread)
+        os.close(pipe)
+
+
+def test_a_node_behind_a_slow_link_catches_up():
+    if network.lacks() or not shutil.which("tc"):
+        pytest.skip(network.lacks() or "tc is not installed")
+    with contextlib.closing(network.Network(3)) as net, contextlib.closing(harness.Nodes(network=net)) as cluster:
+        far, other = others(cluster.leader())
+        assert cluster.stop(far) == 0
+        for _ in range(25):  # More than one frame of the log.
+            cluster.push_blob(other, "dev/app", os.urandom(60_000))
+        goal = cluster.status(other)["node"]["applied_index"]
+        net.link(far, "2mbit")
+        cluster.launch(far)
+        caisson.wait_until(lambda: cluster.status(far)["node"]["applied_index"] >= goal, 60, "it has caught up")
+
+
+def test_the_only_node_with_acknowledged_changes_says_so(nodes, tmp_path):
+    cluster = nodes(3)
+    keeper = cluster.leader()
+    restored, away = others(keeper)
+    assert cluster.stop(away) == 0 and cluster.stop(restored) == 0
+    shutil.copytree(cluster.data_dir(restored), tmp_path / "image")
+    cluster.launch(restored)
+    wait_for_push(cluster, keeper, "acknowledged")
+    assert cluster.stop(keeper) == 0 and cluster.stop(restored) == 0
+    cluster.wipe(restored)
+    shutil.copytree(tmp_path / "image", cluster.data_dir(restored), dirs_exist_ok=True)
+    cluster.launch(restored)
+    cluster.launch(away)
+    cluster.wait_ready([restored, away])
+    cluster.launch(keeper)
+    assert cluster.wait_exit(keeper) == harness.EXIT_FAIL_STOP
+    assert "Do not empty this node's data directory" in cluster.log(keeper), cluster.logs()
