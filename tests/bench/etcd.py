@@ -15,9 +15,9 @@ VALUE_SIZE = 300  # Bytes of an entry of Caisson's log for a tag.
 
 
 class Etcd:
-    """Three members in a directory."""
+    """Three members. place_of(member) is the directory in which one keeps its own."""
 
-    def __init__(self, directory):
+    def __init__(self, place_of):
         program = rivals.need("etcd", "etcd-server")
         self.base = caisson.free_base_port(6)
         self.processes = []
@@ -26,7 +26,7 @@ class Etcd:
             client, peer = (f"http://127.0.0.1:{self.base + i}",
                             f"https://127.0.0.1:{self.base + 3 + i}")
             self.processes.append(subprocess.Popen(
-                [program, "--name", f"m{i}", "--data-dir", str(directory / f"m{i}"),
+                [program, "--name", f"m{i}", "--data-dir", str(place_of(i) / f"m{i}"),
                  "--listen-client-urls", client, "--advertise-client-urls", client,
                  "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                  "--peer-auto-tls", "--initial-cluster", members, "--enable-v2",
@@ -61,7 +61,7 @@ def leader():
     directory = pathlib.Path(tempfile.mkdtemp(prefix="caisson-bench-etcd."))
     members = None
     try:
-        members = Etcd(directory)
+        members = Etcd(lambda _: directory)
         members.wait_ready()
         yield peers.Server("etcd", ("127.0.0.1", members.leader()), [process.pid for process in members.processes])
     finally:

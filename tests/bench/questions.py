@@ -18,7 +18,9 @@ import distribution
 import docker_push
 import etcd
 import peers
+import report
 import rivals
+import sick_disks
 import sink
 
 SECONDS, TURNS = 0.8, 7  # Unless given.
@@ -242,8 +244,27 @@ def ask_failover(options, answer, _enter):
                            str(options.turns)], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
     for fault, label in (("kill", "killed"), ("pause", "paused")):
-        answer.alone(f"the next write after the leader is {label}",
-                     json.loads(re.search(rf"{fault} of the leader.*all (\[.*?\])", done.stdout)[1]), fault == "kill")
+        gaps = json.loads(re.search(rf"{fault} of the leader.*all (\[.*?\])", done.stdout)[1])
+        answer.alone(f"the next write after the leader is {label}", report.figure(gaps, "ms"),
+                     is_headline=fault == "kill")
+
+    def text(seconds):
+        return f"over {sick_disks.PATIENCE} s" if None in seconds else report.figure(seconds, "s")
+
+    def aim(seconds, most):
+        return report.verdict(f"{most} s", None not in seconds and max(seconds) <= most)
+
+    rounds = range(min(options.turns, 3))
+    pushed, unready, named = zip(*(sick_disks.caisson_hangs() for _ in rounds))
+    answer.alone("the next push after the leader's disk hangs", text(pushed), aim(pushed, 5), "etcd",
+                 text([sick_disks.etcd_hangs() for _ in rounds]))
+    answer.alone("until that node's `/readyz` fails", text(unready), aim(unready, 10))
+    answer.alone("until `status` at another node names it", text(named), aim(named, 10))
+    seconds = 3 if options.quick else max(60, options.seconds)
+    elections, alarms, looks = sick_disks.load_on_slow_disks(seconds)
+    answer.alone(f"{seconds:.0f} s of full load, with syncs of 50 ms on all nodes",
+                 f"{elections} elections, {alarms} false alarms in {looks} looks",
+                 report.verdict("none", elections + alarms == 0))
 
 
 # --- growth ---------------------------------------------------------------------------------------

@@ -77,8 +77,9 @@ class Answer:
                                  ratio_text(beside.ratios(ours, theirs)),
                                  verdict(f"under {most} MiB", max(ours) < most)], is_headline=is_headline)
 
-    def alone(self, work, milliseconds, is_headline):
-        self._add(COMPARED[:2], [work, figure(milliseconds, "ms")], is_headline=is_headline)
+    def alone(self, work, ours, aim="", peer="", theirs="", is_headline=False):
+        """A row without a ratio; all cells are texts."""
+        self._add(COMPARED[:6], [work, ours, peer, theirs, "", aim], is_headline=is_headline)
 
     def grown(self, work, found, count=None):
         """found: beside.by_turns()'s, from the smallest to the largest."""

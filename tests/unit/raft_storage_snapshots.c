@@ -319,6 +319,32 @@ static void test_storage__install_from_a_peer(void **state)
     storage_fixture_end(&leader);
 }
 
+/* After a crash between the two, the member would have a snapshot of a term that it does not know.
+ */
+static void test_storage__an_install_waits_for_its_term(void **state)
+{
+    struct content content = {.size = 3000, .seed = 9};
+    struct storage_snapshot request;
+    struct fixture leader, f;
+    unsigned before;
+
+    (void)state;
+    leader_with_snapshot(&leader, &content);
+    storage_fixture_init(&f);
+    assert_int_equal(storage_fixture_open(&f), OK);
+    assert_int_equal(send_snapshot(&leader, &f, 90, 2, SIZE_MAX), OK);
+    storage_set_term(f.storage, 2);
+    before = f.done;
+    start_install(&f, &request, 90, 2);
+    uv_sleep(200); /* Without a turn of the loop, the term is not known to be durable. */
+    assert_int_equal(fixture_size(&f, "snapshots/snapshot-000000000000005a-0000000000000002"), 0);
+    fixture_wait(&f, before + 1);
+    assert_int_equal(f.status, OK);
+    assert_true(fixture_size(&f, "snapshots/snapshot-000000000000005a-0000000000000002") > 0);
+    storage_fixture_end(&f);
+    storage_fixture_end(&leader);
+}
+
 /* Crash points of an installation: the file not renamed yet; renamed, with the log still as it was
  * (behind the snapshot, beyond it with another term, beyond it with the same); restarted. */
 static void test_storage__install_crash_at_each_step(void **state)
@@ -335,6 +361,7 @@ static void test_storage__install_crash_at_each_step(void **state)
             assert_int_equal(storage_fixture_open(&f), OK);
             fixture_fill(&f, 1, n, term);
             storage_set_term(f.storage, 2);
+            fixture_store_vote(&f);
             assert_int_equal(send_snapshot(&leader, &f, 90, 2, SIZE_MAX), OK);
             fixture_keep(&f, "received");
             assert_int_equal(install(&f, 90, 2), OK);
@@ -408,6 +435,7 @@ int main(void)
         cmocka_unit_test(test_storage__damaged_snapshot),
         cmocka_unit_test(test_storage__no_snapshot_for_a_trimmed_log),
         cmocka_unit_test(test_storage__install_from_a_peer),
+        cmocka_unit_test(test_storage__an_install_waits_for_its_term),
         cmocka_unit_test(test_storage__install_crash_at_each_step),
         cmocka_unit_test(test_storage__appends_before_an_install_are_called_back_first),
     };
