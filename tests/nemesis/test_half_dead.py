@@ -108,6 +108,13 @@ def test_a_lone_node_with_a_hung_disk_is_not_ready(nodes, tmp_path):
 
 def test_an_idle_follower_notices_that_its_disk_fails(cluster):
     sick = others(cluster.leader())[0]
+
+    def is_idle():
+        before = cluster.status(sick)["node"]["last_index"]
+        caisson.let_pass(2)
+        return cluster.status(sick)["node"]["last_index"] == before
+
+    caisson.wait_until(is_idle, 30, "the log is idle")
     cluster.expect_exit(sick)  # It stops itself if it has to store an entry.
     control = faults(cluster, sick)
     control.io_errno, control.io_from_then_on, control.io_at = errno.EIO, True, 1
@@ -187,6 +194,7 @@ def test_a_node_behind_a_slow_link_catches_up():
         net.link(far, "2mbit")
         cluster.launch(far)
         caisson.wait_until(lambda: cluster.status(far)["node"]["applied_index"] >= goal, 60, "it has caught up")
+        assert "nothing was heard" not in cluster.log(cluster.leader()), "a busy link was closed as silent"
 
 
 def test_the_only_node_with_acknowledged_changes_says_so(nodes, tmp_path):
