@@ -40,7 +40,6 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -127,7 +126,8 @@ static void slot_over(struct slot *slot, enum error error, const struct reason *
         copies_holder(job, slot->member);
     } else if (slot->state != SLOT_FAILED) { /* Otherwise the copy was left to the repair. */
         if (!slot->is_down) {                /* Otherwise this was just logged. */
-            LOG_WARN("no copy on node %016" PRIx64 ": %s", slot->member, why->text);
+            LOG_WARN("no copy on %s: %s", peers_name(job->worker->peers, slot->member).text,
+                     why->text);
         }
         job->is_full |= error == ERROR_FULL;
         job->why = *why;
@@ -318,8 +318,8 @@ static void copies_bound_late(struct copies *job)
         if (slot->state == SLOT_SENDING) {
             slot->state = SLOT_FAILED;
             copy_send_cancel(&slot->send);
-            LOG_WARN("node %016" PRIx64 " gets its copy later: too much waits for slow nodes",
-                     slot->member);
+            LOG_WARN("%s gets its copy later: too much waits for slow nodes",
+                     peers_name(job->worker->peers, slot->member).text);
         }
     }
 }

@@ -168,8 +168,8 @@ static void lane_drop(struct lane *lane, const char *text, bool is_avoided)
     }
     if (relay->session != NULL) {
         relay->session->targets[lane->target].is_alive = false;
-        LOG_WARN("upload %s: node %016" PRIx64 " gets its copy later: %s", relay->session->uuid,
-                 lane->member, text);
+        LOG_WARN("upload %s: %s gets its copy later: %s", relay->session->uuid,
+                 peers_name(relay->worker->peers, lane->member).text, text);
         forget_upload_at(relay->worker, lane->member, relay->session->uuid);
     }
 }

@@ -176,8 +176,8 @@ static struct bytes fetch_within_size(struct repair_fetch *fetch, struct bytes p
         return piece;
     }
     digest_format(&fetch->digest, text);
-    LOG_ERROR("node %016" PRIx64 " sends more than the %" PRIu64 " bytes of %s: its copy is wrong",
-              fetch->request.member, fetch->size, text);
+    LOG_ERROR("%s sends more than the %" PRIu64 " bytes of %s: its copy is wrong",
+              peer_name_of(&fetch->request).text, fetch->size, text);
     peer_cancel(&fetch->request);
     return bytes_slice(piece, 0, (size_t)left);
 }

@@ -171,8 +171,8 @@ static void member_done(struct peer_request *request, enum error error, const st
         source->retry_s = DOWNLOAD_RETRY_S;
         source_over(source, ERROR_UNAVAILABLE, &refusal);
     } else {
-        LOG_INFO("%s: node %016" PRIx64 " does not give a blob: %s", source->repository,
-                 request->member, error != OK ? why->text : "it answered something else");
+        LOG_INFO("%s: %s does not give a blob: %s", source->repository, peer_name_of(request).text,
+                 error != OK ? why->text : "it answered something else");
         source->next -= may_go_on(source, error);
         source_next(source);
     }

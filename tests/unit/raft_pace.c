@@ -141,6 +141,33 @@ static void test_pace__a_read_sees_all_that_was_acknowledged(void **state)
     }
 }
 
+static void announced_cb(struct proposal *proposal, enum error status, uint64_t index,
+                         struct bytes result)
+{
+    const struct consensus *leader = proposal->data;
+    bool is_told = false;
+
+    for (unsigned i = 0; i < leader->raft.configuration.n; i++) {
+        is_told |= leader->announced[i].id != leader->id && leader->announced[i].index >= index;
+    }
+    proposed(proposal, is_told ? status : ERROR_UNAVAILABLE, index, result);
+}
+
+static void test_pace__an_announced_commit_is_sent_before_its_result(void **state)
+{
+    struct consensus *leader = leader_of(&cluster)->consensus;
+
+    (void)state;
+    for (uint64_t n = 1; n <= WRITES; n++) {
+        struct ask ask = {.proposal.data = leader};
+
+        consensus_propose_announced(leader, &ask.proposal, bytes_of(&n, sizeof n), WAIT_MS,
+                                    announced_cb);
+        assert_true(cluster_wait(&cluster, is_done_in_a_busy_log, &ask, WAIT_MS));
+        assert_int_equal(ask.status, OK);
+    }
+}
+
 static void test_pace__a_snapshot_has_the_held_entries(void **state)
 {
     struct node *follower = follower_of(&cluster);
@@ -173,6 +200,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         PACE_TEST(test_pace__what_was_put_off_is_done_soon),
         PACE_TEST(test_pace__a_read_sees_all_that_was_acknowledged),
+        PACE_TEST(test_pace__an_announced_commit_is_sent_before_its_result),
         PACE_TEST(test_pace__a_snapshot_has_the_held_entries),
         PACE_TEST(test_pace__only_many_entries_make_a_log_busy),
     };

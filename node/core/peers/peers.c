@@ -268,6 +268,22 @@ size_t peers_members(struct peers *peers, uint64_t ids[PEERS_MAX])
     return n;
 }
 
+struct peer_name peers_name(const struct peers *peers, uint64_t member)
+{
+    struct member_record record;
+    struct catalog_txn txn;
+    struct peer_name name;
+
+    catalog_read(peers->catalog, &txn);
+    if (catalog_member(&txn, member, &record) == OK) {
+        snprintf(name.text, sizeof name.text, BYTES_FMT, BYTES_ARG(record.name));
+    } else {
+        snprintf(name.text, sizeof name.text, "node %016" PRIx64, member);
+    }
+    catalog_read_end(&txn);
+    return name;
+}
+
 enum error peers_address(struct peers *peers, uint64_t member, char address[RESOLVED_MAX],
                          struct reason *why)
 {
@@ -287,7 +303,7 @@ enum error peers_address(struct peers *peers, uint64_t member, char address[RESO
     /* The log's connections have usually resolved the name before. */
     if (error == OK && resolver_get(text, address, why) != OK) {
         error = ERROR_UNAVAILABLE;
-        reason_prefix(why, "node %016" PRIx64 " cannot be reached", member);
+        reason_prefix(why, "%s cannot be reached", peers_name(peers, member).text);
     }
     return error;
 }

@@ -52,6 +52,15 @@ bool peers_is_down(const struct peers *peers, uint64_t member);
  * them. */
 bool peers_avoids(const struct peers *peers, uint64_t member);
 
+struct peer_name {
+    char text[80];
+};
+
+/* For messages: the member's name, or "node ID" if the catalog does not have it. */
+struct peer_name peers_name(const struct peers *peers, uint64_t member);
+/* The same for the member of a request that was started. */
+struct peer_name peer_name_of(const struct peer_request *request);
+
 #define PEERS_MAX 16
 
 /* Ids of the catalog's members in the order in which they joined, this one included; returns their

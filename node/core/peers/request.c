@@ -237,6 +237,11 @@ static enum error request_setup(struct peer_request *request)
 
 /* --- the end --------------------------------------------------------------------------------- */
 
+struct peer_name peer_name_of(const struct peer_request *request)
+{
+    return peers_name(request->peers, request->member);
+}
+
 static enum error error_of(struct peer_request *request, CURLcode code)
 {
     curl_off_t connected_us = 0;
@@ -246,23 +251,22 @@ static enum error error_of(struct peer_request *request, CURLcode code)
     }
     if (!request->started) { /* This says nothing about the member. */
         return fail(&request->why, ERROR_UNAVAILABLE,
-                    "no connection to node %016" PRIx64 " was free for %" PRIu64 " ms",
-                    request->member, clock_monotonic_ms() - request->progress_ms);
+                    "no connection to %s was free for %" PRIu64 " ms", peer_name_of(request).text,
+                    clock_monotonic_ms() - request->progress_ms);
     }
     curl_easy_getinfo(request->easy, CURLINFO_PRETRANSFER_TIME_T, &connected_us);
     if (connected_us == 0 && !sender_is_connected(request)) {
         peers_mark(request->peers, request->member, true);
-        return fail(&request->why, ERROR_UNAVAILABLE, "node %016" PRIx64 " cannot be reached: %s",
-                    request->member, curl_easy_strerror(code));
+        return fail(&request->why, ERROR_UNAVAILABLE, "%s cannot be reached: %s",
+                    peer_name_of(request).text, curl_easy_strerror(code));
     }
     if (request->failed_idle) {
         peers_mark(request->peers, request->member, true);
-        return fail(&request->why, ERROR_TIMEOUT,
-                    "node %016" PRIx64 " made no progress for %" PRIu64 " ms", request->member,
-                    clock_monotonic_ms() - request->progress_ms);
+        return fail(&request->why, ERROR_TIMEOUT, "%s made no progress for %" PRIu64 " ms",
+                    peer_name_of(request).text, clock_monotonic_ms() - request->progress_ms);
     }
-    return fail(&request->why, ERROR_PEER, "the request to node %016" PRIx64 " broke: %s",
-                request->member, curl_easy_strerror(code));
+    return fail(&request->why, ERROR_PEER, "the request to %s broke: %s",
+                peer_name_of(request).text, curl_easy_strerror(code));
 }
 
 /* A slot is free: start the next waiting request. */

@@ -379,10 +379,10 @@ static void closed(struct stream *stream, enum error why, const char *text)
         if (!sender->is_ready) {
             peers_mark(peers, request->member, true);
         }
-        request->error = fail(&request->why, sender->is_ready ? ERROR_PEER : ERROR_UNAVAILABLE,
-                              sender->is_ready ? "the request to node %016" PRIx64 " broke: %s"
-                                               : "node %016" PRIx64 " cannot be reached: %s",
-                              request->member, text);
+        request->error =
+            fail(&request->why, sender->is_ready ? ERROR_PEER : ERROR_UNAVAILABLE,
+                 sender->is_ready ? "the request to %s broke: %s" : "%s cannot be reached: %s",
+                 peers_name(peers, request->member).text, text);
         peers_finish(request, CURLE_OK);
     }
     list_remove(&sender->link);
@@ -409,8 +409,8 @@ static struct sender *sender_open(struct peer_request *request)
     buffer_init(&sender->head, SENDER_HEAD);
     if (stream_connect(&sender->stream, peers->loop, address, peers->tls,
                        peers->tls != NULL ? request->member : 0, PEER_CONNECT_MS, &events) != OK) {
-        request->error = fail(&request->why, ERROR_UNAVAILABLE,
-                              "node %016" PRIx64 " has no address: %s", request->member, address);
+        request->error = fail(&request->why, ERROR_UNAVAILABLE, "%s has no address: %s",
+                              peers_name(peers, request->member).text, address);
         free(sender);
         return NULL;
     }
