@@ -207,8 +207,11 @@ class Cluster:
     A node that ends fails the test (see crashes.py), unless the test asked for that with kill(), restart() or
     signal(), or expects it with expect_exit() or wait_exit()."""
 
-    def __init__(self, nodes=3, extra="", is_open=False, witness=False):
+    environment = {}  # More variables for the nodes.
+
+    def __init__(self, nodes=3, extra="", is_open=False, witness=False, environment=None):
         self.nodes = nodes
+        self.environment = environment or {}
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
         self.base_port = free_base_port(nodes)
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in range(1, nodes + 1)]
@@ -232,7 +235,8 @@ class Cluster:
             return ""  # Fixtures and threads must not start the nodes again.
         open_clusters.add(self)
         done = subprocess.run([str(ROOT / "scripts" / "cluster"), *arguments, "--dir",
-                               str(self.dir)], capture_output=True, text=True, timeout=timeout)
+                               str(self.dir)], capture_output=True, text=True, timeout=timeout,
+                              env={**os.environ, **self.environment})
         if done.returncode != 0:
             raise AssertionError(f"scripts/cluster {' '.join(arguments)}: {done.stdout}"
                                  f"{done.stderr}\n{self.logs()}")

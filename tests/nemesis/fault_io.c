@@ -10,7 +10,9 @@
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -29,9 +31,16 @@ static struct control *control;
 
 __attribute__((constructor)) static void setup(void)
 {
-    const char *path = getenv("FAULT_IO_CONTROL");
-    int fd = path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    const char *path = getenv("FAULT_IO_CONTROL"), *directory = getenv("FAULT_IO_CONTROLS");
+    char own[4096];
+    int fd;
 
+    /* Nodes that share their environment each get a file, named by their process id. */
+    if (directory != NULL && strcmp(program_invocation_short_name, "caisson") == 0) {
+        snprintf(own, sizeof own, "%s/%d", directory, (int)getpid());
+        path = own;
+    }
+    fd = path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd >= 0 && ftruncate(fd, sizeof *control) == 0) {
         void *at = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 

@@ -11,6 +11,7 @@ import threading
 import time
 
 import caisson
+import fault_io
 
 from . import admin, builds, checks, faults, people, shop, storage, teams, world
 
@@ -62,7 +63,10 @@ def run(seed, seconds):
     """Returns what went wrong, as a list of texts; then the last one names a copy of the logs."""
     with contextlib.ExitStack() as stack:
         bucket = storage.start(stack)
-        cluster = stack.enter_context(contextlib.closing(caisson.Cluster(extra=SETTINGS + storage.node_keys(bucket))))
+        controls = stack.enter_context(tempfile.TemporaryDirectory(prefix="caisson-week-disks."))
+        cluster = stack.enter_context(contextlib.closing(caisson.Cluster(
+            extra=SETTINGS + storage.node_keys(bucket),
+            environment={"LD_PRELOAD": str(fault_io.built_in(controls)), "FAULT_IO_CONTROLS": controls})))
         week = stack.enter_context(contextlib.closing(world.World(cluster, bucket, seed)))
         week.guarded(live, week, seconds)
         week.guarded(checks.logs_are_clean, week)

@@ -1,5 +1,6 @@
 """One fault at a time, as often at the leader as at any node. After each, the cluster must become healthy."""
 import caisson
+import fault_io
 
 from . import world
 from .actor import Actor, operation
@@ -59,6 +60,18 @@ class Faults(Actor):
         self.cluster.pause(node := self.begin())
         self.stay_away(node)
         self.cluster.resume(node)
+        self.end()
+
+    @operation(2)
+    def hang_disk(self):
+        node = self.begin()
+        control = fault_io.control(f"{self.cluster.environment['FAULT_IO_CONTROLS']}/{self.cluster.pid(node)}")
+        control.sync_us = fault_io.FOREVER
+        try:
+            self.stay_away(node)
+            caisson.wait_until(lambda: not self.cluster.is_ready(node), 30, f"node {node} knows that its disk hangs")
+        finally:
+            control.disarm()
         self.end()
 
     @operation(2)
