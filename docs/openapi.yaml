@@ -5355,6 +5355,12 @@ components:
               witness: {type: boolean, description: It holds content only in place of other members; absent for those}
               held_blobs: {type: integer, description: What a witness holds now}
               held_bytes: {type: integer}
+              health:
+                type: string
+                enum: [good, disk_slow, behind, disk_hangs, disk_fails, stuck, unknown, not_reported]
+                description: 'By its own report. unknown: there is no recent one; not_reported: it runs an earlier version'
+              disk_wait_ms: {type: integer, description: How long its disk keeps it waiting; absent if that is not known}
+              out_of_inodes: {type: boolean, description: Present if its disk has no room for more files}
               certificates:
                 type: object
                 description: Times at which its certificates end; absent if they are not known
@@ -5366,7 +5372,23 @@ components:
         can_lose_a_node:
           type: object
           required: ['yes', why]
-          properties: {'yes': {type: boolean}, why: {type: string}}
+          properties:
+            'yes': {type: boolean}
+            answer: {type: string, enum: ['yes', 'no', unknown], description: 'unknown: a report is missing or old'}
+            why: {type: string}
+        problems:
+          type: array
+          description: The first 32 problems of the cluster, causes before effects
+          items:
+            type: object
+            required: [kind, urgent, text]
+            properties:
+              kind: {type: string, description: 'Such as sick, log_link, content_link, clone or unknown; later versions may add kinds'}
+              urgent: {type: boolean, description: 'Clients may notice it, or data is in danger'}
+              node: {type: string, description: The name of the node that has it; absent if it is the whole cluster's}
+              other: {type: string, description: 'For a link, the name of the node at its other end'}
+              text: {type: string}
+              remedy: {type: string, description: Absent if it ends by itself}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
         last_backup: {type: string, format: date-time, nullable: true, description: When a backup was last completed}
         bucket:

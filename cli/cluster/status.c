@@ -187,6 +187,22 @@ static void print_sentence(const struct cli_client *client, const json_t *cluste
     free(found);
 }
 
+/* The last line has one of them already. */
+static void print_problems(const json_t *cluster, const char *last)
+{
+    const json_t *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "problems"), i, problem)
+    {
+        const char *text = cli_text(problem, "text");
+
+        if (last == NULL || strcmp(text, last) != 0) {
+            cli_line("problem: %s", text);
+        }
+    }
+}
+
 static void print_status(const struct cli_args *args, const json_t *cluster)
 {
     json_t *verdict = json_object_get(cluster, "can_lose_a_node");
@@ -217,6 +233,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     {
         cli_line("WARNING: %s", json_string_value(member));
     }
+    print_problems(cluster, why);
     if (is_single(cluster)) {
         printf("This is the only node: with three, you could take any one down.\n");
     } else {
@@ -232,7 +249,7 @@ static bool is_healthy(const json_t *cluster)
     bool is_good;
 
     cluster_find(cluster, found);
-    is_good = !is_bad(found);
+    is_good = !is_bad(found) && !cluster_has_problem(cluster, "unknown");
     free(found);
     return is_good;
 }
@@ -254,6 +271,9 @@ static int run_status(const struct cli_args *args)
     struct cli_reply reply;
     int code = cli_send(args->client, &call, &reply);
 
+    if (code == CLI_OK) {
+        cluster_await_reports(args->client, &reply);
+    }
     if (code == CLI_OK && cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (code == CLI_OK && cli_is_quiet()) {

@@ -1,7 +1,14 @@
 #include "cli/doctor/ask.h"
 
+#include "base/clock.h"
 #include "cli/client.h"
+#include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+
+#include <uv.h>
+
+#define SETTLE_MS 2500u /* Nodes report once a second. */
+#define AGAIN_MS  200u
 
 void findings_unanswered(const char *path, const struct cli_reply *reply, struct findings *out)
 {
@@ -34,4 +41,22 @@ bool findings_ask(const struct cli_client *client, const char *path,
     }
     cli_reply_release(&reply);
     return is_answered;
+}
+
+void cluster_await_reports(const struct cli_client *client, struct cli_reply *reply)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster", .is_quiet = true};
+    uint64_t until_ms = clock_monotonic_ms() + SETTLE_MS;
+
+    while (cluster_is_settling(reply->body) && clock_monotonic_ms() < until_ms) {
+        struct cli_reply newer;
+
+        uv_sleep(AGAIN_MS);
+        if (cli_request(client, &call, &newer) != CLI_OK || newer.status != 200) {
+            cli_reply_release(&newer);
+            return;
+        }
+        cli_reply_release(reply);
+        *reply = newer;
+    }
 }

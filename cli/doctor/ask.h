@@ -14,5 +14,8 @@ bool findings_ask(const struct cli_client *client, const char *path,
 /* Report a check whose request failed, so that its silence is not taken for health. Checks that
  * need an administrator are skipped for others without a finding. */
 void findings_unanswered(const char *path, const struct cli_reply *reply, struct findings *out);
+/* reply: a 200 for GET /api/v1/cluster. While cluster_is_settling(), asks again for up to 2.5 s,
+ * and replaces it with newer answers. The caller still releases it. */
+void cluster_await_reports(const struct cli_client *client, struct cli_reply *reply);
 
 #endif

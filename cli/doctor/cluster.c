@@ -17,7 +17,8 @@
 #define DISK_SOON_PART 10 /* Percent of free space. */
 #define DISK_BAD_PART  3
 #define MEMBERS_MAX    64
-/* Blobs with too few copies that current pushes may explain, and their age. */
+/* Blobs with too few copies that current pushes may explain, and their age; only for nodes of
+ * earlier versions, which list no problems. */
 #define UNDER_WAY_MOST    100
 #define UNDER_WAY_SECONDS 300
 
@@ -65,11 +66,98 @@ static bool has_majority(const json_t *members)
     return n_reached > n_voters / 2;
 }
 
+/* --- the cluster's own list of problems (node/api/cluster/verdict.h) -------------------------- */
+
+static bool lists_problems(const json_t *cluster)
+{
+    return json_is_array(json_object_get(cluster, "problems"));
+}
+
+static bool is_of_kind(const json_t *problem, const char *kind)
+{
+    return bytes_equal_string(json_member_bytes(problem, "kind"), kind);
+}
+
+static size_t count_problems(const json_t *cluster, const char *kind)
+{
+    const json_t *problem;
+    size_t n = 0, i;
+
+    json_array_foreach(json_object_get(cluster, "problems"), i, problem)
+    {
+        n += is_of_kind(problem, kind);
+    }
+    return n;
+}
+
+bool cluster_has_problem(const json_t *cluster, const char *kind)
+{
+    return count_problems(cluster, kind) > 0;
+}
+
+bool cluster_is_settling(const json_t *cluster)
+{
+    size_t n = count_problems(cluster, "unknown") + count_problems(cluster, "log_link");
+
+    return n > 0 && n + count_problems(cluster, "few_copies") ==
+                        json_array_size(json_object_get(cluster, "problems"));
+}
+
+/* NULL: another check tells it, with more details. */
+static const char *subject_of(const json_t *cluster, const json_t *problem)
+{
+    static const struct {
+        const char *kind, *subject;
+    } subjects[] = {
+        {"no_quorum", NULL},         {"no_room", NULL},
+        {"few_copies", NULL},        {"slow_disk", "disk"},
+        {"log_link", "network"},     {"content_link", "network"},
+        {"cannot_write", "content"}, {"no_room_for_copies", "content"},
+        {"lost_content", "content"},
+    };
+
+    if (is_of_kind(problem, "unreachable") &&
+        json_is_false(json_object_get(cluster, "has_quorum")) &&
+        !has_majority(json_object_get(cluster, "members"))) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sizeof subjects / sizeof subjects[0]; i++) {
+        if (is_of_kind(problem, subjects[i].kind)) {
+            return subjects[i].subject;
+        }
+    }
+    return "members";
+}
+
+static void find_problems(const json_t *cluster, struct findings *out)
+{
+    const json_t *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "problems"), i, problem)
+    {
+        const char *subject = subject_of(cluster, problem);
+        const char *remedy = json_member_string(problem, "remedy");
+
+        if (subject == NULL) {
+            continue;
+        }
+        findings_add(out,
+                     json_is_false(json_object_get(problem, "urgent")) ? FINDING_SOON : FINDING_BAD,
+                     subject, BYTES_FMT, BYTES_ARG(json_member_bytes(problem, "text")));
+        if (remedy != NULL) {
+            findings_fix(out, "%s", remedy);
+        }
+    }
+}
+
+/* --- the rest of its answer ------------------------------------------------------------------- */
+
 static void find_members(const json_t *cluster, struct findings *out)
 {
     const json_t *members = json_object_get(cluster, "members");
     bool has_quorum = !json_is_false(json_object_get(cluster, "has_quorum"));
-    size_t n_all = json_array_size(members), n;
+    size_t n_all = json_array_size(members), n_before = findings_count(out), n;
     char names[160];
 
     n = list_unreachable(members, names, sizeof names);
@@ -79,13 +167,15 @@ static void find_members(const json_t *cluster, struct findings *out)
                      n > 0 ? names : "too many");
         findings_fix(out, "Start these nodes, or repair the network between them and this one. If "
                           "they are lost for good: caisson cluster recover --help");
-    } else if (n > 0) {
+    } else if (n > 0 && !lists_problems(cluster)) {
         findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
                      n == 1 ? "is" : "are");
         findings_fix(out,
                      "On that machine: systemctl status caisson. If it runs, its ports for members "
                      "are closed, or its address has changed.");
-    } else {
+    }
+    find_problems(cluster, out);
+    if (n == 0 && findings_count(out) == n_before) {
         findings_add(out, FINDING_GOOD, "members", "%zu, all reachable", n_all);
     }
     if (!has_quorum && has_majority(members)) {
@@ -146,7 +236,13 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
     int64_t part = total > 0 ? free_bytes / (total / 100 + 1) : 100;
     bool is_full = total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", kept_free);
 
-    if (json_is_true(json_object_get(member, "witness")) && (is_full || part < DISK_SOON_PART)) {
+    if (json_is_true(json_object_get(member, "out_of_inodes"))) {
+        findings_add(out, FINDING_BAD, "disk",
+                     "the disk of %s has no free inodes: it takes no uploads", name_of(member));
+        findings_fix(out, "Remove files that df -i counts there, or move the data to a file system "
+                          "with more inodes, such as XFS.");
+    } else if (json_is_true(json_object_get(member, "witness")) &&
+               (is_full || part < DISK_SOON_PART)) {
         findings_add(out, is_full ? FINDING_BAD : FINDING_SOON, "disk",
                      "the disk of the witness %s is %s: pushes %s while another node is away",
                      name_of(member), is_full ? "full" : "nearly full",
@@ -185,6 +281,15 @@ static void find_versions(const json_t *members, struct findings *out)
             return;
         }
     }
+    json_array_foreach(members, i, member)
+    {
+        if (bytes_equal_string(json_member_bytes(member, "health"), "not_reported")) {
+            findings_add(out, FINDING_SOON, "versions",
+                         "%s runs an earlier version, which does not report on its disk and links",
+                         name_of(member));
+            findings_fix(out, "Upgrade it, too.");
+        }
+    }
 }
 
 /* Pushes wait for two copies, and further copies follow. So a cluster in use always has some blobs
@@ -195,6 +300,9 @@ static bool is_under_way(const json_t *cluster)
     int64_t few = json_member_int(cluster, "under_replicated", 0);
     char names[160];
 
+    if (lists_problems(cluster)) {
+        return few > 0 && !cluster_has_problem(cluster, "few_copies");
+    }
     return few > 0 && few <= UNDER_WAY_MOST &&
            json_member_int(cluster, "under_replicated_seconds", 0) <= UNDER_WAY_SECONDS &&
            json_member_int(repair, "lost_blobs", 0) == 0 &&
@@ -203,12 +311,12 @@ static bool is_under_way(const json_t *cluster)
            list_unreachable(json_object_get(cluster, "members"), names, sizeof names) == 0;
 }
 
-static void find_content(const json_t *cluster, struct findings *out)
+/* A node that lists no problems knows these only of itself. */
+static void find_own_repair(const json_t *cluster, struct findings *out)
 {
     const json_t *repair = json_object_get(cluster, "repair");
     const char *failure = json_member_string(repair, "write_failure");
     int64_t lost = json_member_int(repair, "lost_blobs", 0);
-    int64_t few = json_member_int(cluster, "under_replicated", 0);
 
     if (lost > 0) {
         findings_add(out, FINDING_BAD, "content", "%" PRId64 " blob%s no good copy on any node",
@@ -224,6 +332,15 @@ static void find_content(const json_t *cluster, struct findings *out)
         findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",
                      name_of(json_object_get(cluster, "node")), failure);
         findings_fix(out, "Check its disk and its data directory. The node tries again by itself.");
+    }
+}
+
+static void find_content(const json_t *cluster, struct findings *out)
+{
+    int64_t few = json_member_int(cluster, "under_replicated", 0);
+
+    if (!lists_problems(cluster)) {
+        find_own_repair(cluster, out);
     }
     if (few > 0) {
         findings_add(out, is_under_way(cluster) ? FINDING_GOOD : FINDING_SOON, "content",
@@ -282,7 +399,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
     find_warnings(json_object_get(cluster, "warnings"), out);
     /* A single node is a choice, not a problem. */
     if (json_is_false(json_object_get(redundancy, "yes")) && json_array_size(members) > 1 &&
-        findings_count(out) == n_before && !is_under_way(cluster)) {
+        findings_count(out) == n_before && (lists_problems(cluster) || !is_under_way(cluster))) {
         findings_add(out, FINDING_SOON, "members", "the cluster cannot lose a node now: %s",
                      why != NULL ? why : "see caisson cluster status");
     }

@@ -2,6 +2,7 @@
 #define CLI_DOCTOR_CLUSTER_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Derives findings from a cluster's answers. Pure. */
 
@@ -9,6 +10,10 @@ struct findings;
 
 /* For the answer to GET /api/v1/cluster. */
 void cluster_find(const json_t *cluster, struct findings *out);
+/* Does that answer list a problem of this kind, such as "unknown"? */
+bool cluster_has_problem(const json_t *cluster, const char *kind);
+/* Are its only problems those that the nodes' next reports may end, as after a start? */
+bool cluster_is_settling(const json_t *cluster);
 /* For GET /api/v1/read-only, /api/v1/quotas?used=95, /api/v1/directories,
  * /api/v1/remotes?nodes=all, /api/v1/mirrors and /api/v1/robots. */
 void frozen_find(const json_t *answer, struct findings *out);

@@ -155,6 +155,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     bool is_answered = code == CLI_OK && reply.status == 200;
 
     if (is_answered) {
+        cluster_await_reports(client, &reply);
         cluster_find(reply.body, out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);

@@ -12,6 +12,7 @@
 #include "node/access/directory_login.h"
 #include "node/access/issuers/keys.h"
 #include "node/access/logins.h"
+#include "node/api/cluster/lookout.h"
 #include "node/api/cluster/readiness.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/cold.h"
@@ -57,9 +58,9 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   readiness --> remotes --> cold --> bucket --> recheck --> releaser --> prover --> sweep -->
- *   retainer --> collector --> scrub --> filer --> repair --> mirrors --> promoter --> acme -->
- *   uploads */
+ *   lookout --> readiness --> remotes --> cold --> bucket --> recheck --> releaser --> prover -->
+ *   sweep --> retainer --> collector --> scrub --> filer --> repair --> mirrors --> promoter -->
+ *   acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -147,6 +148,7 @@ static void open_tasks(struct node *node)
     node->upkeep.releaser = releaser_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
     node->upkeep.readiness = readiness_open(&node->workers[0]);
+    node->upkeep.lookout = lookout_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
@@ -429,13 +431,20 @@ static void readiness_closed_cb(void *data)
     remotes_close(worker->node->remotes, remotes_closed_cb, worker);
 }
 
+static void lookout_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    readiness_close(worker->node->upkeep.readiness, readiness_closed_cb, worker);
+}
+
 static void tasks_close_run(struct task *task)
 {
     struct worker *worker = container_of(task, struct worker, task);
 
     issuers_watch_stop(worker->issuers);
     mirrors_stop(worker->node->mirrors);
-    readiness_close(worker->node->upkeep.readiness, readiness_closed_cb, worker);
+    lookout_close(worker->node->upkeep.lookout, lookout_closed_cb, worker);
 }
 
 void node_tasks_close(struct node *node, void (*done_cb)(struct worker *worker))

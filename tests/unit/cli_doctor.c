@@ -133,6 +133,25 @@ static void test_cluster__an_election_is_no_loss(void **state)
     check_worst(LEADERLESS(GONE("n2")), "no quorum");
 }
 
+#define PROBLEM(kind, urgent)                                                                      \
+    ", \"problems\": [{\"kind\": \"" kind "\", \"urgent\": " urgent ", \"text\": \"it is " kind    \
+    "\"}]"
+
+static void test_cluster__the_verdict_decides(void **state)
+{
+    (void)state;
+    check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("content_link", "true")), "it is content_link");
+    check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("unknown", "false")), "it is unknown");
+    check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("of_a_later_version", "true")), "later_version");
+    check_worst(SHORT("20000, \"problems\": []"), "cannot lose a node now");
+    check_worst(CLUSTER(MEMBER("n1", ""), ", \"under_replicated\": 20000, \"problems\": []"), NULL);
+    check_worst(SHORT("3" PROBLEM("few_copies", "false")), "3 blobs have too few copies");
+    check_worst(CLUSTER(MEMBER("n1", ", \"out_of_inodes\": true"), PROBLEM("no_room", "true")),
+                "n1 has no free inodes");
+    check_worst(CLUSTER(MEMBER("n1", ", \"health\": \"not_reported\""), ""),
+                "n1 runs an earlier version");
+}
+
 static void test_cluster__one_node_alone_is_no_fault(void **state)
 {
     (void)state;
@@ -228,6 +247,7 @@ int main(void)
         cmocka_unit_test(test_cluster__copies_of_a_push_are_no_fault),
         cmocka_unit_test(test_cluster__no_quorum_is_worse_than_a_node),
         cmocka_unit_test(test_cluster__an_election_is_no_loss),
+        cmocka_unit_test(test_cluster__the_verdict_decides),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),
         cmocka_unit_test(test_others__what_does_not_answer_is_named),
         cmocka_unit_test(test_webhooks__are_bad_once_they_fail_for_long),

@@ -7,6 +7,7 @@
 #include "base/tls/tls.h"
 #include "base/tls/tls_clock.h"
 #include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/verdict.h"
 #include "node/core/build.h"
 #include "node/core/control/command_tables.h"
 #include "raft/consensus.h"
@@ -149,6 +150,35 @@ static void state_metrics(const struct cluster_view *view, struct buffer *out)
     }
 }
 
+static void health_metrics(const struct cluster_view *view, struct buffer *out)
+{
+    metric_heading(out, "caisson_member_health", "gauge", "1 for the state that it reports.");
+    for (size_t i = 0; i < view->n_members; i++) {
+        const struct member_status *told = view_status(view, view->members[i].id);
+        enum member_health health = told != NULL ? told->health : HEALTH_UNKNOWN;
+
+        for (enum member_health state = HEALTH_UNKNOWN; state < HEALTH_N; state++) {
+            label_member(out, "caisson_member_health", view->members[i].name);
+            buffer_print(out, ",state=\"%s\"} %d\n", health_name(state), state == health);
+        }
+    }
+    metric_heading(out, "caisson_member_disk_wait_seconds", "gauge",
+                   "How long its disk keeps it waiting.");
+    for (size_t i = 0; i < view->n_members; i++) {
+        const struct member_status *told = view_status(view, view->members[i].id);
+
+        if (view_knows_disk_wait(told)) {
+            label(out, "caisson_member_disk_wait_seconds", view->members[i].name);
+            buffer_print(out, "%.3f\n", (double)told->disk_wait_ms / 1e3);
+        }
+    }
+    metric_heading(out, "caisson_cluster_problems", "gauge", "Problems of the cluster.");
+    for (size_t i = 0; i < PROBLEM_KINDS_N; i++) {
+        buffer_print(out, "caisson_cluster_problems{kind=\"%s\"} %u\n", problem_words[i].name,
+                     view->verdict.counts[i]);
+    }
+}
+
 struct certificate_gauge {
     const char *name, *help;
     bool is_lifetime; /* Counts from the certificate's beginning, not from now. */
@@ -278,6 +308,7 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
         member_metric(view, &member_metrics[i], out);
     }
     state_metrics(view, out);
+    health_metrics(view, out);
     certificate_metrics(view, out);
     metric(out, "caisson_feature_level", "gauge", "Lowest level that all members have announced.",
            view->level);
@@ -290,7 +321,7 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_receipts_pending", "gauge",
            "Images that wait for the receipts of their stage.", view->receipts_pending);
     metric(out, "caisson_can_lose_a_node", "gauge", "1 when any one node may go now.",
-           view->can_lose_a_node);
+           view->verdict.can_lose_a_node == VERDICT_YES);
     metric(out, "caisson_disk_free_bytes", "gauge", "Free bytes where blobs are kept.",
            view->space.free_bytes);
     metric(out, "caisson_disk_total_bytes", "gauge", "Size of that file system.",

@@ -5,6 +5,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/cluster/certificate_view.h"
+#include "node/api/cluster/troubles.h"
+#include "node/api/cluster/verdict.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
@@ -12,7 +14,6 @@
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
 #include "node/core/control/control.h"
-#include "node/core/control/leader_space.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -59,6 +60,12 @@ const struct member_status *view_status(const struct cluster_view *view, uint64_
     return find_status(&view->log, id);
 }
 
+bool view_knows_disk_wait(const struct member_status *told)
+{
+    return told != NULL && told->health != HEALTH_UNKNOWN && told->health != HEALTH_UNTOLD &&
+           told->health != HEALTH_STUCK;
+}
+
 bool member_is_behind(const struct consensus_status *log, uint64_t id, uint64_t *lag)
 {
     const struct member_status *member = find_status(log, id);
@@ -78,124 +85,6 @@ bool member_is_behind(const struct consensus_status *log, uint64_t id, uint64_t 
     return *lag > (id == log->id ? OWN_LAG_MAX : OTHER_LAG_MAX);
 }
 
-/* --- the verdict ------------------------------------------------------------------------------ */
-
-static bool judge_lag(struct cluster_view *view, const struct member_view *member)
-{
-    uint64_t lag;
-
-    if (!member_is_behind(&view->log, member->id, &lag)) {
-        return true;
-    }
-    if (lag > 0) {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                 "%s is %" PRIu64 " log entr%s behind", member->name, lag, lag == 1 ? "y" : "ies");
-    } else {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why, "%s has not said yet how far it is",
-                 member->name);
-    }
-    return false;
-}
-
-static bool judge_members(struct cluster_view *view, unsigned *voters)
-{
-    size_t i;
-
-    *voters = 0;
-    for (i = 0; i < view->n_members; i++) {
-        const struct member_view *member = &view->members[i];
-
-        if (!member->reachable) {
-            const struct member_status *in_log = view_status(view, member->id);
-
-            snprintf(view->can_lose_why, sizeof view->can_lose_why, "%s is not reachable%s%.70s",
-                     member->name, in_log != NULL ? " at " : "",
-                     in_log != NULL ? in_log->member.address : "");
-            return false;
-        }
-        if (strcmp(member->role, "learner") == 0) {
-            snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                     "%s is still catching up (learner)", member->name);
-            return false;
-        }
-        if (!judge_lag(view, member)) {
-            return false;
-        }
-        (*voters)++;
-    }
-    return true;
-}
-
-static bool judge_content(struct cluster_view *view)
-{
-    if (view->under_replicated > 0) {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                 "%" PRIu64 " blob%s fewer copies than wanted", view->under_replicated,
-                 view->under_replicated == 1 ? " has" : "s have");
-        return false;
-    }
-    if (view->single > 0) {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                 "%" PRIu64 " blob%s on one node only: `caisson replication list` says for which "
-                 "repositories",
-                 view->single, view->single == 1 ? " is" : "s are");
-        return false;
-    }
-    return true;
-}
-
-/* Would pushes still work without one node? They wait for copies on nodes that have room. */
-static bool judge_pushes(struct cluster_view *view)
-{
-    size_t n_left = view->n_members - 1;
-    const char *full = NULL;
-    size_t i;
-
-    for (i = 0; i < view->n_members; i++) {
-        const struct member_status *told = view_status(view, view->members[i].id);
-
-        if (told != NULL && member_is_full(told)) {
-            full = view->members[i].name;
-            n_left--;
-        }
-    }
-    if (n_left >= view->write_quorum) {
-        return true;
-    }
-    snprintf(view->can_lose_why, sizeof view->can_lose_why,
-             "a push waits for %u cop%s, and %zu node%s would be left for them%s%s",
-             view->write_quorum, view->write_quorum == 1 ? "y" : "ies", n_left,
-             n_left == 1 ? "" : "s", full != NULL ? ": no room on " : "", full != NULL ? full : "");
-    return false;
-}
-
-/* Derive can_lose_a_node and can_lose_why from the other fields. */
-static void judge_redundancy(struct cluster_view *view)
-{
-    unsigned voters;
-
-    view->can_lose_a_node = false;
-    if (!view->log.has_quorum) {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why, "no quorum now");
-        return;
-    }
-    if (!judge_members(view, &voters)) {
-        return;
-    }
-    if (voters < 3) {
-        snprintf(view->can_lose_why, sizeof view->can_lose_why,
-                 "%u voting member%s: losing one leaves no quorum; three or more are needed",
-                 voters, voters == 1 ? "" : "s");
-        return;
-    }
-    if (!judge_content(view) || !judge_pushes(view)) {
-        return;
-    }
-    view->can_lose_a_node = true;
-    snprintf(view->can_lose_why, sizeof view->can_lose_why,
-             "all %u voters reachable, every blob has its copies", voters);
-}
-
 /* --- the view --------------------------------------------------------------------------------- */
 
 static void copy_text(char *out, size_t size, struct bytes text)
@@ -211,6 +100,7 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     *member = (struct member_view){.id = record->id, .is_witness = record->is_witness};
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);
+    copy_text(member->data_address, sizeof member->data_address, record->data_address);
     if (record->id == view->log.id) {
         snprintf(member->url, sizeof member->url, "%s://" BYTES_FMT,
                  view->is_tls ? "https" : "http", BYTES_ARG(record->client_address));
@@ -340,6 +230,7 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
     view->under_replicated = replication.under_replicated;
     view->misplaced = replication.misplaced;
     view->single = replication.single;
+    view->lost = replication.lost;
     view->under_replicated_ms =
         view->under_replicated > 0 ? lacking_age_ms(txn, setting.copies, now_ms) : 0;
 }
@@ -388,7 +279,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     view->collection.is_held_up = catalog_backups_until(&txn, agreed_time_ms(worker)) > 0;
     catalog_read_end(&txn);
     judge_collection(view);
-    judge_redundancy(view);
+    verdict_judge(view, &view->verdict);
 }
 
 /* --- JSON ------------------------------------------------------------------------------------- */
@@ -419,6 +310,19 @@ static void add_told(json_t *object, const struct member_status *told)
                   (json_int_t)told->kept_free, "fsync_p99_us", (json_int_t)told->fsync_p99_us,
                   "clock_skew_ms", (json_int_t)told->clock_skew_ms, "told_ms_ago",
                   (json_int_t)told->told_ms_ago));
+}
+
+static void add_health(json_t *object, const struct member_status *told)
+{
+    enum member_health health = told != NULL ? told->health : HEALTH_UNKNOWN;
+
+    json_object_set_new(object, "health", json_string(health_name(health)));
+    if (view_knows_disk_wait(told)) {
+        json_object_set_new(object, "disk_wait_ms", json_integer((json_int_t)told->disk_wait_ms));
+    }
+    if (told != NULL && (told->troubles & TROUBLE_NO_INODES) != 0) {
+        json_object_set_new(object, "out_of_inodes", json_true());
+    }
 }
 
 static json_t *member_json(const struct cluster_view *view, const struct member_view *member)
@@ -456,6 +360,7 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
         json_object_set_new(object, "certificates", certificates);
     }
     add_told(object, view_status(view, member->id));
+    add_health(object, view_status(view, member->id));
     return object;
 }
 
@@ -521,6 +426,40 @@ static json_t *collection_json(const struct cluster_view *view)
     return json;
 }
 
+/* NULL: no such member. */
+static const char *name_of(const struct cluster_view *view, uint64_t id)
+{
+    for (size_t i = 0; i < view->n_members; i++) {
+        if (view->members[i].id == id) {
+            return view->members[i].name;
+        }
+    }
+    return NULL;
+}
+
+static json_t *problems_json(const struct cluster_view *view)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < view->verdict.n_problems; i++) {
+        const struct problem *problem = &view->verdict.problems[i];
+        const struct problem_words *words = &problem_words[problem->kind];
+
+        json_array_append_new(
+            list, json_pack("{s:s, s:b, s:s*, s:s*, s:s, s:s*}", "kind", words->name, "urgent",
+                            (int)words->is_urgent, "node", name_of(view, problem->member), "other",
+                            name_of(view, problem->other), "text", problem->text, "remedy",
+                            words->remedy[0] != '\0' ? words->remedy : NULL));
+    }
+    return list;
+}
+
+static json_t *answer_json(const struct verdict *verdict)
+{
+    return json_pack("{s:b, s:s, s:s}", "yes", verdict->can_lose_a_node == VERDICT_YES, "answer",
+                     verdict_answer_name(verdict->can_lose_a_node), "why", verdict->why);
+}
+
 json_t *cluster_view_json(const struct cluster_view *view)
 {
     json_t *members = json_array(), *warnings = json_array();
@@ -531,13 +470,13 @@ json_t *cluster_view_json(const struct cluster_view *view)
     }
     certificates_warn(view, warnings);
     return json_pack(
-        "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:{s:b, s:s}, s:o, s:o, s:o, s:o, s:o}",
+        "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
         "cluster", view->cluster, "level", (json_int_t)view->level, "term",
         (json_int_t)view->log.progress.term, "leader", json_id(view->log.leader), "has_quorum",
         (int)view->log.has_quorum, "members", members, "under_replicated",
         (json_int_t)view->under_replicated, "under_replicated_seconds",
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
-        "can_lose_a_node", "yes", (int)view->can_lose_a_node, "why", view->can_lose_why, "node",
+        "can_lose_a_node", answer_json(&view->verdict), "problems", problems_json(view), "node",
         node_json(view), "repair", repair_json(view), "collection", collection_json(view),
         "warnings", warnings, "last_backup", json_of_time(view->collection.backup_ms));
 }

@@ -2,6 +2,7 @@
 #define NODE_API_CLUSTER_CLUSTER_VIEW_H
 
 #include "base/tls/tls.h"
+#include "node/api/cluster/verdict.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/sweep.h"
@@ -24,6 +25,7 @@ struct member_view {
     uint64_t id;
     char name[VIEW_NAME_MAX];
     char client_address[MEMBER_ADDRESS_MAX]; /* From the member table. */
+    char data_address[MEMBER_ADDRESS_MAX];
     /* URL of this node; "": another node, whose scheme is not known. */
     char url[MEMBER_ADDRESS_MAX + 8];
     const char *role; /* "leader", "follower" or "learner". */
@@ -67,6 +69,7 @@ struct cluster_view {
     uint64_t under_replicated_ms;
     uint64_t misplaced; /* Blobs with enough copies, some on the wrong member. */
     uint64_t single;    /* Blobs with a copy on only one member. */
+    uint64_t lost;      /* Blobs with no copy. */
     /* The highest number of copies that a push waits for, in any repository. */
     unsigned write_quorum;
     uint64_t kept_free;                /* free_space_mark of this node. */
@@ -81,8 +84,7 @@ struct cluster_view {
     struct blob_store_space space;
     uint64_t resident_bytes;
     uint64_t uptime_ms;
-    bool can_lose_a_node;
-    char can_lose_why[160];
+    struct verdict verdict;
 };
 
 void cluster_view_take(struct worker *worker, struct cluster_view *view);
@@ -90,6 +92,8 @@ json_t *cluster_view_json(const struct cluster_view *view);
 
 /* The log's status of a member; NULL: it is not in the log's configuration. */
 const struct member_status *view_status(const struct cluster_view *view, uint64_t id);
+/* Is told->disk_wait_ms fresh? told may be NULL. */
+bool view_knows_disk_wait(const struct member_status *told);
 /* Is the member still catching up with the log? lag: entries that some member reports as committed
  * and this one has not applied; also 0 if it or the leader has not reported yet. */
 bool member_is_behind(const struct consensus_status *log, uint64_t id, uint64_t *lag);

@@ -10,6 +10,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/roll_call.h"
+#include "node/api/cluster/verdict.h"
 #include "node/content/arrears.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
@@ -36,6 +37,7 @@
 #define COMPLAIN_MS       30000u
 
 #define READY       "ready"
+#define LOOKING     "looking for content that this node lacks"
 #define STANDING_IN "ready for now, although this node lacks content"
 
 enum stage { STAGE_STARTED, STAGE_READY, STAGE_SAFE };
@@ -47,6 +49,8 @@ struct readiness {
     struct arrears arrears;
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
+    uint64_t links_since_ms; /* When it first asked the verdict about its links; 0: not yet. */
+    bool is_past_links;
     bool has_complained;
     uv_mutex_t lock; /* For the fields below; the job reads them without it. */
     enum stage stage;
@@ -109,10 +113,36 @@ static uint64_t look_at_reach(struct readiness *readiness, const struct consensu
         }
         LOG_WARN("this node waits no longer, but uploads through a load balancer may fail: %s",
                  why.text);
+        readiness->is_past_links = true;
     }
-    publish(readiness, STAGE_READY, "looking for content that this node lacks");
+    publish(readiness, STAGE_READY, LOOKING);
     readiness->has_complained = false;
     return 0;
+}
+
+/* With a link missing, the stop of a third node could end the quorum, or all pushes of layers. */
+static bool waits_for_links(struct readiness *readiness)
+{
+    uint64_t now = clock_monotonic_ms();
+    const struct problem *problem;
+    struct cluster_view view;
+
+    if (readiness->is_past_links) {
+        return false;
+    }
+    readiness->links_since_ms = readiness->links_since_ms > 0 ? readiness->links_since_ms : now;
+    cluster_view_take(readiness->worker, &view);
+    problem = verdict_link_problem(&view.verdict, view.log.id);
+    if (problem != NULL && now - readiness->links_since_ms < patience(REACH_PATIENCE_MS)) {
+        publish(readiness, STAGE_READY, problem->text);
+        return true;
+    }
+    if (problem != NULL) {
+        LOG_WARN("this node waits no longer for its links: %s", problem->text);
+    }
+    publish(readiness, STAGE_READY, LOOKING);
+    readiness->is_past_links = true;
+    return false;
 }
 
 /* Does another member serve? If this one stands in, a junior that only does the same does not
@@ -159,6 +189,9 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
 
     if (log->role == ROLE_LEARNER) {
         publish(readiness, STAGE_READY, "this node does not vote yet");
+        return LOOK_REACH_MS;
+    }
+    if (waits_for_links(readiness)) {
         return LOOK_REACH_MS;
     }
     switch (arrears_look(&readiness->arrears, log, &why)) {
@@ -242,6 +275,11 @@ void readiness_release(struct readiness *readiness)
         uv_mutex_destroy(&readiness->lock);
         free(readiness);
     }
+}
+
+bool readiness_has_content(const struct readiness *readiness)
+{
+    return readiness->stage == STAGE_SAFE;
 }
 
 /* --- the answer ------------------------------------------------------------------------------- */

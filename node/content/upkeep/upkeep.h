@@ -7,6 +7,7 @@
 struct collector;
 struct cutter;
 struct event_sender;
+struct lookout;
 struct prover;
 struct readiness;
 struct recheck;
@@ -30,6 +31,7 @@ struct upkeep {
     struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
     struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
     struct readiness *readiness; /* For /readyz: node/api/cluster/readiness.h. */
+    struct lookout *lookout;     /* Reports for the verdict: node/api/cluster/lookout.h. */
 };
 
 #endif

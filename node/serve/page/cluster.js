@@ -8,6 +8,14 @@ import {readOnlyNote} from './repositories.js';
 
 const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
+const HEALTH_MARKS = {
+    unknown: ['wait', 'no recent report'],
+    disk_slow: ['wait', 'its disk is slow'],
+    behind: ['bad', 'catching up'],
+    disk_hangs: ['bad', 'its disk hangs'],
+    disk_fails: ['bad', 'its disk fails'],
+    stuck: ['bad', 'stuck']
+};
 const BUCKET_CONDITIONS = {
     up: ['good', 'answers'],
     down: ['bad', 'down: layers that no disk has cannot be pulled'],
@@ -28,11 +36,12 @@ export const cluster = {
         return {state: withoutNoise(state), drill: drills[0], readOnly};
     },
     draw({state, drill, readOnly}) {
-        const {yes, why} = state.can_lose_a_node;
+        const {yes, answer, why} = state.can_lose_a_node;
 
         return [
             heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
-            h('p', {class: 'lead'}, mark(yes ? 'good' : 'bad', sentence(why))),
+            h('p', {class: 'lead'}, mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', sentence(why))),
+            state.problems.map((problem) => problemNote(problem, why)),
             state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
             readOnly.map(readOnlyNote),
             section('Nodes', table(['node', 'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
@@ -57,6 +66,7 @@ function withoutNoise(state) {
             role: !one.witness ? one.role : one.role === 'follower' ? 'witness' : `witness, ${one.role}`,
             held: one.held_blobs ?? 0,
             reachable: one.reachable,
+            health: one.health,
             version: one.version,
             behind: newest - (one.applied_index ?? newest) > 100 ? newest - one.applied_index : 0,
             free: one.total_bytes ? bytes(one.free_bytes) : '',
@@ -65,6 +75,7 @@ function withoutNoise(state) {
             ends: Object.values(one.certificates ?? {}).sort()[0]
         })),
         can_lose_a_node: canLose,
+        problems: state.problems ?? [],
         warnings: warnings ?? [],
         tooFew,
         repair,
@@ -73,14 +84,31 @@ function withoutNoise(state) {
     };
 }
 
-function memberRow({name, role, held, reachable, version, behind, free, used, skew, ends}) {
+/* The lead has the text of one problem already. */
+function problemNote({text, remedy, urgent}, lead) {
+    if (text === lead) {
+        return remedy && h('p', {}, remedy);
+    }
+    return h('p', {}, mark(urgent ? 'bad' : 'wait', sentence(text)), remedy && ` ${remedy}`);
+}
+
+function progressMark(health, behind) {
+    if (HEALTH_MARKS[health]) {
+        const [kind, words] = HEALTH_MARKS[health];
+
+        return mark(kind, words);
+    }
+    return behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date';
+}
+
+function memberRow({name, role, held, reachable, health, version, behind, free, used, skew, ends}) {
     if (!reachable) {
         return [name, mark('bad', 'not reachable'), '', '', '', '', version];
     }
     return [
         name,
         held > 0 ? [role, h('div', {}, `holds ${count(held, 'blob')} for other nodes`)] : role,
-        behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date',
+        progressMark(health, behind),
         free && [bar(0, used, used > 0.9 ? 'full' : ''), h('div', {}, `${free} free`)],
         skew !== 0 ? mark('bad', `${skew} s off`) : 'in sync',
         ends && certificateEnd(ends),

@@ -40,8 +40,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and another node have different catalogs at the same entry"
           action: Keep the logs of all nodes, and report it.
+      - alert: CaissonCloneRuns
+        expr: max(caisson_cluster_problems{kind="clone"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Two processes run as one node, which can lose writes
+          action: caisson doctor names the node. Stop both at once, and let it join again with an empty data directory.
+      - alert: CaissonLinkBroken
+        expr: max(caisson_cluster_problems{kind=~"log_link|content_link"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Running nodes cannot reach each other, so pushes may fail
+          action: caisson doctor names the nodes and the port. Open it between all nodes, in both directions.
 
       # --- act soon ---
+      - alert: CaissonNodeSick
+        expr: max by (member) (caisson_member_health{state=~"behind|disk_hangs|disk_fails|stuck"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} runs, but does not store or apply changes"
+          action: "Look at its disk, then at its log: journalctl -u caisson"
       - alert: CaissonNodeDown
         expr: up{job="caisson"} == 0
         for: 2m

@@ -1,0 +1,18 @@
+#ifndef NODE_API_CLUSTER_LOOKOUT_H
+#define NODE_API_CLUSTER_LOOKOUT_H
+
+/* Makes this node's report for the verdict (node/api/cluster/verdict.h): which members it reaches
+ * on their ports for content, and its own troubles (node/api/cluster/troubles.h).
+ *
+ * One per node: a job of the first worker. If that worker's loop is blocked, the report grows old,
+ * and the verdict at every node becomes "unknown". */
+
+struct lookout;
+struct worker;
+
+/* The worker is borrowed. Its upkeep and its repair must be there when its loop starts. */
+struct lookout *lookout_open(struct worker *first);
+/* On the first worker. Cancels the probes, frees the lookout, and calls closed_cb from the loop. */
+void lookout_close(struct lookout *lookout, void (*closed_cb)(void *data), void *data);
+
+#endif

@@ -1,0 +1,23 @@
+#ifndef NODE_API_CLUSTER_TROUBLES_H
+#define NODE_API_CLUSTER_TROUBLES_H
+
+#include <stdint.h>
+
+/* What only a member itself can know, as it tells the others in member_report.troubles
+ * (raft/consensus.h). Members of other versions read these bits: only add. */
+
+enum trouble {
+    TROUBLE_PROBE_FAILS = 1 << 0,   /* Without it, a member that it does not reach is untried. */
+    TROUBLE_CANNOT_WRITE = 1 << 1,  /* It fails to write the file of a copy. */
+    TROUBLE_REPAIR_FULL = 1 << 2,   /* Its repair waits for disk space. */
+    TROUBLE_NO_INODES = 1 << 3,     /* Its disk has no room for more files. */
+    TROUBLE_STATES_DIFFER = 1 << 4, /* Another member had another state at the same entry. */
+    TROUBLE_IN_ARREARS = 1 << 5,    /* It may still lack content from before its start. */
+    TROUBLE_SEES_CLONE = 1 << 6,    /* TROUBLE_ABOUT() says of which member. */
+};
+
+/* The upper half of the bits names a member by the lower half of its id. */
+#define TROUBLE_ABOUT(member) ((uint64_t)(member) << 32)
+#define TROUBLE_ABOUT_MASK    TROUBLE_ABOUT(UINT32_MAX)
+
+#endif

@@ -1,0 +1,519 @@
+/* "Yes" needs every member healthy, and linked to every other on both ports. Then it does not
+ * matter which node goes, and the rest is counting: voters for a quorum, and nodes with room for
+ * the copies of a push. One broken link is a "no" also in a large cluster: which pushes it stops
+ * depends on who leads next, and on where their content belongs. */
+
+#include "node/api/cluster/verdict.h"
+
+#include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/troubles.h"
+#include "node/core/control/leader_space.h"
+#include "raft/consensus.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A push waits for two copies, and further ones follow, so a cluster in use always has blobs with
+ * too few. So many may be so old; more of them must be younger. */
+#define UNDER_WAY_FEW     100u
+#define UNDER_WAY_FEW_MS  300000u
+#define UNDER_WAY_MANY_MS 30000u
+
+const struct problem_words problem_words[PROBLEM_KINDS_N] = {
+    [PROBLEM_NO_QUORUM] = {"no_quorum", "Start the nodes that are down, or repair the network.",
+                           true},
+    [PROBLEM_UNREACHABLE] = {"unreachable",
+                             "On that machine: systemctl status caisson. If it runs, its ports for "
+                             "members are closed, or its address has changed.",
+                             true},
+    [PROBLEM_UNFINISHED_JOIN] = {"unfinished_join",
+                                 "On that machine: systemctl start caisson. If it runs, its ports "
+                                 "for members are closed.",
+                                 true},
+    [PROBLEM_STOPPING] = {"stopping", "", false},
+    [PROBLEM_SICK] = {"sick",
+                      "Look at its disk and its log: journalctl -u caisson. It serves again by "
+                      "itself when it has recovered.",
+                      true},
+    [PROBLEM_SLOW_DISK] = {"slow_disk",
+                           "Pushes wait for it: find other programs that write there, or use a "
+                           "faster disk.",
+                           false},
+    [PROBLEM_CATCHING_UP] = {"catching_up", "", false},
+    [PROBLEM_CLONE] = {"clone",
+                       "Somebody started a copy of its disk, which can lose writes. Stop both at "
+                       "once, and let the node join again with an empty data directory.",
+                       true},
+    [PROBLEM_STATES_DIFFER] = {"states_differ", "Keep the logs of all nodes, and report it.", true},
+    [PROBLEM_CANNOT_WRITE] = {"cannot_write",
+                              "Check its disk and its data directory. The node tries again by "
+                              "itself.",
+                              true},
+    [PROBLEM_LOG_LINK] = {"log_link", "Open this port between all nodes, in both directions.",
+                          true},
+    [PROBLEM_CONTENT_LINK] = {"content_link",
+                              "Open this port between all nodes, in both directions. Until then, "
+                              "pushes of layers may fail.",
+                              true},
+    [PROBLEM_LOST_CONTENT] = {"lost_content",
+                              "caisson cluster status lists their images: push these again.", true},
+    [PROBLEM_FEW_COPIES] = {"few_copies", "", false},
+    [PROBLEM_NO_ROOM] = {"no_room", "Free some space, or use a larger disk.", true},
+    [PROBLEM_NO_ROOM_FOR_COPIES] = {"no_room_for_copies",
+                                    "Free some space on its disk, or add a node.", true},
+    [PROBLEM_UNKNOWN] = {"unknown",
+                         "This is normal for some seconds after a start. If it stays, look at that "
+                         "node's load and log: journalctl -u caisson.",
+                         false},
+};
+
+/* A member of the catalog, joined with what the log knows of it. */
+struct node_facts {
+    const struct member_view *member;
+    const struct member_status *told; /* Zeros if it is not in the log's configuration. */
+    uint32_t bit;                     /* In the sets of the log's status; 0: likewise. */
+    bool is_heard;                    /* By this node. */
+    bool is_running;                  /* This node hears it, or hears one that does. */
+    bool tells_links;                 /* told->hears is fresh. */
+    bool has_report;                  /* told->reaches is fresh. */
+    uint64_t troubles;                /* 0 without a fresh report. */
+};
+
+struct judge {
+    const struct cluster_view *view;
+    struct node_facts nodes[CONSENSUS_MEMBERS_MAX];
+    size_t n;
+    struct verdict *out;
+};
+
+/* --- facts ------------------------------------------------------------------------------------ */
+
+static struct node_facts facts_of(const struct cluster_view *view, const struct member_view *member)
+{
+    static const struct member_status untold = {.health = HEALTH_UNKNOWN};
+    const struct member_status *told = view_status(view, member->id);
+    struct node_facts facts = {.member = member, .told = &untold};
+
+    if (told != NULL) {
+        facts.told = told;
+        facts.bit = 1u << (told - view->log.members);
+        facts.tells_links = told->health != HEALTH_UNKNOWN && told->health != HEALTH_UNTOLD &&
+                            told->health != HEALTH_STUCK;
+        facts.has_report = told->has_report && told->reported_ms_ago <= VERDICT_REPORT_COUNTS_MS;
+        facts.troubles = facts.has_report ? told->troubles : 0;
+    }
+    return facts;
+}
+
+static void gather(struct judge *judge)
+{
+    const struct cluster_view *view = judge->view;
+    uint32_t heard = UINT32_MAX, heard_by_others = 0;
+
+    for (judge->n = 0; judge->n < view->n_members; judge->n++) {
+        struct node_facts *node = &judge->nodes[judge->n];
+
+        *node = facts_of(view, &view->members[judge->n]);
+        if (node->member->id == view->log.id && node->tells_links) {
+            heard = node->told->hears;
+        }
+    }
+    for (size_t i = 0; i < judge->n; i++) {
+        struct node_facts *node = &judge->nodes[i];
+
+        node->is_heard = node->member->id == view->log.id ||
+                         (node->member->reachable && (heard & node->bit) != 0);
+        heard_by_others |= node->is_heard && node->tells_links ? node->told->hears : 0;
+    }
+    for (size_t i = 0; i < judge->n; i++) {
+        struct node_facts *node = &judge->nodes[i];
+
+        node->is_running = node->is_heard || (heard_by_others & node->bit) != 0;
+    }
+}
+
+static bool is_learner(const struct node_facts *node)
+{
+    return strcmp(node->member->role, "learner") == 0;
+}
+
+static bool has_room(const struct node_facts *node)
+{
+    return !member_is_full(node->told) && (node->troubles & TROUBLE_NO_INODES) == 0;
+}
+
+static const char *port_of(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+
+    return colon != NULL ? colon + 1 : address;
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+/* The first "no" stands. It replaces an "unknown". */
+static void conclude(struct verdict *verdict, enum verdict_answer given, const char *why)
+{
+    if (verdict->can_lose_a_node != VERDICT_NO && verdict->can_lose_a_node != given) {
+        verdict->can_lose_a_node = given;
+        snprintf(verdict->why, sizeof verdict->why, "%s", why);
+    }
+}
+
+__attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum problem_kind kind,
+                                                      const struct node_facts *node,
+                                                      const struct node_facts *other,
+                                                      const char *format, ...)
+{
+    struct problem problem = {.kind = kind,
+                              .member = node != NULL ? node->member->id : 0,
+                              .other = other != NULL ? other->member->id : 0};
+    struct verdict *verdict = judge->out;
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(problem.text, sizeof problem.text, format, arguments);
+    va_end(arguments);
+    /* JSON refuses a character that is cut in half. */
+    if (strlen(problem.text) == sizeof problem.text - 1) {
+        for (size_t i = sizeof problem.text - 1; i > 0 && (problem.text[i - 1] & 0x80) != 0; i--) {
+            problem.text[i - 1] = '\0';
+        }
+    }
+    verdict->counts[kind]++;
+    if (verdict->n_problems < VERDICT_PROBLEMS_MAX) {
+        verdict->problems[verdict->n_problems++] = problem;
+    }
+    if (kind != PROBLEM_NO_ROOM && kind != PROBLEM_NO_ROOM_FOR_COPIES) {
+        conclude(verdict, kind == PROBLEM_UNKNOWN ? VERDICT_UNKNOWN : VERDICT_NO, problem.text);
+    }
+}
+
+/* --- members ---------------------------------------------------------------------------------- */
+
+static void judge_clone(struct judge *judge, const struct node_facts *node)
+{
+    const uint64_t sign = TROUBLE_SEES_CLONE | TROUBLE_ABOUT(node->member->id);
+    bool is_seen = node->told->has_twin;
+
+    for (size_t i = 0; i < judge->n; i++) {
+        is_seen |= (judge->nodes[i].troubles & (TROUBLE_SEES_CLONE | TROUBLE_ABOUT_MASK)) == sign;
+    }
+    if (is_seen) {
+        add(judge, PROBLEM_CLONE, node, NULL, "two processes run as %s", node->member->name);
+    }
+}
+
+static void judge_absence(struct judge *judge, const struct node_facts *node)
+{
+    const char *name = node->member->name, *address = node->told->member.address;
+
+    if (is_learner(node)) {
+        add(judge, PROBLEM_UNFINISHED_JOIN, node, NULL,
+            "%s is not reachable, and has not caught up since it joined: start it, or remove it "
+            "with `caisson node delete %s`",
+            name, name);
+    } else {
+        add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s is not reachable%s%s", name,
+            address[0] != '\0' ? " at " : "", address);
+    }
+}
+
+static void judge_progress(struct judge *judge, const struct node_facts *node)
+{
+    const struct consensus_status *log = &judge->view->log;
+    const char *name = node->member->name;
+    uint64_t lag;
+
+    if (is_learner(node)) {
+        add(judge, PROBLEM_CATCHING_UP, node, NULL,
+            "%s is still catching up (learner); if it never does, remove it with `caisson node "
+            "delete %s`",
+            name, name);
+    } else if (node->told->health == HEALTH_BEHIND) {
+        add(judge, PROBLEM_SICK, node, NULL, "%s is not ready: %s", name,
+            health_text(HEALTH_BEHIND));
+    } else if (!log->has_quorum || !member_is_behind(log, node->member->id, &lag)) {
+        return;
+    } else if (lag > 0) {
+        add(judge, PROBLEM_CATCHING_UP, node, NULL, "%s is %" PRIu64 " log entries behind", name,
+            lag);
+    } else {
+        add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not said yet how far it is", name);
+    }
+}
+
+/* For a member that this node hears. */
+static void judge_health(struct judge *judge, const struct node_facts *node)
+{
+    enum member_health health = node->told->health;
+    const char *name = node->member->name;
+
+    if (node->told->is_leaving) {
+        add(judge, PROBLEM_STOPPING, node, NULL, "%s is stopping", name);
+    } else if (health == HEALTH_DISK_SLOW) {
+        add(judge, PROBLEM_SLOW_DISK, node, NULL,
+            "the disk of %s is slow: it has waited %" PRIu64 " ms", name, node->told->disk_wait_ms);
+    } else if (health == HEALTH_UNKNOWN && !is_learner(node)) {
+        if (judge->view->log.health != HEALTH_STUCK) {
+            add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its health lately", name);
+        }
+    } else if (!health_has_bad_disk(health)) {
+        judge_progress(judge, node);
+        if (node->tells_links && !node->has_report) {
+            add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported lately whom it reaches",
+                name);
+        }
+    }
+}
+
+static void judge_troubles(struct judge *judge, const struct node_facts *node)
+{
+    const struct repair_status *own = &judge->view->repair;
+    bool is_self = node->member->id == judge->view->log.id;
+    const char *name = node->member->name;
+
+    if ((node->troubles & TROUBLE_STATES_DIFFER) != 0) {
+        add(judge, PROBLEM_STATES_DIFFER, node, NULL,
+            "%s and another node have different metadata at the same entry of the log", name);
+    }
+    if (is_self ? own->write_failure.text[0] != '\0'
+                : (node->troubles & TROUBLE_CANNOT_WRITE) != 0) {
+        add(judge, PROBLEM_CANNOT_WRITE, node, NULL, "%s cannot store copies: %s", name,
+            is_self ? own->write_failure.text : "its log says why");
+    }
+    if (is_self ? own->is_full : (node->troubles & TROUBLE_REPAIR_FULL) != 0) {
+        add(judge, PROBLEM_NO_ROOM_FOR_COPIES, node, NULL,
+            "%s has no space for its share of the copies", name);
+    }
+    if (!has_room(node)) {
+        add(judge, PROBLEM_NO_ROOM, node, NULL, "the disk of %s %s", name,
+            (node->troubles & TROUBLE_NO_INODES) != 0 ? "has no free inodes" : "is full");
+    }
+}
+
+static void judge_members(struct judge *judge)
+{
+    for (size_t i = 0; i < judge->n; i++) {
+        const struct node_facts *node = &judge->nodes[i];
+
+        judge_clone(judge, node);
+        if (health_has_bad_disk(node->told->health)) {
+            add(judge, PROBLEM_SICK, node, NULL, "%s is not ready: %s", node->member->name,
+                health_text(node->told->health));
+        }
+    }
+    if (!judge->view->log.has_quorum) {
+        add(judge, PROBLEM_NO_QUORUM, NULL, NULL, "no quorum now");
+    }
+    for (size_t i = 0; i < judge->n; i++) {
+        if (!judge->nodes[i].is_running) {
+            judge_absence(judge, &judge->nodes[i]);
+        }
+    }
+    for (size_t i = 0; i < judge->n; i++) {
+        if (judge->nodes[i].is_heard) {
+            judge_health(judge, &judge->nodes[i]);
+            judge_troubles(judge, &judge->nodes[i]);
+        }
+    }
+}
+
+/* --- links ------------------------------------------------------------------------------------ */
+
+/* Links of other members fail for a reason that is in the list already. */
+static bool should_be_linked(const struct node_facts *node)
+{
+    const struct member_status *told = node->told;
+
+    return node->is_running &&
+           (!node->is_heard ||
+            (!told->is_leaving && told->health != HEALTH_UNKNOWN && !health_is_sick(told->health)));
+}
+
+static bool misses(const struct node_facts *from, const struct node_facts *to)
+{
+    return from->is_heard && from->tells_links && (from->told->hears & to->bit) == 0;
+}
+
+static void judge_content_link(struct judge *judge, const struct node_facts *from,
+                               const struct node_facts *to)
+{
+    const char *port = port_of(to->member->data_address);
+
+    if (!from->is_heard || !from->has_report || (from->told->reaches & to->bit) != 0) {
+        return;
+    }
+    if ((from->troubles & TROUBLE_PROBE_FAILS) != 0) {
+        add(judge, PROBLEM_CONTENT_LINK, from, to,
+            "%s cannot reach %s on port %s, which carries content", from->member->name,
+            to->member->name, port);
+    } else {
+        add(judge, PROBLEM_UNKNOWN, from, to,
+            "%s has not said yet whether it reaches %s on port %s", from->member->name,
+            to->member->name, port);
+    }
+}
+
+/* A member of an earlier version tells nothing, so only the other end of its links counts. */
+static void judge_pair(struct judge *judge, const struct node_facts *a, const struct node_facts *b)
+{
+    const char *port_a = port_of(a->told->member.address);
+    const char *port_b = port_of(b->told->member.address);
+    bool is_same = strcmp(port_a, port_b) == 0;
+
+    /* A link counts only if it works both ways, so neither end can tell which way fails. */
+    if (misses(a, b) || misses(b, a)) {
+        add(judge, PROBLEM_LOG_LINK, a, b,
+            "%s and %s cannot reach each other on port %s%s%s, which carries the log",
+            a->member->name, b->member->name, port_a, is_same ? "" : " or ", is_same ? "" : port_b);
+    } else {
+        judge_content_link(judge, a, b);
+        judge_content_link(judge, b, a);
+    }
+}
+
+static void judge_links(struct judge *judge)
+{
+    for (size_t i = 0; i < judge->n; i++) {
+        const struct node_facts *node = &judge->nodes[i];
+
+        for (size_t k = i + 1; k < judge->n && should_be_linked(node); k++) {
+            if (should_be_linked(&judge->nodes[k])) {
+                judge_pair(judge, node, &judge->nodes[k]);
+            }
+        }
+    }
+}
+
+/* --- content ---------------------------------------------------------------------------------- */
+
+/* Do current pushes explain the missing copies, and is every member able to fetch them? */
+static bool is_under_way(const struct judge *judge)
+{
+    const struct cluster_view *view = judge->view;
+    const unsigned *counts = judge->out->counts;
+
+    for (size_t i = 0; i < judge->n; i++) {
+        const struct node_facts *node = &judge->nodes[i];
+
+        if (!node->is_running || health_is_sick(node->told->health) ||
+            (node->troubles & TROUBLE_IN_ARREARS) != 0) {
+            return false;
+        }
+    }
+    return view->lost == 0 && counts[PROBLEM_CANNOT_WRITE] == 0 &&
+           counts[PROBLEM_NO_ROOM_FOR_COPIES] == 0 &&
+           view->under_replicated_ms <=
+               (view->under_replicated <= UNDER_WAY_FEW ? UNDER_WAY_FEW_MS : UNDER_WAY_MANY_MS);
+}
+
+static void judge_content(struct judge *judge)
+{
+    const struct cluster_view *view = judge->view;
+
+    if (view->lost > 0) {
+        add(judge, PROBLEM_LOST_CONTENT, NULL, NULL, "%" PRIu64 " blob%s no good copy on any node",
+            view->lost, view->lost == 1 ? " has" : "s have");
+    }
+    if (view->under_replicated > 0 && !is_under_way(judge)) {
+        add(judge, PROBLEM_FEW_COPIES, NULL, NULL, "%" PRIu64 " blob%s fewer copies than wanted",
+            view->under_replicated, view->under_replicated == 1 ? " has" : "s have");
+    }
+}
+
+/* --- what is left without one node ------------------------------------------------------------ */
+
+/* These follow from the size and the settings of the cluster, so they are not problems. */
+static void judge_rest(const struct judge *judge)
+{
+    const struct cluster_view *view = judge->view;
+    size_t n_with_room = 0, n_left;
+    char why[VERDICT_TEXT_MAX];
+    const char *full = NULL;
+
+    for (size_t i = 0; i < judge->n; i++) {
+        n_with_room += has_room(&judge->nodes[i]);
+        full = has_room(&judge->nodes[i]) ? full : judge->nodes[i].member->name;
+    }
+    n_left = n_with_room > 0 ? n_with_room - 1 : 0;
+    if (judge->n < 3) {
+        snprintf(why, sizeof why,
+                 "%zu voting member%s: losing one leaves no quorum; three or more are needed",
+                 judge->n, judge->n == 1 ? "" : "s");
+    } else if (view->single > 0) {
+        snprintf(why, sizeof why,
+                 "%" PRIu64 " blob%s on one node only: `caisson replication list` says for which "
+                 "repositories",
+                 view->single, view->single == 1 ? " is" : "s are");
+    } else if (n_left < view->write_quorum) {
+        snprintf(
+            why, sizeof why, "a push waits for %u cop%s, and %zu node%s would be left for them%s%s",
+            view->write_quorum, view->write_quorum == 1 ? "y" : "ies", n_left,
+            n_left == 1 ? "" : "s", full != NULL ? ": no room on " : "", full != NULL ? full : "");
+    } else {
+        return;
+    }
+    conclude(judge->out, VERDICT_NO, why);
+}
+
+static void explain_yes(const struct judge *judge)
+{
+    const char *copies = judge->view->under_replicated > 0 ? "only new blobs wait for a copy"
+                                                           : "every blob has its copies";
+    char *why = judge->out->why;
+    const char *old = NULL;
+    size_t n_old = 0;
+
+    for (size_t i = 0; i < judge->n; i++) {
+        if (judge->nodes[i].told->health == HEALTH_UNTOLD && n_old++ == 0) {
+            old = judge->nodes[i].member->name;
+        }
+    }
+    if (old == NULL) {
+        snprintf(why, VERDICT_TEXT_MAX, "all %zu voters are healthy and reach each other, %s",
+                 judge->n, copies);
+    } else {
+        snprintf(why, VERDICT_TEXT_MAX,
+                 "all %zu voters reachable, %s; nodes of an earlier version, such as %s, do not "
+                 "report on their disks and links, and were only checked from the others",
+                 judge->n, copies, old);
+    }
+}
+
+/* --- public ----------------------------------------------------------------------------------- */
+
+void verdict_judge(const struct cluster_view *view, struct verdict *out)
+{
+    struct judge judge = {.view = view, .out = out};
+
+    memset(out, 0, sizeof *out);
+    out->can_lose_a_node = VERDICT_YES;
+    gather(&judge);
+    judge_members(&judge);
+    judge_links(&judge);
+    judge_content(&judge);
+    judge_rest(&judge);
+    if (out->can_lose_a_node == VERDICT_YES) {
+        explain_yes(&judge);
+    }
+}
+
+const char *verdict_answer_name(enum verdict_answer answer)
+{
+    return answer == VERDICT_YES ? "yes" : answer == VERDICT_NO ? "no" : "unknown";
+}
+
+const struct problem *verdict_link_problem(const struct verdict *verdict, uint64_t member)
+{
+    for (size_t i = 0; i < verdict->n_problems; i++) {
+        const struct problem *problem = &verdict->problems[i];
+
+        if (problem->other != 0 && (problem->member == member || problem->other == member)) {
+            return problem;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,75 @@
+#ifndef NODE_API_CLUSTER_VERDICT_H
+#define NODE_API_CLUSTER_VERDICT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* The cluster's problems, and whether any one node may go. It rests on what each member reports
+ * about itself (raft/health.h, node/api/cluster/lookout.h), so nodes that get the same reports give
+ * the same verdict. A missing or old report is a problem, too. */
+
+struct cluster_view;
+
+#define VERDICT_PROBLEMS_MAX 32
+#define VERDICT_TEXT_MAX     320
+/* A report is made four times a second, and sent once a second. */
+#define VERDICT_REPORT_COUNTS_MS 5000u
+
+enum problem_kind {
+    PROBLEM_NO_QUORUM,
+    PROBLEM_UNREACHABLE, /* No member hears it, as far as this node can tell. */
+    PROBLEM_UNFINISHED_JOIN,
+    PROBLEM_STOPPING,
+    PROBLEM_SICK,
+    PROBLEM_SLOW_DISK,
+    PROBLEM_CATCHING_UP,
+    PROBLEM_CLONE,
+    PROBLEM_STATES_DIFFER,
+    PROBLEM_CANNOT_WRITE,
+    PROBLEM_LOG_LINK,
+    PROBLEM_CONTENT_LINK,
+    PROBLEM_LOST_CONTENT,
+    PROBLEM_FEW_COPIES,
+    PROBLEM_NO_ROOM,            /* A node may go in spite of it, if enough others have room. */
+    PROBLEM_NO_ROOM_FOR_COPIES, /* Likewise, as long as all content has its copies. */
+    PROBLEM_UNKNOWN,
+    PROBLEM_KINDS_N
+};
+
+struct problem_words {
+    const char *name;   /* For programs: "content_link". These names are a public interface. */
+    const char *remedy; /* For people; "": it ends by itself. */
+    bool is_urgent;     /* Clients may notice it, or data is in danger. */
+};
+
+extern const struct problem_words problem_words[PROBLEM_KINDS_N];
+
+struct problem {
+    enum problem_kind kind;
+    uint64_t member; /* 0: it is the cluster's. */
+    uint64_t other;  /* For a link: the member that is not reached; otherwise 0. */
+    char text[VERDICT_TEXT_MAX];
+};
+
+enum verdict_answer { VERDICT_UNKNOWN, VERDICT_NO, VERDICT_YES };
+
+struct verdict {
+    /* Without any one node, would the others still accept a layer and a tag, and have all content?
+     */
+    enum verdict_answer can_lose_a_node;
+    char why[VERDICT_TEXT_MAX];
+    struct problem problems[VERDICT_PROBLEMS_MAX]; /* Causes before effects; the rest is cut off. */
+    size_t n_problems;
+    unsigned counts[PROBLEM_KINDS_N]; /* Including those that were cut off. */
+};
+
+/* Pure. Reads all of the view except its verdict, which out may be. */
+void verdict_judge(const struct cluster_view *view, struct verdict *out);
+/* "yes", "no" or "unknown". */
+const char *verdict_answer_name(enum verdict_answer answer);
+/* The first link between this member and another running, healthy one that is broken or untried;
+ * NULL: none. Borrowed from the verdict. */
+const struct problem *verdict_link_problem(const struct verdict *verdict, uint64_t member);
+
+#endif

@@ -1,0 +1,121 @@
+"""Faults that leave all nodes running: each node names them, and says that no node may go."""
+import contextlib
+import shutil
+import subprocess
+
+import pytest
+
+import alerts
+import caisson
+import command
+import disks
+import harness
+import network
+
+LACKS = network.lacks() or disks.lacks()
+pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(LACKS), reason=LACKS or "-")]
+
+
+@pytest.fixture(name="nodes", scope="module")
+def _nodes():
+    """nodes.disk is that of node 3."""
+    with disks.Disk(1000) as disk, contextlib.closing(network.Network(3)) as net, contextlib.closing(
+            harness.Nodes(extra="free_space_mark: 4MiB\n", places={3: disk.path}, network=net)) as made:
+        made.disk = disk
+        yield made
+
+
+@pytest.fixture(name="cluster")
+def _cluster(nodes):
+    wait_well(nodes)
+    yield nodes
+    nodes.network.heal()
+    nodes.disk.free()
+    wait_well(nodes)
+
+
+def wait_well(cluster):
+    caisson.wait_until(lambda: all(cluster.status(node)["can_lose_a_node"]["yes"] for node in cluster.all()), 60,
+                       "all is well")
+
+
+def wait_all_say(cluster, words, nodes=(1, 2, 3), seconds=10):
+    """Also checks that status and doctor fail with these words."""
+    said = []
+
+    def all_say():
+        said[:] = [cluster.status(node)["can_lose_a_node"] for node in nodes]
+        return all(one["answer"] == "no" and words in one["why"] for one in said)
+    caisson.wait_until(all_say, seconds, said)
+    for name in ("status", "doctor"):
+        assert words in command.run(cluster, name, code=1, node=nodes[0]).splitlines()[0]
+
+
+def refuse(cluster, at, peer, port, *more):
+    harness.command(*cluster.network.inside(at), "iptables", "-w", "-A", "INPUT", "-p", "tcp", "-s", cluster.host(peer),
+                    "--dport", str(port), *more, "-j", "DROP")
+
+
+def test_a_content_port_that_is_closed_for_new_connections_of_one_node(cluster):
+    before = alerts.metrics(cluster)
+    refuse(cluster, 3, 2, 5203, "--syn")
+    wait_all_say(cluster, "node-2 cannot reach node-3 on port 5203")
+    assert [(one["kind"], one["node"], one["other"]) for one in cluster.status(1)["problems"]] == \
+        [("content_link", "node-2", "node-3")]
+    assert all(cluster.call(node, "/readyz?safe=true").status == 200 for node in cluster.all())
+    alerts.wait_fires("CaissonLinkBroken", cluster, before)
+
+
+def test_followers_that_are_apart(cluster):
+    one, other = (node for node in cluster.all() if node != cluster.leader())
+    for at, peer in ((one, other), (other, one)):
+        refuse(cluster, at, peer, 5100 + at)
+    wait_all_say(cluster, f"node-{one} and node-{other} cannot reach each other on port {5100 + one}")
+
+    # Whatever waits for this node would stop the leader next.
+    cluster.restart(one)
+    caisson.wait_until(lambda: b"cannot reach each other" in cluster.call(one, "/readyz?safe=true").body, 20, "unsafe")
+    assert cluster.is_ready(one)
+    cluster.network.heal()
+    caisson.wait_until(lambda: cluster.call(one, "/readyz?safe=true").status == 200, 30, "safe")
+
+
+def test_a_disk_that_hangs(cluster):
+    before = alerts.metrics(cluster)
+    harness.command("fsfreeze", "--freeze", cluster.disk.path)
+    try:
+        wait_all_say(cluster, "node-3 is not ready: its disk hangs", nodes=(1, 2))
+        caisson.wait_until(lambda: all(cluster.call(node, "/readyz?safe=true").status == 200 for node in (1, 2)), 10,
+                           "the others serve")
+        during = alerts.metrics(cluster)
+    finally:
+        harness.command("fsfreeze", "--unfreeze", cluster.disk.path)
+    assert alerts.fires("CaissonNodeSick", before, during)
+
+
+def test_a_disk_without_inodes(cluster):
+    cluster.disk.fill_inodes()
+    caisson.wait_until(lambda: any(one.get("out_of_inodes") for one in cluster.status(1)["members"]), 10, "it is told")
+    said = command.run(cluster, "doctor", code=1, node=1)
+    assert "the disk of node-3 has no free inodes" in said and "MiB left" not in said, said
+
+
+def test_a_clone_that_only_one_node_sees(cluster):
+    cluster.stop(2)
+    twin = cluster.dir / "twin"
+    shutil.copytree(cluster.data_dir(2), twin)
+    cluster.start()
+    wait_well(cluster)
+    before = alerts.metrics(cluster)
+    config = (cluster.dir / "node-2.yaml").read_text().replace(str(cluster.data_dir(2)), str(twin))
+    for offset in (0, 100, 200):
+        config = config.replace(f"listen: {cluster.address(2, offset)}", f"listen: {cluster.host(2)}:{6000 + offset}")
+    (cluster.dir / "twin.yaml").write_text(config)
+    refuse(cluster, 3, 2, 5103, "--syn")
+    with subprocess.Popen([*cluster.in_place(2), cluster.binary, "serve", "--config", cluster.dir / "twin.yaml"],
+                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            wait_all_say(cluster, "two processes run as node-2", nodes=(3, 2, 1), seconds=30)
+            alerts.wait_fires("CaissonCloneRuns", cluster, before)
+        finally:
+            process.kill()

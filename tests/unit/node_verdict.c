@@ -1,0 +1,228 @@
+/* The cluster's problems, and whether a node may go, from the members' reports. */
+
+#include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/troubles.h"
+#include "node/api/cluster/verdict.h"
+#include "tests/lib/test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct cluster_view view;
+
+/* The log lists the members in the reverse order of the catalog. */
+static struct member_status *told(size_t node)
+{
+    return &view.log.members[view.log.n_members - node];
+}
+
+static uint32_t bit(size_t node)
+{
+    return 1u << (view.log.n_members - node);
+}
+
+/* Nodes n1, n2, ..., as n1 sees them when all is well. */
+static void begin(size_t n)
+{
+    memset(&view, 0, sizeof view);
+    view.n_members = view.log.n_members = n;
+    view.log.id = view.log.leader = 1;
+    view.log.has_quorum = true;
+    view.log.health = HEALTH_GOOD;
+    view.write_quorum = 2;
+    for (size_t node = 1; node <= n; node++) {
+        struct member_view *member = &view.members[node - 1];
+
+        *member = (struct member_view){
+            .id = node, .role = "follower", .reachable = true, .data_address = "host:5200"};
+        snprintf(member->name, sizeof member->name, "n%zu", node);
+        *told(node) = (struct member_status){.member = {node, "host:5100"},
+                                             .role = MEMBER_VOTER,
+                                             .connected = true,
+                                             .has_told = true,
+                                             .free_bytes = 100,
+                                             .kept_free = 10,
+                                             .health = HEALTH_GOOD,
+                                             .hears = (1u << n) - 1,
+                                             .has_report = true,
+                                             .reaches = (1u << n) - 1};
+    }
+}
+
+static void silence(size_t node, enum member_health health)
+{
+    told(node)->health = health;
+    told(node)->hears = told(node)->reaches = 0;
+    told(node)->has_report = false;
+}
+
+static void cut(size_t one, size_t other)
+{
+    told(one)->hears &= ~bit(other);
+    told(other)->hears &= ~bit(one);
+}
+
+static void check(enum verdict_answer answer, size_t n_problems, const char *why)
+{
+    verdict_judge(&view, &view.verdict);
+    if (view.verdict.can_lose_a_node != answer || view.verdict.n_problems != n_problems ||
+        strstr(view.verdict.why, why) == NULL) {
+        fail_msg("wanted '%s', got %s with %zu problems: %s", why,
+                 verdict_answer_name(view.verdict.can_lose_a_node), view.verdict.n_problems,
+                 view.verdict.why);
+    }
+}
+
+static void test_verdict__three_healthy_nodes_are_needed(void **state)
+{
+    (void)state;
+    begin(3);
+    check(VERDICT_YES, 0, "all 3 voters are healthy");
+    view.log.has_quorum = false;
+    check(VERDICT_NO, 1, "no quorum now");
+    begin(2);
+    check(VERDICT_NO, 0, "2 voting members");
+    begin(3);
+    told(2)->is_leaving = true;
+    check(VERDICT_NO, 1, "n2 is stopping");
+    for (enum member_health health = HEALTH_DISK_SLOW; health < HEALTH_N; health++) {
+        begin(3);
+        told(3)->health = health;
+        check(VERDICT_NO, 1, "n3");
+    }
+}
+
+static void test_verdict__without_fresh_reports_it_is_unknown(void **state)
+{
+    (void)state;
+    begin(3);
+    silence(2, HEALTH_UNKNOWN);
+    check(VERDICT_UNKNOWN, 1, "n2 has not reported its health");
+    begin(3);
+    told(3)->reported_ms_ago = VERDICT_REPORT_COUNTS_MS + 1;
+    check(VERDICT_UNKNOWN, 1, "n3 has not reported lately");
+    begin(3);
+    told(3)->reaches &= ~bit(2);
+    check(VERDICT_UNKNOWN, 1, "n3 has not said yet whether it reaches n2");
+    view.single = 1;
+    check(VERDICT_NO, 1, "on one node only");
+}
+
+static void test_verdict__a_broken_link_is_the_same_at_every_node(void **state)
+{
+    (void)state;
+    for (size_t asked = 1; asked <= 3; asked++) {
+        begin(3);
+        view.log.id = asked;
+        told(3)->reaches &= ~bit(2);
+        told(3)->troubles = TROUBLE_PROBE_FAILS;
+        check(VERDICT_NO, 1, "n3 cannot reach n2 on port 5200");
+        cut(2, 3);
+        if (asked > 1) {
+            view.members[4 - asked].reachable = false;
+            silence(5 - asked, HEALTH_UNKNOWN);
+        }
+        check(VERDICT_NO, 1, "n2 and n3 cannot reach each other on port 5100,");
+        assert_null(verdict_link_problem(&view.verdict, 1));
+        assert_non_null(verdict_link_problem(&view.verdict, 2));
+        assert_non_null(verdict_link_problem(&view.verdict, 3));
+    }
+}
+
+/* Otherwise a healthy node would wait for them before it is safe. */
+static void test_verdict__absent_and_sick_nodes_have_no_broken_links(void **state)
+{
+    (void)state;
+    begin(3);
+    cut(1, 3);
+    cut(2, 3);
+    check(VERDICT_NO, 1, "n3 is not reachable at host:5100");
+    view.members[2].role = "learner";
+    check(VERDICT_NO, 1, "caisson node delete n3");
+    begin(3);
+    told(3)->health = HEALTH_DISK_HANGS;
+    told(1)->reaches &= ~bit(3);
+    told(1)->troubles = TROUBLE_PROBE_FAILS;
+    check(VERDICT_NO, 1, "n3 is not ready: its disk hangs");
+    assert_null(verdict_link_problem(&view.verdict, 1));
+}
+
+static void test_verdict__earlier_versions_are_judged_from_outside(void **state)
+{
+    (void)state;
+    begin(3);
+    silence(2, HEALTH_UNTOLD);
+    silence(3, HEALTH_UNTOLD);
+    check(VERDICT_YES, 0, "earlier version, such as n2");
+    told(1)->reaches &= ~bit(3);
+    told(1)->troubles = TROUBLE_PROBE_FAILS;
+    check(VERDICT_NO, 1, "n1 cannot reach n3");
+}
+
+static void test_verdict__troubles_of_other_nodes_count(void **state)
+{
+    (void)state;
+    begin(3);
+    told(2)->troubles = TROUBLE_SEES_CLONE | TROUBLE_ABOUT(3);
+    check(VERDICT_NO, 1, "two processes run as n3");
+    told(2)->troubles = TROUBLE_CANNOT_WRITE;
+    check(VERDICT_NO, 1, "n2 cannot store copies");
+    told(2)->troubles = TROUBLE_STATES_DIFFER;
+    check(VERDICT_NO, 1, "different metadata");
+    told(2)->troubles = TROUBLE_NO_INODES;
+    check(VERDICT_NO, 1, "no room on n2");
+    begin(4);
+    told(2)->free_bytes = 9;
+    check(VERDICT_YES, 1, "all 4 voters");
+    view.write_quorum = 3;
+    check(VERDICT_NO, 1, "a push waits for 3 copies, and 2 nodes would be left");
+}
+
+static void test_verdict__only_new_content_may_lack_a_copy(void **state)
+{
+    (void)state;
+    begin(3);
+    view.under_replicated = 5;
+    view.under_replicated_ms = 60000;
+    check(VERDICT_YES, 0, "only new blobs wait");
+    view.under_replicated = 5000;
+    check(VERDICT_NO, 1, "5000 blobs have fewer copies");
+    view.under_replicated_ms = 2000;
+    check(VERDICT_YES, 0, "only new blobs wait");
+    told(3)->troubles = TROUBLE_IN_ARREARS;
+    check(VERDICT_NO, 1, "fewer copies");
+    told(3)->troubles = TROUBLE_REPAIR_FULL;
+    check(VERDICT_NO, 2, "fewer copies");
+    told(3)->troubles = 0;
+    view.lost = 1;
+    check(VERDICT_NO, 2, "1 blob has no good copy");
+}
+
+static void test_verdict__problems_beyond_the_list_count(void **state)
+{
+    (void)state;
+    begin(CONSENSUS_MEMBERS_MAX);
+    for (size_t node = 1; node <= CONSENSUS_MEMBERS_MAX; node++) {
+        told(node)->reaches = bit(node);
+    }
+    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not said");
+    cut(15, 16);
+    check(VERDICT_NO, VERDICT_PROBLEMS_MAX, "n15 and n16");
+    assert_int_equal(view.verdict.counts[PROBLEM_LOG_LINK], 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_verdict__three_healthy_nodes_are_needed),
+        cmocka_unit_test(test_verdict__without_fresh_reports_it_is_unknown),
+        cmocka_unit_test(test_verdict__a_broken_link_is_the_same_at_every_node),
+        cmocka_unit_test(test_verdict__absent_and_sick_nodes_have_no_broken_links),
+        cmocka_unit_test(test_verdict__earlier_versions_are_judged_from_outside),
+        cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),
+        cmocka_unit_test(test_verdict__only_new_content_may_lack_a_copy),
+        cmocka_unit_test(test_verdict__problems_beyond_the_list_count),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
