@@ -145,7 +145,8 @@ def test_small_content__a_broken_directory_stops_no_other_and_is_reported():
         caisson.wait_until(lambda: failure(2), 30, "node 2 tells")
         cause = f"move a file into {shard}: Not a directory"
         assert f"node-2 cannot store copies: {cause}" in command.run(cluster, "doctor", code=1)
-        assert command.run(cluster, "status", code=1).startswith("NOT WELL: node-2 cannot store copies")
+        assert command.run(cluster, "status", code=1).startswith(
+            ("NOT WELL: node-1 cannot store copies", "NOT WELL: node-2 cannot store copies"))
         assert b"\ncaisson_repair_cannot_write 1\n" in cluster.call(2, "/metrics").body
 
         mend(1)

@@ -6,6 +6,8 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/resolver.h"
+#include "base/stream/stream.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/cluster/troubles.h"
 #include "node/content/content.h"
@@ -23,7 +25,10 @@
 #include <stdlib.h>
 
 #define LOOK_MS  250u
-#define PROBE_MS 2500u /* Each costs a TLS handshake at both ends. */
+#define PROBE_MS 2500u
+/* A ping costs both ends some milliseconds for TLS. While pings succeed, the probes between them
+ * only knock: they open a connection, and close it. */
+#define PING_MS 15000u
 /* An answer counts for so long: one probe may time out, if the next is answered at once. */
 #define ANSWER_COUNTS_MS (PROBE_MS + PEER_CONNECT_MS + 3 * LOOK_MS)
 #define FAILURES_BROKEN  2u
@@ -32,11 +37,13 @@
 /* The probes of one member. They rest while the log has no link to it, which the verdict knows. */
 struct contact {
     uint64_t member; /* 0: unused. */
-    uint64_t due_ms;
+    struct lookout *lookout;
+    uint64_t due_ms, ping_due_ms;
     uint64_t answered_ms; /* 0: not since the log's link came up. */
     unsigned n_failures;  /* In a row. */
-    bool is_pending;
+    enum { PROBE_NONE, PROBE_PING, PROBE_KNOCK } pending;
     struct peer_request ping;
+    struct stream knock;
 };
 
 struct lookout {
@@ -53,16 +60,14 @@ static bool is_reached(const struct contact *contact, uint64_t now)
            contact->n_failures < FAILURES_BROKEN;
 }
 
-static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
+static void probe_done(struct contact *contact, bool is_answered)
 {
-    struct contact *contact = container_of(ping, struct contact, ping);
-    struct lookout *lookout = ping->data;
+    struct periodic *job = &contact->lookout->job;
     uint64_t now = clock_monotonic_ms();
-    bool is_news = !is_reached(contact, now);
+    bool is_news = !is_answered || !is_reached(contact, now);
 
-    (void)why;
-    contact->is_pending = false;
-    if (error == OK && peer_status(ping) == 204) {
+    contact->pending = PROBE_NONE;
+    if (is_answered) {
         contact->answered_ms = now;
         contact->n_failures = 0;
         contact->due_ms = now + PROBE_MS;
@@ -70,24 +75,52 @@ static void ping_done(struct peer_request *ping, enum error error, const struct 
         uint64_t pause_ms = (uint64_t)contact->n_failures++ * LOOK_MS;
 
         contact->due_ms = now + (pause_ms < RETRY_MOST_MS ? pause_ms : RETRY_MOST_MS);
-        is_news = true;
+        contact->ping_due_ms = 0;
     }
-    if (periodic_end(&lookout->job) && is_news) {
-        periodic_soon(&lookout->job, 0);
+    if (periodic_end(job) && is_news) {
+        periodic_soon(job, 0);
     }
 }
 
-/* On a new connection, because a firewall may let the open ones live. It is not kept, or the pool
- * would fill with them. */
-static void probe(struct lookout *lookout, struct contact *contact)
+static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
+{
+    (void)why;
+    probe_done(container_of(ping, struct contact, ping), error == OK && peer_status(ping) == 204);
+}
+
+static void knock_closed(struct stream *knock, enum error error, const char *text)
+{
+    (void)text;
+    probe_done(container_of(knock, struct contact, knock), error == OK);
+}
+
+/* False: the member has no address, and nothing was started. */
+static bool start_knock(struct worker *worker, struct contact *contact)
+{
+    static const struct stream_events events = {.ready = stream_close, .closed = knock_closed};
+    char address[RESOLVED_MAX];
+    struct reason why;
+
+    return peers_address(worker->peers, contact->member, address, &why) == OK &&
+           stream_connect(&contact->knock, &worker->loop, address, NULL, 0, PEER_CONNECT_MS,
+                          &events) == OK;
+}
+
+/* Always on a new connection, because a firewall may let the open ones live. A ping's is not kept,
+ * or the pool would fill with them. */
+static void probe(struct lookout *lookout, struct contact *contact, uint64_t now)
 {
     static const struct peer_events events = {.done = ping_done};
 
+    periodic_begin(&lookout->job);
+    if (now < contact->ping_due_ms && start_knock(lookout->worker, contact)) {
+        contact->pending = PROBE_KNOCK;
+        return;
+    }
+    contact->pending = PROBE_PING;
+    contact->ping_due_ms = now + PING_MS;
     peer_ping_init(&contact->ping, contact->member, true, &events);
     peer_request_header(&contact->ping, "Connection", BYTES_LITERAL("close"));
-    contact->ping.data = lookout;
-    contact->is_pending = true;
-    periodic_begin(&lookout->job);
     peer_request_start(lookout->worker->peers, &contact->ping);
 }
 
@@ -104,7 +137,7 @@ static void add_contact(struct lookout *lookout, uint64_t member)
         unused = contact->member == 0 ? contact : unused;
     }
     if (unused != NULL) {
-        *unused = (struct contact){.member = member};
+        *unused = (struct contact){.member = member, .lookout = lookout};
     }
 }
 
@@ -122,11 +155,11 @@ static void look_at_members(struct lookout *lookout, const struct consensus_stat
         struct contact *contact = &lookout->contacts[i];
 
         if (!consensus_is_connected(log, contact->member)) {
-            contact->member = contact->is_pending ? contact->member : 0;
+            contact->member = contact->pending != PROBE_NONE ? contact->member : 0;
             continue;
         }
-        if (!contact->is_pending && now >= contact->due_ms) {
-            probe(lookout, contact);
+        if (contact->pending == PROBE_NONE && now >= contact->due_ms) {
+            probe(lookout, contact, now);
         }
         if (is_reached(contact, now)) {
             report->reached[report->n_reached++] = contact->member;
@@ -192,8 +225,12 @@ void lookout_close(struct lookout *lookout, void (*closed_cb)(void *data), void 
 {
     periodic_close(&lookout->job, closed_cb, data);
     for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
-        if (lookout->contacts[i].is_pending) {
-            peer_cancel(&lookout->contacts[i].ping);
+        struct contact *contact = &lookout->contacts[i];
+
+        if (contact->pending == PROBE_PING) {
+            peer_cancel(&contact->ping);
+        } else if (contact->pending == PROBE_KNOCK) {
+            stream_close(&contact->knock);
         }
     }
 }

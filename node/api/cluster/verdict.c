@@ -282,7 +282,7 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
     if (is_self ? own->write_failure.text[0] != '\0'
                 : (node->troubles & TROUBLE_CANNOT_WRITE) != 0) {
         add(judge, PROBLEM_CANNOT_WRITE, node, NULL, "%s cannot store copies: %s", name,
-            is_self ? own->write_failure.text : "its log says why");
+            is_self ? own->write_failure.text : "caisson doctor at that node says why");
     }
     if (is_self ? own->is_full : (node->troubles & TROUBLE_REPAIR_FULL) != 0) {
         add(judge, PROBLEM_NO_ROOM_FOR_COPIES, node, NULL,
