@@ -1,0 +1,236 @@
+#include "node/api/cluster/lookout.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/durable.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/resolver.h"
+#include "base/stream/stream.h"
+#include "node/api/cluster/readiness.h"
+#include "node/api/cluster/troubles.h"
+#include "node/content/content.h"
+#include "node/content/repair.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/control/control.h"
+#include "node/core/peers/peers.h"
+#include "node/core/peers/probe.h"
+#include "node/core/peers/request.h"
+#include "node/core/periodic.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/blobs/blob_store.h"
+
+#include <stdlib.h>
+
+#define LOOK_MS  250u
+#define PROBE_MS 2500u
+/* A ping costs both ends some milliseconds for TLS. While pings succeed, the probes between them
+ * only knock: they open a connection, and close it. */
+#define PING_MS 15000u
+/* An answer counts for so long: one probe may time out, if the next is answered at once. */
+#define ANSWER_COUNTS_MS (PROBE_MS + PEER_CONNECT_MS + 3 * LOOK_MS)
+#define FAILURES_BROKEN  2u
+#define RETRY_MOST_MS    1000u
+
+/* The probes of one member. They rest while the log has no link to it, which the verdict knows. */
+struct contact {
+    uint64_t member; /* 0: unused. */
+    struct lookout *lookout;
+    uint64_t due_ms, ping_due_ms;
+    uint64_t answered_ms; /* 0: not since the log's link came up. */
+    unsigned n_failures;  /* In a row. */
+    enum { PROBE_NONE, PROBE_PING, PROBE_KNOCK } pending;
+    struct peer_request ping;
+    struct stream knock;
+};
+
+struct lookout {
+    struct worker *worker;
+    struct periodic job;
+    struct contact contacts[CONSENSUS_MEMBERS_MAX];
+};
+
+/* --- probes ----------------------------------------------------------------------------------- */
+
+static bool is_reached(const struct contact *contact, uint64_t now)
+{
+    return contact->answered_ms > 0 && now - contact->answered_ms <= ANSWER_COUNTS_MS &&
+           contact->n_failures < FAILURES_BROKEN;
+}
+
+static void probe_done(struct contact *contact, bool is_answered)
+{
+    struct periodic *job = &contact->lookout->job;
+    uint64_t now = clock_monotonic_ms();
+    bool is_news = !is_answered || !is_reached(contact, now);
+
+    contact->pending = PROBE_NONE;
+    if (is_answered) {
+        contact->answered_ms = now;
+        contact->n_failures = 0;
+        contact->due_ms = now + PROBE_MS;
+    } else {
+        uint64_t pause_ms = (uint64_t)contact->n_failures++ * LOOK_MS;
+
+        contact->due_ms = now + (pause_ms < RETRY_MOST_MS ? pause_ms : RETRY_MOST_MS);
+        contact->ping_due_ms = 0;
+    }
+    if (periodic_end(job) && is_news) {
+        periodic_soon(job, 0);
+    }
+}
+
+static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
+{
+    (void)why;
+    probe_done(container_of(ping, struct contact, ping), error == OK && peer_status(ping) == 204);
+}
+
+static void knock_closed(struct stream *knock, enum error error, const char *text)
+{
+    (void)text;
+    probe_done(container_of(knock, struct contact, knock), error == OK);
+}
+
+/* False: the member has no address, and nothing was started. */
+static bool start_knock(struct worker *worker, struct contact *contact)
+{
+    static const struct stream_events events = {.ready = stream_close, .closed = knock_closed};
+    char address[RESOLVED_MAX];
+    struct reason why;
+
+    return peers_address(worker->peers, contact->member, address, &why) == OK &&
+           stream_connect(&contact->knock, &worker->loop, address, NULL, 0, PEER_CONNECT_MS,
+                          &events) == OK;
+}
+
+/* Always on a new connection, because a firewall may let the open ones live. A ping's is not kept,
+ * or the pool would fill with them. */
+static void probe(struct lookout *lookout, struct contact *contact, uint64_t now)
+{
+    static const struct peer_events events = {.done = ping_done};
+
+    periodic_begin(&lookout->job);
+    if (now < contact->ping_due_ms && start_knock(lookout->worker, contact)) {
+        contact->pending = PROBE_KNOCK;
+        return;
+    }
+    contact->pending = PROBE_PING;
+    contact->ping_due_ms = now + PING_MS;
+    peer_ping_init(&contact->ping, contact->member, true, &events);
+    peer_request_header(&contact->ping, "Connection", BYTES_LITERAL("close"));
+    peer_request_start(lookout->worker->peers, &contact->ping);
+}
+
+static void add_contact(struct lookout *lookout, uint64_t member)
+{
+    struct contact *unused = NULL;
+
+    for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
+        struct contact *contact = &lookout->contacts[i];
+
+        if (contact->member == member) {
+            return;
+        }
+        unused = contact->member == 0 ? contact : unused;
+    }
+    if (unused != NULL) {
+        *unused = (struct contact){.member = member, .lookout = lookout};
+    }
+}
+
+static void look_at_members(struct lookout *lookout, const struct consensus_status *log,
+                            struct member_report *report)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (log->members[i].connected && log->members[i].member.id != log->id) {
+            add_contact(lookout, log->members[i].member.id);
+        }
+    }
+    for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
+        struct contact *contact = &lookout->contacts[i];
+
+        if (!consensus_is_connected(log, contact->member)) {
+            contact->member = contact->pending != PROBE_NONE ? contact->member : 0;
+            continue;
+        }
+        if (contact->pending == PROBE_NONE && now >= contact->due_ms) {
+            probe(lookout, contact, now);
+        }
+        if (is_reached(contact, now)) {
+            report->reached[report->n_reached++] = contact->member;
+        } else if (contact->n_failures >= (contact->answered_ms > 0 ? 1 : FAILURES_BROKEN)) {
+            report->troubles |= TROUBLE_PROBE_FAILS;
+        }
+    }
+}
+
+/* --- the job ---------------------------------------------------------------------------------- */
+
+static uint64_t own_troubles(struct worker *worker, const struct consensus_status *log)
+{
+    struct blob_store_space space;
+    struct repair_status repair;
+    uint64_t troubles = 0;
+
+    repair_status(worker->content->repair, &repair);
+    blob_store_space(worker->content->blobs, &space);
+    troubles |= repair.write_failure.text[0] != '\0' ? TROUBLE_CANNOT_WRITE : 0;
+    troubles |= repair.is_full ? TROUBLE_REPAIR_FULL : 0;
+    troubles |= space.total_bytes > 0 && space.free_files < DURABLE_FILES_KEPT ? TROUBLE_NO_INODES
+                                                                               : 0;
+    troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
+    troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_IN_ARREARS;
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (log->members[i].has_twin) {
+            return troubles | TROUBLE_SEES_CLONE | TROUBLE_ABOUT(log->members[i].member.id);
+        }
+    }
+    return troubles;
+}
+
+static void tick(struct periodic *job)
+{
+    struct lookout *lookout = container_of(job, struct lookout, job);
+    struct member_report report = {.n_reached = 0};
+    struct consensus_status log;
+
+    control_status(lookout->worker->control, &log);
+    report.troubles = own_troubles(lookout->worker, &log);
+    look_at_members(lookout, &log, &report);
+    control_report(lookout->worker->control, &report);
+    periodic_after(job, LOOK_MS);
+}
+
+static void release(struct periodic *job)
+{
+    free(container_of(job, struct lookout, job));
+}
+
+struct lookout *lookout_open(struct worker *first)
+{
+    struct lookout *lookout = memory_zero(sizeof *lookout);
+
+    lookout->worker = first;
+    periodic_init(&lookout->job, &first->loop, tick, release);
+    periodic_after(&lookout->job, 0);
+    return lookout;
+}
+
+void lookout_close(struct lookout *lookout, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&lookout->job, closed_cb, data);
+    for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
+        struct contact *contact = &lookout->contacts[i];
+
+        if (contact->pending == PROBE_PING) {
+            peer_cancel(&contact->ping);
+        } else if (contact->pending == PROBE_KNOCK) {
+            stream_close(&contact->knock);
+        }
+    }
+}
