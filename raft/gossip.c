@@ -15,6 +15,7 @@
 #include "raft/peer_message.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <sys/statvfs.h>
 
 /* The body of a FRAME_STATE: peer_message with number: wall clock, term, index: last index, and
@@ -251,13 +252,30 @@ void gossip_hurry(struct consensus *consensus)
     consensus->gossip.due_ms = 0;
 }
 
+static bool are_same(const uint64_t *a, size_t n_a, const uint64_t *b, size_t n_b)
+{
+    return n_a == n_b && memcmp(a, b, n_a * sizeof *a) == 0;
+}
+
+/* The verdict about the cluster rests on these, so a change is told at once. */
+static bool links_have_changed(struct consensus *consensus)
+{
+    struct gossip_links before = consensus->gossip.told, *now = &consensus->gossip.told;
+
+    gossip_own_links(consensus, now);
+    return now->has_report != before.has_report || now->report.troubles != before.report.troubles ||
+           !are_same(now->heard, now->n_heard, before.heard, before.n_heard) ||
+           !are_same(now->report.reached, now->report.n_reached, before.report.reached,
+                     before.report.n_reached);
+}
+
 void gossip_tick(struct consensus *consensus)
 {
     const struct raft_configuration *configuration = &consensus->raft.configuration;
     struct gossip *gossip = &consensus->gossip;
     uint64_t now = core_now(consensus);
 
-    if (now < gossip->due_ms) {
+    if (!links_have_changed(consensus) && now < gossip->due_ms) {
         return;
     }
     gossip->due_ms = now + GOSSIP_MS;

@@ -66,7 +66,4 @@ struct storage {
     bool needs_restart; /* The log ends before, or contradicts, the newest snapshot. */
 };
 
-/* Term and vote are durable: begin the installation that waited for them, if any. */
-void storage_install_resume(struct storage *storage);
-
 #endif

@@ -48,4 +48,7 @@ void storage_incoming_forget(struct storage *storage);
 /* Check the loaded log against the snapshots; at open. */
 enum error storage_reconcile(struct storage *storage, struct reason *why) MUST_USE;
 
+/* Term and vote are durable: begin the installation that waited for them, if any. */
+void storage_install_resume(struct storage *storage);
+
 #endif

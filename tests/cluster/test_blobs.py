@@ -322,6 +322,7 @@ def test_a_pushed_blob_outlives_the_node_that_took_it(fresh_cluster):
                            f"the blob is back\n{cluster.logs()}")
         caisson.wait_until(lambda: cluster.status()["can_lose_a_node"]["yes"], 60,
                            f"whole again\n{cluster.logs()}")
+        cluster.wait_copies(seconds=60)
 
 
 def test_pushes_with_one_node_down_are_repaired(fresh_cluster):

@@ -10,8 +10,8 @@ import caisson
 
 def test_members_stand_in_the_order_of_joining(cluster):
     # A new push gets its third copy a moment after the answer.
-    status = caisson.wait_until(lambda: (now := cluster.status(2))["can_lose_a_node"]["yes"] and now,
-                                30, "a leader, and three copies")
+    status = caisson.wait_until(lambda: (now := cluster.status(2))["can_lose_a_node"]["yes"] and
+                                now["under_replicated"] == 0 and now, 30, "a leader, and three copies")
     assert sorted(member["name"] for member in status["members"]) == ["node-1", "node-2", "node-3"]
     assert len([m for m in status["members"] if m["role"] == "leader"]) == 1
 

@@ -213,7 +213,8 @@ def doctor(cluster, *arguments):
 
 
 def test_doctor_looks_at_machine_and_cluster(nodes):
-    wait_until(lambda: nodes.status(2)["can_lose_a_node"]["yes"], 60, "all content has its copies")
+    wait_until(lambda: nodes.status(2)["can_lose_a_node"]["yes"], 60, "a node may go")
+    nodes.wait_copies(2, 60)
     _, found = doctor(nodes, "--config", str(nodes.dir / "node-1.yaml"))
     about = {one["about"] for one in found["findings"]}
     assert {"configuration", "node", "disk", "file system", "members"} <= about, found

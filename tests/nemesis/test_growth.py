@@ -78,6 +78,7 @@ def test_growth__one_machine_becomes_three(made):
         assert "# a disk of its own\n" in config and "# Where clients connect.\nlisten: 0.0.0.0:5000\n" in config
 
     caisson.wait_until(lambda: them.status()["can_lose_a_node"]["yes"], 60, f"copies of all\n{them.logs()}")
+    them.wait_copies(seconds=60)
     leader = int(next(m["name"] for m in members.values() if m["id"] == them.status()["leader"])[-1])
     them.kill(leader)
     left = [node for node in them.all() if node != leader]
