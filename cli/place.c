@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/duration.h"
+#include "cli/own_address.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
@@ -11,10 +12,34 @@
 #include <stdio.h>
 #include <string.h>
 
+#define RAFT_DEFAULT "127.0.0.1:5100"
+#define DATA_DEFAULT "127.0.0.1:5200"
+
 bool cli_place_is_empty(const struct cli_place *place)
 {
     return place->data_dir == NULL && place->name == NULL && place->listen == NULL &&
            place->advertise == NULL && place->raft_listen == NULL && place->data_listen == NULL;
+}
+
+/* A node with an address listens there, unless an option says otherwise. If it listens for clients
+ * on all addresses, as behind NAT, it does so for other nodes, too. */
+static void listen_at_address(const struct cli_place *place, struct config *config)
+{
+    char host[HOST_MAX], listen[ADDRESS_MAX];
+
+    snprintf(host, sizeof host, "%s", address_listen_host(config->address));
+    if (place->listen == NULL) {
+        address_at(host, config->listen, listen);
+        snprintf(config->listen, sizeof config->listen, "%s", listen);
+    } else if (address_is_wildcard(config->listen)) {
+        address_host(config->listen, host);
+    }
+    if (place->raft_listen == NULL) {
+        address_at(host, RAFT_DEFAULT, config->raft_listen);
+    }
+    if (place->data_listen == NULL) {
+        address_at(host, DATA_DEFAULT, config->data_listen);
+    }
 }
 
 enum error cli_place_files(const struct cli_place *place, struct cluster_files *files,
@@ -36,14 +61,17 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     if (place->data_dir == NULL || place->name == NULL) {
         return fail(why, ERROR_INVALID, "--data-dir and --name are needed");
     }
-    snprintf(config.raft_listen, sizeof config.raft_listen, "127.0.0.1:5100");
-    snprintf(config.data_listen, sizeof config.data_listen, "127.0.0.1:5200");
+    snprintf(config.raft_listen, sizeof config.raft_listen, RAFT_DEFAULT);
+    snprintf(config.data_listen, sizeof config.data_listen, DATA_DEFAULT);
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         enum error error =
             pairs[i].value == NULL ? OK : config_set(&config, pairs[i].key, pairs[i].value, why);
         if (error != OK) {
             return error;
         }
+    }
+    if (config.address[0] != '\0') {
+        listen_at_address(place, &config);
     }
     if (config_check(&config, why) != OK) {
         return ERROR_INVALID;
@@ -54,6 +82,8 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     }
     memcpy(identity->name, config.name, sizeof identity->name);
     addresses_first(&config, identity);
+    identity->listens_at_address = config.address[0] != '\0' && place->listen == NULL &&
+                                   place->advertise == NULL;
     return OK;
 }
 
@@ -67,6 +97,10 @@ void cli_place_print_start(const struct cluster_files *files)
     const char *clients = files->identity.client_address;
     bool is_name = address_is_name(clients);
 
+    if (files->identity.listens_at_address) {
+        printf("Start it with:    caisson serve --data-dir %s\n", files->directory);
+        return;
+    }
     printf("Start it with:    caisson serve --data-dir %s --listen %s%s\n", files->directory,
            is_name ? "0.0.0.0" : "", is_name ? strrchr(clients, ':') : clients);
 }

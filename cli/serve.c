@@ -2,7 +2,9 @@
 #include "base/log.h"
 #include "base/tls/tls_context.h"
 #include "cli/cli.h"
+#include "cli/own_address.h"
 #include "cli/report.h"
+#include "node/cluster/files.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
@@ -24,7 +26,8 @@ static const char *const usage =
     "  --data-dir DIR        directory of all data (default ./caisson-data)\n"
     "  --name NAME           name of this node\n"
     "  --address HOST        name or IP address at which others reach this machine\n"
-    "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000)\n"
+    "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000,\n"
+    "                        or the --address of `cluster init` or `cluster join`)\n"
     "  --open                allow everything without a login\n"
     "  --workers N           threads that serve clients (default: cores - 1)\n"
     "  --log-level LEVEL     debug, info, warn or error\n"
@@ -52,6 +55,26 @@ static bool is_loopback(const char *address)
     return strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]:", 6) == 0;
 }
 
+/* A node that `cluster init` or `cluster join` made with only an address listens there. --open and
+ * a configuration, which may be open too, expose a node only if they name the listener. */
+static enum error listen_as_made(struct config *config, struct reason *why)
+{
+    struct node_identity identity;
+    char host[HOST_MAX], listen[ADDRESS_MAX];
+    struct reason unread;
+    enum error error;
+
+    if (given.config != NULL || given.listen != NULL || given.address != NULL || given.open ||
+        cluster_files_identity(config->data_dir, &identity, &unread) != OK ||
+        !identity.listens_at_address) {
+        return OK;
+    }
+    address_host(identity.client_address, host);
+    address_at(address_listen_host(host), identity.client_address, listen);
+    error = config_set(config, "listen", listen, why);
+    return error == OK ? config_set(config, "advertise", identity.client_address, why) : error;
+}
+
 static enum error apply_options(struct config *config, struct reason *why)
 {
     bool is_bare;
@@ -75,6 +98,9 @@ static enum error apply_options(struct config *config, struct reason *why)
             return fail(why, ERROR_INVALID, "--data-dir is too long");
         }
         memcpy(config->data_dir, given.data_dir, strlen(given.data_dir) + 1);
+    }
+    if (listen_as_made(config, why) != OK) {
+        return ERROR_INVALID;
     }
     is_bare = given.config == NULL && given.data_dir == NULL;
     if (given.open || (is_bare && is_loopback(config->listen))) {

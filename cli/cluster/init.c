@@ -34,7 +34,8 @@ static struct {
 
 static const char *const init_usage =
     "Usage: caisson cluster init [--address HOST] [--config FILE] [OPTIONS]\n"
-    "       caisson cluster init --data-dir DIR --name NAME [OPTIONS]\n"
+    "       caisson cluster init --data-dir DIR --name NAME [--address HOST]\n"
+    "           [OPTIONS]\n"
     "\n"
     "  --address HOST           where other machines reach this one, by name or IP\n"
     "                           address (default: its only one, or where it listens)\n"
@@ -48,22 +49,21 @@ static const char *const init_usage =
     "  --config FILE            of that node (default /etc/caisson/caisson.yaml)\n"
     "\n"
     "The second form creates a cluster in a directory, with a certificate authority,\n"
-    "this node's certificate, the user 'admin' and a join token. Other nodes connect\n"
-    "to the addresses that you give here.\n"
+    "this node's certificate, the user 'admin' and a join token, and prints the\n"
+    "commands that start it and join other machines. The node listens at --address,\n"
+    "or else on 127.0.0.1.\n"
     "\n"
     "  --data-dir DIR           an empty directory for the node\n"
     "  --name NAME              of the node\n"
-    "  --listen ADDRESS         for clients, host:port (default 127.0.0.1:5000)\n"
+    "  --listen ADDRESS         for clients, host:port (default: port 5000)\n"
     "  --advertise ADDRESS      where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS    for other nodes, the log (default 127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS    for other nodes, content (default 127.0.0.1:5200)\n"
+    "  --raft-listen ADDRESS    for other nodes, the log (default: port 5100)\n"
+    "  --data-listen ADDRESS    for other nodes, content (default: port 5200)\n"
     "  --admin-password-file F  the admin's password ('-': stdin); else one is made\n"
     "\n"
     "Examples:\n"
     "  caisson cluster init\n"
-    "  caisson cluster init --data-dir /srv/caisson --name node-1 \\\n"
-    "      --listen 10.0.0.1:5000 --raft-listen 10.0.0.1:5100 \\\n"
-    "      --data-listen 10.0.0.1:5200\n";
+    "  caisson cluster init --data-dir /srv/caisson --name node-1 --address 10.0.0.1\n";
 
 static const char *const move_usage =
     "Usage: caisson node move [--address HOST] [--config FILE]\n"
@@ -83,6 +83,28 @@ static const char *const move_usage =
 
 /* --- a new cluster ---------------------------------------------------------------------------- */
 
+/* On loopback, the second node needs a directory, a name and an address of its own. */
+static void print_join(const struct cluster_init *init)
+{
+    const struct cluster_files *files = &init->files;
+    const char *peer = files->identity.data_address;
+    bool is_local = address_is_loopback(peer);
+    size_t size = strlen(files->directory);
+
+    while (size > 1 && files->directory[size - 1] == '/') {
+        size--;
+    }
+    printf("%s:\n\n    caisson cluster join --peer %s --token %s --data-dir %.*s",
+           is_local ? "Only this machine can reach it (see --address). To add a node here, run"
+                    : "Then run this on each further machine",
+           peer, init->token, (int)size, files->directory);
+    if (is_local) {
+        printf("-2 --name %.60s-2 --address 127.0.0.%d", files->identity.name,
+               strncmp(peer, "127.0.0.2:", 10) == 0 ? 3 : 2);
+    }
+    printf("\n");
+}
+
 static void print_init(const struct cluster_init *init)
 {
     if (cli_node_print_for_scripts(&init->files.identity,
@@ -101,6 +123,7 @@ static void print_init(const struct cluster_init *init)
     printf("Join token:       %s\n", init->token);
     printf("Neither is shown again. ");
     cli_place_print_start(&init->files);
+    print_join(init);
 }
 
 static int make_cluster(struct cluster_init *init, struct reason *why)

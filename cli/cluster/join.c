@@ -40,7 +40,7 @@ static struct {
 static const char *const join_usage =
     "Usage: caisson cluster join --token TOKEN --peer ADDRESS [OPTIONS]\n"
     "       caisson cluster join --token TOKEN --peer ADDRESS --data-dir DIR\n"
-    "           --name NAME [OPTIONS]\n"
+    "           [OPTIONS]\n"
     "\n"
     "  --token TOKEN          printed by `cluster init` or `join-token create`\n"
     "  --token-file FILE      the same from a file\n"
@@ -60,13 +60,13 @@ static const char *const join_usage =
     "\n"
     "  --config FILE          of that node (default /etc/caisson/caisson.yaml)\n"
     "\n"
-    "The second form creates a node in a directory.\n"
+    "The second form creates a node in a directory. It listens at its address.\n"
     "\n"
     "  --data-dir DIR         an empty directory for the node\n"
-    "  --listen ADDRESS       for clients, host:port (default 127.0.0.1:5000)\n"
+    "  --listen ADDRESS       for clients, host:port (default: port 5000)\n"
     "  --advertise ADDRESS    where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS  for other nodes, the log (default 127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS  for other nodes, content (default 127.0.0.1:5200)\n"
+    "  --raft-listen ADDRESS  for other nodes, the log (default: port 5100)\n"
+    "  --data-listen ADDRESS  for other nodes, content (default: port 5200)\n"
     "\n"
     "The node becomes a voter once it has caught up. A member of the same name is\n"
     "replaced. A dry run checks this machine, not whether the cluster admits it.\n"
@@ -74,8 +74,7 @@ static const char *const join_usage =
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token \\\n"
-    "      --data-dir /srv/caisson --name node-2 --listen 10.0.0.2:5000 \\\n"
-    "      --raft-listen 10.0.0.2:5100 --data-listen 10.0.0.2:5200\n";
+    "      --data-dir /srv/caisson --name node-2 --address 10.0.0.2\n";
 
 static enum error join_peers(const struct cli_list *list, struct config *config, struct reason *why)
 {
@@ -107,6 +106,31 @@ static bool is_installed(void)
            place->raft_listen == NULL && place->data_listen == NULL;
 }
 
+/* Like the installed node, one in a directory has the machine's name by default, and the address
+ * that reaches the first peer unless an option names a listener. */
+static enum error find_place(struct join_request *request, struct reason *why)
+{
+    struct cli_place place = given.place;
+    const char *peer = request->config.join_peers.items[0];
+    struct utsname machine;
+    char host[HOST_MAX];
+
+    if (place.name == NULL) {
+        CHECK(uname(&machine) == 0);
+        place.name = machine.nodename;
+    }
+    if (place.address == NULL && place.listen == NULL && place.advertise == NULL &&
+        place.raft_listen == NULL && place.data_listen == NULL && !address_is_loopback(peer)) {
+        enum error error = own_address_towards(peer, host, why);
+
+        if (error != OK) {
+            return error;
+        }
+        place.address = host;
+    }
+    return cli_place_files(&place, &request->files, why);
+}
+
 static enum error check_request(struct join_request *request, struct reason *why)
 {
     enum error error;
@@ -115,9 +139,9 @@ static enum error check_request(struct join_request *request, struct reason *why
         return fail(why, ERROR_INVALID,
                     "give the join token, by --token or by --token-file, or else --secret-file");
     }
-    error = is_installed() ? OK : cli_place_files(&given.place, &request->files, why);
-    if (error == OK) {
-        error = join_peers(&given.peers, &request->config, why);
+    error = join_peers(&given.peers, &request->config, why);
+    if (error == OK && !is_installed()) {
+        error = find_place(request, why);
     }
     if (error == OK) {
         error = cli_parse_duration(given.timeout == NULL ? "30s" : given.timeout,
@@ -440,6 +464,7 @@ static int run_join(const struct cli_args *args)
 {
     struct join_request request = {.is_dry_run = args->is_dry_run};
     struct reason why = {""};
+    enum error error;
     char *secret;
     int code;
 
@@ -449,7 +474,11 @@ static int run_join(const struct cli_args *args)
                         "other options");
     }
     given.place.address = given.address;
-    if (check_request(&request, &why) != OK) {
+    error = check_request(&request, &why);
+    if (error == ERROR_UNAVAILABLE || error == ERROR_TIMEOUT) {
+        return cli_fail_with(ERROR_UNAVAILABLE, &why);
+    }
+    if (error != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (given.token != NULL) {

@@ -161,6 +161,9 @@ static void write_identity(const struct node_identity *identity, struct buffer *
     if (identity->raft_before[0] != '\0') {
         CHECK(json_object_set_new(object, "raft_before", json_string(identity->raft_before)) == 0);
     }
+    if (identity->listens_at_address) {
+        CHECK(json_object_set_new(object, "listens_at_address", json_true()) == 0);
+    }
     json_write(out, object);
     buffer_append_byte(out, '\n');
     json_decref(object);
@@ -197,6 +200,7 @@ static bool read_identity_object(const json_t *object, struct node_identity *ide
 /* Read members that files of earlier versions lack. Of the listeners, both or neither. */
 static void read_optional(const json_t *object, struct node_identity *identity)
 {
+    identity->listens_at_address = json_is_true(json_object_get(object, "listens_at_address"));
     if (!copy_member(object, "raft_before", identity->raft_before, sizeof identity->raft_before)) {
         identity->raft_before[0] = '\0';
     }

@@ -39,6 +39,8 @@ struct node_identity {
     /* raft_address before it was a name; kept until all members support names. */
     char raft_before[80];
     char client_address[80]; /* Also as other members reach it. */
+    /* Without a configuration, it listens for clients at client_address, not on loopback. */
+    bool listens_at_address;
     char created[CLOCK_TEXT_MAX];
 };
 
