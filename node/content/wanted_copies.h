@@ -13,7 +13,8 @@ struct worker;
 
 void placement_now(struct worker *worker, struct placement *out);
 /* The replication setting of a repository (empty: of the cluster), limited to the current number of
- * members, among which witnesses count only for the write quorum; both numbers are at least one. */
+ * members. Witnesses count only for the write quorum, and newcomers (store/catalog/newcomers.h)
+ * only for the copies. Both numbers are at least one. */
 struct replication_setting replication_setting_of(struct worker *worker, struct bytes repository);
 /* All current members, first those that should have the slot. Returns their number. */
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX]);

@@ -14,6 +14,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/members.h"
+#include "store/catalog/newcomers.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -340,5 +341,6 @@ void apply_member_announce(const struct command_context *context, struct unpacke
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_MEMBER_LEVELS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
+    newcomer_remove(context->txn, id);
     level_raise(context);
 }

@@ -1,6 +1,7 @@
 /* Feature levels: what members announce, when a new kind may be used, and who may not run. */
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/access/joining.h"
@@ -9,6 +10,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
+#include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
@@ -233,6 +235,56 @@ static void test_level__counts_what_a_body_may_carry(void **state)
     fixture_end(&fixture);
 }
 
+/* Push a blob that only member 1 holds. */
+static enum error push_one_copy(struct catalog_fixture *fixture, const char *content)
+{
+    static const uint64_t holders[] = {1};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct digest digest = digest_of_text(content);
+
+    command_blob_commit(&command, &id, text_of("ci"), text_of("app"), &digest, strlen(content), 0,
+                        holders, 1, 0);
+    return fixture_apply(fixture, &command);
+}
+
+static void test_newcomer__counts_for_pushes_once_it_has_announced_itself(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    add_member(&fixture, 2, "node-2");
+    add_member(&fixture, 3, "node-2"); /* A second attempt. */
+    add_member(&fixture, 4, "node-3");
+    assert_int_equal(push_one_copy(&fixture, "a"), OK);
+    assert_int_equal(announce(&fixture, 3, LEVEL_VERIFIED, "1.0"), OK);
+    assert_int_equal(push_one_copy(&fixture, "b"), ERROR_UNAVAILABLE);
+    /* Nothing that follows lowers the number again. */
+    add_member(&fixture, 3, "node-2");
+    assert_int_equal(push_one_copy(&fixture, "c"), ERROR_UNAVAILABLE);
+    add_member(&fixture, 5, "node-2"); /* It was wiped. */
+    assert_int_equal(push_one_copy(&fixture, "d"), ERROR_UNAVAILABLE);
+    add_member(&fixture, 6, "node-2");
+    assert_int_equal(push_one_copy(&fixture, "e"), ERROR_UNAVAILABLE);
+    remove_member(&fixture, 4);
+    assert_int_equal(push_one_copy(&fixture, "f"), ERROR_UNAVAILABLE);
+    fixture_end(&fixture);
+}
+
+static void test_newcomer__counts_at_once_below_its_level(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    add_member(&fixture, 2, "node-2");
+    assert_int_equal(push_one_copy(&fixture, "a"), ERROR_UNAVAILABLE);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +294,8 @@ int main(void)
         cmocka_unit_test(test_level__holds_a_new_kind_back_until_all_know_it),
         cmocka_unit_test(test_level__an_older_program_does_not_open_the_catalog),
         cmocka_unit_test(test_level__counts_what_a_body_may_carry),
+        cmocka_unit_test(test_newcomer__counts_for_pushes_once_it_has_announced_itself),
+        cmocka_unit_test(test_newcomer__counts_at_once_below_its_level),
     };
 
     return cmocka_run_group_tests_name("store/level", tests, NULL, NULL);

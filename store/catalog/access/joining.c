@@ -13,6 +13,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/newcomers.h"
 #include "store/catalog/table.h"
 
 #define TOKENS_MAX 100
@@ -32,6 +33,7 @@ bool member_check(const struct member_record *member, struct outcome *outcome)
 void member_retire(const struct command_context *context, uint64_t id)
 {
     member_leave(context, id);
+    newcomer_remove(context->txn, id);
     member_certificates_left(context, id);
     level_member_left(context, id);
 }
@@ -326,10 +328,22 @@ static bool will_be_witness(struct catalog_txn *txn, const struct member_record 
            (catalog_member(txn, find_namesake(txn, member), &old) == OK && old.is_witness);
 }
 
+/* The successor of an established member is established at once: a wiped node must not lower the
+ * copies that a push needs. */
+static bool will_be_newcomer(struct catalog_txn *txn, const struct member_record *member)
+{
+    uint64_t namesake = find_namesake(txn, member);
+    struct member_record old;
+
+    return catalog_member(txn, member->id, &old) != OK &&
+           (namesake == 0 || newcomer_is(txn, namesake));
+}
+
 void apply_member_put(const struct command_context *context, struct unpacker *body,
                       struct outcome *outcome)
 {
     struct member_record member, old;
+    bool is_newcomer;
     struct unpacker ahead = *body;
     bool has_kind = unpack_array(&ahead) == 3 && catalog_level(context->txn) >= LEVEL_GUARANTEES;
     struct bytes sha256;
@@ -356,7 +370,11 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
         return;
     }
     member.is_witness = will_be_witness(context->txn, &member);
+    is_newcomer = will_be_newcomer(context->txn, &member);
     member_join(context, &member, outcome);
+    if (is_newcomer && catalog_member(context->txn, member.id, &old) == OK) {
+        newcomer_add(context->txn, member.id);
+    }
 }
 
 /* --- member.remove: [id, n_left] ------------------------------------------------------------- */

@@ -20,6 +20,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
@@ -263,7 +264,7 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     blob.is_unfiled |= claim->content.size > 0;
     n = catalog_durable_copies(txn, &blob);
     catalog_setting(txn, repository, &setting);
-    setting = setting_for_members(setting, table_count(txn, TABLE_MEMBERS));
+    setting = setting_for_members(setting, catalog_established_members(txn));
     if (n >= setting.write_quorum) {
         return true;
     }
@@ -442,7 +443,7 @@ size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record 
     size_t n = catalog_live_holders(txn, blob, live);
 
     if (blob->is_unfiled && n < UNFILED_COPIES) {
-        return table_count(txn, TABLE_MEMBERS) > 1 ? UNFILED_COPIES : 1;
+        return catalog_established_members(txn) > 1 ? UNFILED_COPIES : 1;
     }
     return n;
 }

@@ -15,6 +15,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
@@ -178,7 +179,7 @@ static bool store_check(struct catalog_txn *txn, struct bytes glob, uint64_t sto
 static bool setting_check(struct catalog_txn *txn, uint64_t copies, uint64_t quorum,
                           struct outcome *outcome)
 {
-    uint64_t members = table_count(txn, TABLE_MEMBERS);
+    uint64_t members = catalog_established_members(txn);
 
     if (copies > COPIES_MAX || quorum == 0 || quorum > copies) {
         (void)outcome_fail(outcome, ERROR_INVALID,
