@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
+#include "cli/failover.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -25,6 +26,7 @@
 
 #define CONNECT_MS 5000
 #define TIMEOUT_MS 60000
+#define NODES_MAX  3 /* That get one request. */
 
 const char *cli_path(char path[CLI_URL_MAX], const char *format, ...)
 {
@@ -59,13 +61,18 @@ static int ask_password(struct cli_client *client)
 
 int cli_client_ready(struct cli_client *client)
 {
+    bool is_pinned = client->server != NULL;
+    const char *typed;
     int code;
 
     client->is_implied = environment(client->server, "CAISSON_URL") == NULL;
-    client->server = cli_server_named(client->server);
+    client->server = typed = cli_server_named(client->server);
     client->user = environment(client->user, "CAISSON_USER");
     client->ca_file = environment(client->ca_file, "CAISSON_CA_FILE");
     code = cli_server_find(client);
+    if (code == CLI_OK) {
+        cli_failover_setup(client, typed, is_pinned);
+    }
     if (code == CLI_OK && client->user != NULL && client->password == NULL &&
         client->password_file == NULL && getenv("CAISSON_PASSWORD") == NULL) {
         code = ask_password(client);
@@ -222,29 +229,24 @@ static enum reason_code reason_of(struct blocking *http, const struct cli_reply 
                              bytes_of_string(reply->text));
 }
 
-/* Run the request that has begun. */
-static int perform(struct blocking *http, const struct cli_client *client,
-                   const struct cli_call *call, struct cli_reply *reply)
+/* Fill the reply from a request that has run. text: the body of its answer. */
+static int conclude(struct blocking *http, const struct cli_client *client,
+                    const struct cli_call *call, struct buffer *text, struct cli_reply *reply)
 {
-    struct buffer text;
-    bool is_answered;
     int code;
 
-    buffer_init(&text, CLI_REPLY_MAX);
-    is_answered = blocking_run(http, &text);
     reply->status = http->status;
-    reply->text = memory_string(buffer_string(&text));
-    if (buffer_status(&text) != OK) {
-        code = unreadable(client, call, "it is longer than 16 MiB", reply);
-    } else if (is_answered) {
-        reply->index = strtoull(blocking_answer_header(http, "X-Raft-Index", 0), NULL, 10);
-        code = read_answer(client, call, blocking_answer_header(http, "Content-Type", 0),
-                           buffer_view(&text), reply);
-        reply->why.code = reason_of(http, reply);
-    } else {
-        code = transport_failed(client, call, http, &reply->why);
+    reply->text = memory_string(buffer_string(text));
+    if (buffer_status(text) != OK) {
+        return unreadable(client, call, "it is longer than 16 MiB", reply);
     }
-    buffer_release(&text);
+    if (http->code != CURLE_OK) {
+        return transport_failed(client, call, http, &reply->why);
+    }
+    reply->index = strtoull(blocking_answer_header(http, "X-Raft-Index", 0), NULL, 10);
+    code = read_answer(client, call, blocking_answer_header(http, "Content-Type", 0),
+                       buffer_view(text), reply);
+    reply->why.code = reason_of(http, reply);
     return code;
 }
 
@@ -269,16 +271,22 @@ static void write_url(struct buffer *url, const char *server, const char *path,
     }
 }
 
-/* One request. page: NULL if the route has no pages. */
-static int ask(struct blocking *http, const struct cli_client *client, const struct cli_call *call,
-               const struct page *page, struct cli_reply *reply)
+/* The requests of one call. */
+struct asking {
+    struct blocking *http;
+    bool uses_login; /* The client has the key of `caisson login`, so it may fail over. */
+};
+
+/* Send one request to client->server, and append its answer to text. CLI_OK even if there was no
+ * answer; otherwise an exit code after a message. */
+static int perform(struct blocking *http, const struct cli_client *client,
+                   const struct cli_call *call, const struct page *page, struct buffer *text)
 {
     char *password = cli_client_password(client);
     struct buffer url, body;
     struct bytes sent;
-    int code;
+    int code = CLI_OK;
 
-    *reply = (struct cli_reply){.blames_input = client->blames_input};
     if (password == NULL) {
         return CLI_USAGE;
     }
@@ -291,13 +299,67 @@ static int ask(struct blocking *http, const struct cli_client *client, const str
     sent = buffer_view(&body);
     begin(http, client, call, buffer_string(&url), password);
     blocking_method(http, call->method, call->body != NULL ? &sent : NULL);
-    code = buffer_status(&url) == OK && buffer_status(&body) == OK
-               ? perform(http, client, call, reply)
-               : cli_fail(CLI_FAILED, "this request is too large to be sent");
+    if (buffer_status(&url) == OK && buffer_status(&body) == OK) {
+        (void)blocking_run(http, text);
+    } else {
+        code = cli_fail(CLI_FAILED, "this request is too large to be sent");
+    }
     memory_wipe(password, strlen(password));
     free(password);
     buffer_release(&body);
     buffer_release(&url);
+    return code;
+}
+
+/* After a request to url: should another node get it? That is then in url. A change that was sent
+ * may have been applied, even after a 503, so it is never repeated. */
+static bool moves_on(const struct blocking *http, const char *server, const struct cli_call *call,
+                     char url[CLI_SERVER_MAX])
+{
+    bool is_unsent = http->code == CURLE_COULDNT_CONNECT ||
+                     http->code == CURLE_COULDNT_RESOLVE_HOST;
+    char next[CLI_SERVER_MAX];
+
+    if (http->code == CURLE_OK && http->status != 503) {
+        return false;
+    }
+    cli_failover_doubt();
+    if ((!is_unsent && strcmp(call->method, "GET") != 0) || !cli_failover_target(server, next) ||
+        strcmp(next, url) == 0) {
+        return false;
+    }
+    memcpy(url, next, sizeof next);
+    return true;
+}
+
+/* One request. page: NULL if the route has no pages. */
+static int ask(const struct asking *asking, const struct cli_client *client,
+               const struct cli_call *call, const struct page *page, struct cli_reply *reply)
+{
+    struct cli_client at = *client;
+    char url[CLI_SERVER_MAX];
+    struct buffer text;
+    int code;
+
+    *reply = (struct cli_reply){.blames_input = client->blames_input};
+    if (asking->uses_login) {
+        at.server = url;
+        if (!cli_failover_target(client->server, url)) {
+            (void)fail(&reply->why, ERROR_UNAVAILABLE, CLI_UNPROVEN, url);
+            return report(call, CLI_NO_QUORUM, &reply->why);
+        }
+    }
+    for (unsigned n = 1;; n++) {
+        buffer_init(&text, CLI_REPLY_MAX);
+        code = perform(asking->http, &at, call, page, &text);
+        if (code != CLI_OK || !asking->uses_login || n == NODES_MAX ||
+            !moves_on(asking->http, client->server, call, url)) {
+            break;
+        }
+        buffer_release(&text);
+    }
+    code = code == CLI_OK ? conclude(asking->http, &at, call, &text, reply) : code;
+    buffer_release(&text);
     return code;
 }
 
@@ -323,7 +385,7 @@ static const char *turn_page(const struct answer_form *form, const json_t *page,
 }
 
 /* Read a list to its end. If a page fails, the reply is that page's. */
-static int ask_pages(struct blocking *http, const struct cli_client *client,
+static int ask_pages(const struct asking *asking, const struct cli_client *client,
                      const struct cli_call *call, const struct answer_form *form,
                      struct cli_reply *reply)
 {
@@ -338,7 +400,7 @@ static int ask_pages(struct blocking *http, const struct cli_client *client,
         int code;
 
         page.n = left < form->paging->n ? left : form->paging->n;
-        code = ask(http, client, call, &page, reply);
+        code = ask(asking, client, call, &page, reply);
         if (code != CLI_OK || !is_success(reply)) {
             json_decref(all);
             return code;
@@ -373,7 +435,7 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
     struct own_key key;
     bool has_key = client->user == NULL && client->bearer == NULL && !client->ignores_login &&
                    !is_same_machine(client, call) && own_key_find_at(client->server, &key);
-    struct blocking *http = blocking_new();
+    const struct asking asking = {blocking_new(), has_key};
     int code;
 
     PRE(client->server != NULL && call->path[0] == '/');
@@ -382,13 +444,13 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
         known.user = key.user;
         known.password = key.password;
     }
-    code = form->paging != NULL ? ask_pages(http, &known, call, form, reply)
-                                : ask(http, &known, call, NULL, reply);
+    code = form->paging != NULL ? ask_pages(&asking, &known, call, form, reply)
+                                : ask(&asking, &known, call, NULL, reply);
     if (reply->status == 401 && client->user == NULL && client->bearer == NULL &&
         !client->ignores_login) {
         reply->wants_login_at = client->server;
     }
-    blocking_free(http);
+    blocking_free(asking.http);
     json_decref(call->body);
     if (has_key) {
         own_key_release(&key);
@@ -440,6 +502,9 @@ int cli_reply_check(const struct cli_reply *reply)
         const char *message = json_member_string(error, "message");
         cli_fail(CLI_FAILED, "%s (%s, %ld)", message == NULL ? "no reason given" : message,
                  code == NULL ? "UNKNOWN" : code, reply->status);
+    }
+    if (reply->wants_login_at != NULL && cli_failover_is_unproven(reply->wants_login_at)) {
+        cli_note(CLI_UNPROVEN, reply->wants_login_at);
     }
     if (reply->wants_login_at != NULL) {
         cli_note("you have no valid login at this server: caisson login %s", reply->wants_login_at);

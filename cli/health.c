@@ -142,6 +142,7 @@ static int run_health(const struct cli_args *args)
     /* /readyz needs no login, so ignore one in the environment. */
     (void)unsetenv("CAISSON_USER");
     code = cli_client_ready(&client);
+    client.ignores_login = true; /* No other node may answer instead. */
     if (code == CLI_OK && given.wait != NULL) {
         code = wait_for(&client, call);
     }

@@ -174,11 +174,28 @@ static struct bytes address_of(const char *url)
     return bytes_of(url, size - (size > 0 && url[size - 1] == '/'));
 }
 
+static struct {
+    char *lender;
+    const char *borrower; /* NULL: none. */
+} loan;
+
+void own_key_lend(const char *lender, const char *borrower)
+{
+    free(loan.lender);
+    loan.lender = memory_string(lender);
+    loan.borrower = borrower;
+}
+
 bool own_key_find_at(const char *server, struct own_key *out)
 {
-    char *host = own_key_host(server);
-    bool is_found = own_key_find(host, out);
+    bool is_found;
+    char *host;
 
+    if (loan.borrower != NULL && strcmp(server, loan.borrower) == 0) {
+        server = loan.lender;
+    }
+    host = own_key_host(server);
+    is_found = own_key_find(host, out);
     free(host);
     if (is_found &&
         (own_key_has_ended(out) || !bytes_equal(address_of(out->server), address_of(server)))) {

@@ -22,6 +22,9 @@ char *own_key_host(const char *url);
 bool own_key_find(const char *host, struct own_key *out);
 /* The same for the registry at a URL, but only for a key that has not expired. */
 bool own_key_find_at(const char *server, struct own_key *out);
+/* From now on, own_key_find_at(borrower) finds the key of the URL lender. Call it before threads
+ * start; borrower is not copied. */
+void own_key_lend(const char *lender, const char *borrower);
 bool own_key_has_ended(const struct own_key *key);
 void own_key_release(struct own_key *key);
 /* CLI_OK, or an exit code after a message. */

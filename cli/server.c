@@ -16,7 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* {"last": HOST, "hosts": {HOST: {"server", "ca_file"(, "stored": the digest of the key)}}} */
+/* {"last": HOST, "hosts": {HOST: {"server", "ca_file"(, "stored": the digest of the key)
+ * (, "members": [ADDRESS, ...])}}} */
 #define STATE "login.json"
 
 #define DEFAULT_SERVER "http://127.0.0.1:5000"
@@ -190,4 +191,50 @@ bool cli_server_has_stored(const char *host, const char *password)
     is_same = stored != NULL && strcmp(stored, digest) == 0;
     json_decref(state);
     return is_same;
+}
+
+json_t *cli_server_logins(void)
+{
+    json_t *state = read_state(), *urls = json_array(), *facts;
+    const char *host;
+
+    json_object_foreach(json_object_get(state, "hosts"), host, facts)
+    {
+        if (json_object_get(facts, "members") != NULL && fact_of(state, host, "server") != NULL) {
+            json_array_append(urls, json_object_get(facts, "server"));
+        }
+    }
+    json_decref(state);
+    return urls;
+}
+
+json_t *cli_server_members(const char *host)
+{
+    json_t *state = read_state();
+    json_t *facts = json_object_get(json_object_get(state, "hosts"), host);
+    json_t *members = json_incref(json_object_get(facts, "members"));
+
+    json_decref(state);
+    return members;
+}
+
+void cli_server_set_members(const char *host, json_t *members)
+{
+    json_t *known = cli_server_members(host), *state, *facts;
+    bool is_same = json_equal(known, members);
+    char path[PATH_MAX];
+    int lock;
+
+    json_decref(known);
+    own_state_path(STATE, path);
+    if (is_same || access(path, W_OK) != 0 || json_file_lock(path, &lock) != CLI_OK) {
+        return;
+    }
+    state = read_state();
+    facts = json_object_get(json_object_get(state, "hosts"), host);
+    if (json_object_set(facts, "members", members) == 0) {
+        (void)json_file_write(path, state);
+    }
+    json_decref(state);
+    json_file_unlock(lock);
 }

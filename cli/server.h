@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /* Which registry a command talks to, and what `caisson login` remembers about it beyond the
@@ -26,5 +27,13 @@ int cli_server_remember(const char *host, const struct own_key *key, bool is_sto
 int cli_server_forget(const char *host);
 /* Did `caisson login` store this password in docker's file? */
 bool cli_server_has_stored(const char *host, const char *password);
+
+/* The URLs of the logins whose members are known. The caller releases the array (json_decref). */
+json_t *cli_server_logins(void);
+/* The client addresses of the members of the login's cluster; NULL: not known. The caller releases
+ * them. They may be outdated, so they prove nothing. */
+json_t *cli_server_members(const char *host);
+/* Remember them, if there is a login at host and its file can be written. members is borrowed. */
+void cli_server_set_members(const char *host, json_t *members);
 
 #endif

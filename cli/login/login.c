@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/failover.h"
 #include "cli/input.h"
 #include "cli/login/browser.h"
 #include "cli/login/docker_config.h"
@@ -267,7 +268,9 @@ static int hand_out(const char *host, const struct own_key *key)
     int own = own_key_put(host, key), code;
 
     /* Jobs may have no home to write to, and name their server anyway. */
-    (void)cli_server_remember(host, key, is_stored);
+    if (cli_server_remember(host, key, is_stored) == CLI_OK) {
+        cli_failover_learn(key);
+    }
     if (is_stored) {
         code = docker_config_store(host, key->user, key->password);
     } else {

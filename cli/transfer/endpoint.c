@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
+#include "cli/failover.h"
 #include "cli/own_keys.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
@@ -47,22 +48,28 @@ static char *copy(const char *text)
 enum error endpoint_open(const struct cli_client *client, struct endpoint **out, struct reason *why)
 {
     struct endpoint *endpoint = memory_zero(sizeof *endpoint);
+    char url[CLI_SERVER_MAX];
     struct own_key key;
     enum error error;
 
     CHECK(uv_mutex_init(&endpoint->lock) == 0);
     endpoint->ca_file = copy(client->ca_file);
+    snprintf(url, sizeof url, "%s", client->server);
     if (client->user == NULL && own_key_find_at(client->server, &key)) {
         endpoint->user = copy(key.user);
         endpoint->password = copy(key.password);
         own_key_release(&key);
+        if (!cli_failover_target(client->server, url)) {
+            endpoint_close(endpoint);
+            return fail(why, ERROR_UNAVAILABLE, CLI_UNPROVEN, url);
+        }
     } else {
         endpoint->user = copy(client->user);
         endpoint->password = cli_client_password(client);
     }
     error = endpoint->password == NULL
                 ? fail(why, ERROR_INVALID, "the password cannot be read")
-                : reader_open(&(struct reader_options){.url = client->server,
+                : reader_open(&(struct reader_options){.url = url,
                                                        .user = endpoint->user,
                                                        .password = endpoint->password,
                                                        .ca_file = endpoint->ca_file,

@@ -2,13 +2,19 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/hex.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "node/api/operation.h"
+#include "node/cluster/member_proof.h"
 #include "node/core/control/control.h"
 #include "node/core/route.h"
+#include "node/core/self.h"
 #include "node/core/worker.h"
+#include "node/http/response.h"
 #include "raft/consensus.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/access/keys.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/members.h"
@@ -139,7 +145,46 @@ static enum error removal_view(struct api_call *call)
     return OK;
 }
 
+/* --- proof of membership (node/cluster/member_proof.h) ---------------------------------------- */
+
+static json_t *client_addresses(struct catalog_txn *txn)
+{
+    json_t *addresses = json_array();
+    struct member_record member;
+
+    MEMBER_FOR_EACH (member, txn) {
+        json_array_append_new(addresses, json_of_text(member.client_address));
+    }
+    return addresses;
+}
+
+static enum error proof_view(struct api_call *call)
+{
+    uint8_t prefix[MEMBER_PROOF_KEY_SIZE], nonce[MEMBER_PROOF_NONCE_SIZE];
+    struct member_record self;
+    struct login_key key;
+
+    if (!hex_parse(api_query(call, "key"), prefix, sizeof prefix) ||
+        !hex_parse(api_query(call, "nonce"), nonce, sizeof nonce)) {
+        return fail(call->why, ERROR_INVALID, "key needs %zu hex digits, and nonce %zu",
+                    2 * sizeof prefix, 2 * sizeof nonce);
+    }
+    if (catalog_key_starting(call->txn, bytes_of(prefix, sizeof prefix), &key) != OK) {
+        return fail(call->why, ERROR_NOT_FOUND, "this cluster has no such key");
+    }
+    if (catalog_member(call->txn, call->worker->self->id, &self) != OK) {
+        return fail(call->why, ERROR_UNAVAILABLE, "this node is not a member");
+    }
+    exchange_set_header(call->exchange, "Cache-Control", "no-store");
+    call->answer = json_pack("{s:o, s:o}", "address", json_of_text(self.client_address), "members",
+                             client_addresses(call->txn));
+    return member_proof_add(call->answer, key.hash, api_query(call, "nonce"))
+               ? OK
+               : fail(call->why, ERROR_UNAVAILABLE, "a member's address is not text");
+}
+
 const struct route routes_members[] = {
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/cluster/proof", ACCESS_PUBLIC, .view = proof_view),
     API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/members/{member}", ACCESS_ADMIN,
               .state_size = sizeof(struct removal), .change = member_delete, .reads_first = true,
               .view = removal_view, .status = 202, .as_conflict = ERROR_BUSY),

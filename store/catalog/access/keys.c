@@ -51,6 +51,15 @@ enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_
     return OK;
 }
 
+enum error catalog_key_starting(struct catalog_txn *txn, struct bytes prefix, struct login_key *out)
+{
+    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_KEYS, prefix)) {
+        key_unpack(row.key, row.value, out);
+        return OK;
+    }
+    return ERROR_NOT_FOUND;
+}
+
 enum error catalog_login_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out)
 {
     struct robot_key robot;

@@ -31,6 +31,9 @@ struct login_key {
 
 /* The key of a person with this hash. Borrowed from the transaction. */
 enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out) MUST_USE;
+/* The same for the first key whose hash starts with prefix. ERROR_NOT_FOUND. */
+enum error catalog_key_starting(struct catalog_txn *txn, struct bytes prefix,
+                                struct login_key *out) MUST_USE;
 /* The key of a person who is not blocked, or of a robot: a login. */
 enum error catalog_login_key(struct catalog_txn *txn, struct bytes hash,
                              struct login_key *out) MUST_USE;

@@ -1,0 +1,295 @@
+#include "cli/failover.h"
+
+#include "base/address.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "cli/client.h"
+#include "cli/member_check.h"
+#include "cli/own_keys.h"
+#include "cli/report.h"
+#include "cli/server.h"
+#include "node/core/host.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <uv.h>
+
+#define FRESH_MS    10000 /* How long the result of a check is used. */
+#define ELECTION_MS 6000  /* How long members that are not ready are asked again. */
+#define PAUSE_MS    200
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct {
+    char server[CLI_SERVER_MAX]; /* The client's; "": it has no login. */
+    char target[CLI_SERVER_MAX]; /* The server, or the member that answers instead. */
+    char ca_file[PATH_MAX];      /* "": none. */
+    bool is_pinned;
+    bool is_borrowed;        /* The login is that of another member. */
+    bool is_unproven;        /* It would be, but the proof is missing. */
+    uint64_t fresh_until_ms; /* Monotonic. */
+} route;
+
+/* --- members ---------------------------------------------------------------------------------- */
+
+static bool is_https(const char *url)
+{
+    return strncmp(url, "https://", 8) == 0;
+}
+
+static bool is_loopback(const char *address)
+{
+    struct host host;
+
+    return host_read(bytes_of_string(address), &host) && host_is_loopback(&host);
+}
+
+/* A loopback address of a remote member means another host here, which could relay its proof. */
+static bool is_other_member(const char *address, const char *login_host)
+{
+    return address != NULL && address_check(address, NULL) == OK && !address_is_wildcard(address) &&
+           strcasecmp(address, login_host) != 0 &&
+           (!is_loopback(address) || is_loopback(login_host));
+}
+
+/* Ask the node at url, and keep the remembered members of the key's cluster up to date. */
+static enum member_state check(const char *url, const struct own_key *key, const char *ca_file,
+                               bool wants_ready)
+{
+    char base[CLI_SERVER_MAX], *host = own_key_host(key->server);
+    const struct member_question question = {base, ca_file[0] != '\0' ? ca_file : NULL,
+                                             key->password, wants_ready};
+    size_t size = strlen(url);
+    enum member_state state;
+    json_t *members;
+
+    snprintf(base, sizeof base, "%.*s", (int)size - (size > 0 && url[size - 1] == '/'), url);
+    state = cli_member_check(&question, &members);
+    if (members != NULL) {
+        cli_server_set_members(host, members);
+    }
+    json_decref(members);
+    free(host);
+    return state;
+}
+
+/* The URLs of the remembered members other than the login's server. The caller releases them. */
+static json_t *other_members(const struct own_key *key)
+{
+    char *host = own_key_host(key->server);
+    json_t *members = cli_server_members(host), *urls = members != NULL ? json_array() : NULL;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *address = json_string_value(json_array_get(members, i));
+
+        if (is_other_member(address, host)) {
+            json_array_append_new(
+                urls, json_sprintf("%s://%s", is_https(key->server) ? "https" : "http", address));
+        }
+    }
+    json_decref(members);
+    free(host);
+    return urls;
+}
+
+void cli_failover_learn(const struct own_key *key)
+{
+    (void)check(key->server, key, key->ca_file, false);
+}
+
+/* --- a server that borrows a login ------------------------------------------------------------ */
+
+static bool lists(const json_t *urls, const char *host)
+{
+    for (size_t i = 0; i < json_array_size(urls); i++) {
+        if (strcasecmp(strstr(json_string_value(json_array_get(urls, i)), "://") + 3, host) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void borrow_from(struct cli_client *client, const char *typed, const struct own_key *key)
+{
+    char *host = own_key_host(typed);
+    json_t *urls = other_members(key);
+    bool uses_tls = is_https(strstr(typed, "://") != NULL ? typed : key->server);
+    const char *ca_file = client->ca_file != NULL ? client->ca_file : key->ca_file;
+    const char *url = CLI_PATH("%s://%s", uses_tls ? "https" : "http", host);
+
+    if (lists(urls, host) && (uses_tls || !is_https(key->server))) {
+        route.is_borrowed = check(url, key, ca_file, false) == MEMBER_PROVEN;
+        route.is_unproven = !route.is_borrowed;
+    }
+    if (route.is_borrowed) {
+        snprintf(route.server, sizeof route.server, "%s", url);
+        snprintf(route.ca_file, sizeof route.ca_file, "%s", ca_file);
+        route.fresh_until_ms = route.is_pinned ? clock_monotonic_ms() + FRESH_MS : 0;
+        client->server = route.server;
+        client->ca_file = route.ca_file[0] != '\0' ? route.ca_file : NULL;
+        own_key_lend(key->server, route.server);
+    }
+    json_decref(urls);
+    free(host);
+}
+
+static void borrow(struct cli_client *client, const char *typed)
+{
+    json_t *logins = cli_server_logins();
+
+    for (size_t i = 0; i < json_array_size(logins) && !route.is_borrowed; i++) {
+        struct own_key key;
+
+        if (own_key_find_at(json_string_value(json_array_get(logins, i)), &key)) {
+            borrow_from(client, typed, &key);
+            own_key_release(&key);
+        }
+    }
+    json_decref(logins);
+}
+
+void cli_failover_setup(struct cli_client *client, const char *typed, bool is_pinned)
+{
+    struct own_key key;
+
+    if (client->user != NULL || client->ignores_login) {
+        return;
+    }
+    route.is_pinned = is_pinned;
+    route.is_borrowed = route.is_unproven = false;
+    route.fresh_until_ms = 0;
+    snprintf(route.server, sizeof route.server, "%s", client->server);
+    snprintf(route.ca_file, sizeof route.ca_file, "%s",
+             client->ca_file != NULL ? client->ca_file : "");
+    if (own_key_find_at(client->server, &key)) {
+        own_key_release(&key);
+    } else {
+        borrow(client, typed);
+    }
+    memcpy(route.target, route.server, sizeof route.target);
+}
+
+/* --- choosing the node ------------------------------------------------------------------------ */
+
+static const char *home_of(const struct own_key *key)
+{
+    return route.is_borrowed ? key->server : route.server;
+}
+
+/* The login's own server needs no proof: the user chose it, and it may be a load balancer. */
+static bool is_usable(const char *url, enum member_state state, const struct own_key *key)
+{
+    return state == MEMBER_PROVEN || (state == MEMBER_UNPROVEN && strcmp(url, home_of(key)) == 0);
+}
+
+/* The first usable one of urls, or NULL. Those that can become usable soon, as after an election,
+ * are asked again if is_patient; the others are removed from urls. */
+static const char *find_usable(json_t *urls, const struct own_key *key, bool is_patient)
+{
+    uint64_t end_ms = clock_monotonic_ms() + (is_patient ? ELECTION_MS : 0);
+
+    for (;;) {
+        for (size_t i = 0; i < json_array_size(urls);) {
+            const char *url = json_string_value(json_array_get(urls, i));
+            enum member_state state = check(url, key, route.ca_file, true);
+
+            if (is_usable(url, state, key)) {
+                return url;
+            }
+            if (state == MEMBER_NOT_READY || state == MEMBER_SLOW) {
+                i++;
+            } else {
+                json_array_remove(urls, i);
+            }
+        }
+        if (json_array_size(urls) == 0 || clock_monotonic_ms() >= end_ms) {
+            return NULL;
+        }
+        uv_sleep(PAUSE_MS);
+    }
+}
+
+static void go_to(const char *url, enum member_state why)
+{
+    if (strcmp(url, route.target) != 0) {
+        cli_note("%s %s; using %s instead", route.target,
+                 why == MEMBER_NOT_READY  ? "is not ready"
+                 : why == MEMBER_UNPROVEN ? "does not prove that it is a member"
+                                          : "does not answer",
+                 url);
+        snprintf(route.target, sizeof route.target, "%s", url);
+    }
+}
+
+/* Leave the target, whose state is given, for the first usable one of urls. If there is none, the
+ * login's own server gets the request, and the user learns what is wrong there. */
+static void fail_over(json_t *urls, const struct own_key *key, enum member_state state)
+{
+    const char *found, *home = home_of(key);
+
+    json_array_insert_new(urls, 0, json_string(home));
+    for (size_t i = json_array_size(urls); i-- > 0;) {
+        if (strcasecmp(json_string_value(json_array_get(urls, i)), route.target) == 0) {
+            json_array_remove(urls, i);
+        }
+    }
+    found = find_usable(urls, key, state != MEMBER_NOT_READY);
+    go_to(found != NULL ? found : home, state);
+}
+
+/* False: the target may not get the key. */
+static bool choose(const struct own_key *key)
+{
+    json_t *urls = other_members(key);
+    /* Also a typed https:// must not end at a member's http://. */
+    bool may_leave = !route.is_pinned && is_https(route.server) == is_https(key->server) &&
+                     json_array_size(urls) > 0;
+    bool is_allowed = true;
+
+    /* A single node is asked too, to learn of members that have joined since. */
+    if (route.is_borrowed || (urls != NULL && !route.is_pinned)) {
+        enum member_state state = check(route.target, key, route.ca_file, may_leave);
+
+        if (!is_usable(route.target, state, key) && may_leave) {
+            fail_over(urls, key, state);
+        } else if (!is_usable(route.target, state, key)) {
+            is_allowed = strcmp(route.target, home_of(key)) == 0;
+        }
+    }
+    json_decref(urls);
+    return is_allowed;
+}
+
+bool cli_failover_target(const char *server, char url[CLI_SERVER_MAX])
+{
+    bool is_routed, is_allowed = true;
+    struct own_key key;
+
+    pthread_mutex_lock(&lock);
+    is_routed = strcmp(server, route.server) == 0;
+    if (is_routed && clock_monotonic_ms() >= route.fresh_until_ms) {
+        is_allowed = own_key_find_at(server, &key);
+        if (is_allowed) {
+            is_allowed = choose(&key);
+            own_key_release(&key);
+        }
+        route.fresh_until_ms = is_allowed ? clock_monotonic_ms() + FRESH_MS : 0;
+    }
+    snprintf(url, CLI_SERVER_MAX, "%s", is_routed ? route.target : server);
+    pthread_mutex_unlock(&lock);
+    return is_allowed;
+}
+
+void cli_failover_doubt(void)
+{
+    pthread_mutex_lock(&lock);
+    route.fresh_until_ms = 0;
+    pthread_mutex_unlock(&lock);
+}
+
+bool cli_failover_is_unproven(const char *server)
+{
+    return route.is_unproven && strcmp(server, route.server) == 0;
+}

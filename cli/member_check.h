@@ -1,0 +1,29 @@
+#ifndef CLI_MEMBER_CHECK_H
+#define CLI_MEMBER_CHECK_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Asks a node whether it can be used with a login, without sending the login
+ * (node/cluster/member_proof.h). Blocking, for a few seconds at most; prints nothing. */
+
+enum member_state {
+    MEMBER_SILENT,    /* No answer, or its certificate is not trusted. */
+    MEMBER_SLOW,      /* It is ready, but its proof took too long, as during an election. */
+    MEMBER_NOT_READY, /* It answered 503. */
+    MEMBER_UNPROVEN,  /* It answered, but without a proof for the address at which it was asked. */
+    MEMBER_PROVEN,
+};
+
+struct member_question {
+    const char *url;      /* Of the node, without a slash at the end. */
+    const char *ca_file;  /* NULL: the system's CAs. */
+    const char *password; /* The login's key. */
+    bool wants_ready;     /* Ask /readyz first. */
+};
+
+/* *members: the addresses of all members, if the answer comes from the login's cluster, even
+ * through a proxy; else NULL. The caller releases it (json_decref). */
+enum member_state cli_member_check(const struct member_question *question, json_t **members);
+
+#endif
