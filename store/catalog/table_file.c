@@ -271,7 +271,7 @@ static bool is_map_full(struct table_file *file, uint64_t end, uint64_t size)
 bool table_file_keep_ahead(struct table_file *file, uint64_t bytes)
 {
     struct statfs disk;
-    uint64_t end, free;
+    uint64_t end, free, ahead, more;
     MDB_envinfo info;
     MDB_stat stat;
     int fd;
@@ -286,13 +286,15 @@ bool table_file_keep_ahead(struct table_file *file, uint64_t bytes)
     }
     CHECK(mdb_env_get_fd(file->mdb, &fd) == 0);
     free = fstatfs(fd, &disk) == 0 ? (uint64_t)disk.f_bavail * (uint64_t)disk.f_bsize : 0;
-    /* Leave space for other files. In tmpfs, allocated blocks would only take memory from
-     * programs. */
-    if (free / 4 > bytes && disk.f_type != TMPFS_MAGIC && durable_overwrites(fd) &&
-        fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, (off_t)bytes) == 0) {
-        file->ahead_end = end + bytes;
+    ahead = file->ahead_end > end ? file->ahead_end - end : 0;
+    /* Take at most a quarter of the space, to leave the rest for other files, and only in large
+     * steps. In tmpfs, allocated blocks would only take memory from programs. */
+    more = (free + ahead) / 4 < bytes ? (free + ahead) / 4 : bytes;
+    if (more > 0 && more / 2 >= ahead && disk.f_type != TMPFS_MAGIC && durable_overwrites(fd) &&
+        fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, (off_t)more) == 0) {
+        file->ahead_end = end + more;
     }
-    return free >= bytes / 4 || end + bytes / 4 < file->ahead_end;
+    return free + ahead >= bytes / 4;
 }
 
 /* Creating a reader costs more than all the reads of a request, so some are kept. Until the next

@@ -61,9 +61,9 @@ void table_file_abort(struct catalog_txn *txn);
 void table_file_commit(struct catalog_txn *txn, uint64_t applied_index);
 void table_file_local(struct catalog_txn *txn, struct local_record *out);
 /* Keep about this many bytes of disk allocated behind the end of the file, so that commits can
- * continue for a while on a full disk. False: less than a quarter of that is allocated or free, or
- * the file is close to its maximum size. Cheap if there is nothing to do; call it on the thread
- * that commits. */
+ * continue for a while on a full disk, but at most a quarter of the free space. False: less than a
+ * quarter of the bytes is allocated or free, or the file is close to its maximum size. Cheap if
+ * there is nothing to do; call it on the thread that commits. */
 bool table_file_keep_ahead(struct table_file *file, uint64_t bytes);
 
 #endif
