@@ -171,16 +171,18 @@ static CURLcode context_cb(CURL *easy, void *context, void *expected)
     return CURLE_OK;
 }
 
-/* The only trusted CA is the one with the token's digest; context_cb checks that and the name. */
-static void trust_only_members(CURL *easy, struct join *join)
+/* context_cb checks the CA and the name. */
+void join_trust_only_members(struct blocking *http, struct tls_expected *expected)
 {
+    CURL *easy = http->easy;
+
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, context_cb);
-    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, &join->expected);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, expected);
 }
 
 /* There was no usable answer. Another member may give one, unless this address does not belong to a
@@ -228,7 +230,7 @@ static enum error post(struct join *join, const char *address, long *status, str
     blocking_begin(http, &request);
     blocking_method(http, "POST", &body);
     blocking_header(http, "Content-Type: application/json");
-    trust_only_members(http->easy, join);
+    join_trust_only_members(http, &join->expected);
     error = blocking_run(http, answer) ? OK : explain(join, http, why);
     *status = http->status;
     blocking_free(http);

@@ -18,7 +18,9 @@
  * node restarts, it repeats the request (node/cluster/join_request.h): until that member has run,
  * it gets the same member id and spends nothing more of the token. */
 
+struct blocking;
 struct cluster_files;
+struct tls_expected;
 
 struct join_options {
     /* The first of these three that is not NULL is used. With the shared secret, each peer is first
@@ -38,5 +40,9 @@ struct join_options {
  * used up or expired. */
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,
                         struct reason *why) MUST_USE;
+
+/* After blocking_begin(): accept only a member's certificate from the pinned CA of expected, which
+ * is borrowed until the request has run. */
+void join_trust_only_members(struct blocking *http, struct tls_expected *expected);
 
 #endif

@@ -8,6 +8,7 @@
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
 #include "node/cluster/shared_secret.h"
+#include "node/cluster/successor.h"
 #include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
@@ -87,7 +88,7 @@ static enum error start_by_joining(const struct config *config, struct cluster_f
         return error;
     }
     LOG_INFO("%s is %s: joining a cluster as %s", config->data_dir,
-             files->gives_up ? "damaged" : "empty", config->name);
+             files->gives_up ? "damaged or replaced" : "empty", config->name);
     error = options.token != NULL ? join_cluster(files, &options, why)
                                   : join_vacant(config, files, options, why);
     if (error == OK) {
@@ -175,6 +176,19 @@ static void settle_addresses(const struct config *config, struct cluster_files *
     }
 }
 
+/* ERROR_CORRUPT: the member has to be given up like a damaged one, and its blobs stay. */
+static enum error check_is_current(const struct config *config, const struct cluster_files *files,
+                                   struct reason *why)
+{
+    if (!successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
+        return OK;
+    }
+    return fail(why, ERROR_CORRUPT,
+                "the member in %s was replaced by another at the same address, probably by a start "
+                "without this volume. That start has left files under the mount point",
+                config->data_dir);
+}
+
 enum error cluster_start(const struct config *config, struct cluster_files *files,
                          struct reason *why)
 {
@@ -189,6 +203,7 @@ enum error cluster_start(const struct config *config, struct cluster_files *file
     }
     if (state == CLUSTER_FILES_MEMBER) {
         error = start_member(config, files, &damage);
+        error = error == OK ? check_is_current(config, files, &damage) : error;
         if (error == OK) {
             settle_addresses(config, files);
             return OK;

@@ -9,7 +9,8 @@ struct config;
 /* Determines the identity for `caisson serve`. If the directory belongs to a member, it is opened.
  * If it is empty, the node joins with the configuration's token and peers (a wiped node returns
  * this way, with a new member id), or starts a cluster of one if that is allowed. If it is damaged,
- * the node joins again, if it can. Blocking: joining may take minutes.
+ * or was replaced by a start without it (node/cluster/successor.h), the node joins again, if it
+ * can. Blocking: joining may take minutes.
  *
  * files is open and locked afterwards; call cluster_files_release() in any case. ERROR_NOT_FOUND:
  * empty, and neither is allowed. ERROR_FOREIGN: the directory of another node, by its name, its

@@ -4,12 +4,16 @@
 #include "base/tls/tls_names.h"
 #include "node/api/cluster/own_secret.h"
 #include "node/cluster/discovery.h"
+#include "node/cluster/successor.h"
 #include "node/cluster/tls_identity.h"
+#include "node/core/control/control.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
+#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -82,7 +86,35 @@ static void get_discovery(struct exchange *exchange)
     own_secret_read(exchange, answer_cb, NULL);
 }
 
+/* See node/cluster/successor.h. */
+static void get_successor(struct exchange *exchange)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct bytes text, name, address;
+    struct consensus_status log;
+    struct member_record member;
+    struct catalog_txn txn;
+    bool is_absent;
+    uint64_t id;
+
+    if (!exchange_query(exchange, "member", 0, &text) || !hex_parse_u64(text, &id) ||
+        !exchange_query(exchange, "name", 0, &name) ||
+        !exchange_query(exchange, "raft_address", 0, &address)) {
+        exchange_fail(exchange, ERROR_INVALID,
+                      &(struct reason){"member, name and raft_address are needed"});
+        return;
+    }
+    control_status(worker->control, &log);
+    catalog_read(worker->catalog, &txn);
+    is_absent = catalog_member_is_retired(&txn, id) && member_find(&txn, name, &member) &&
+                bytes_equal(member.raft_address, address) && member.id != log.id &&
+                !consensus_is_connected(&log, member.id);
+    catalog_read_end(&txn);
+    exchange_answer_json(exchange, 200, json_pack("{s:b}", "is_absent", (int)is_absent));
+}
+
 const struct route routes_discovery[] = {
+    {HTTP_GET_, SUCCESSOR_PATH, ACCESS_JOIN, get_successor},
     {HTTP_GET_, DISCOVERY_PATH, ACCESS_JOIN, get_discovery},
     {0},
 };
