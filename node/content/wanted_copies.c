@@ -29,8 +29,10 @@ struct replication_setting replication_setting_of(struct worker *worker, struct 
     catalog_read(worker->catalog, &txn);
     catalog_setting(&txn, repository, &setting);
     catalog_placement(&txn, &placement);
-    setting.write_quorum =
-        setting_for_members(setting, catalog_established_members(&txn)).write_quorum;
+    if (placement.n > 0) {
+        setting.write_quorum =
+            setting_for_members(setting, catalog_established_members(&txn)).write_quorum;
+    }
     catalog_read_end(&txn);
     setting = setting_for_members(setting, placement.n > 0 ? placement.n : 1);
     if (placement.n_witnesses > 0) {

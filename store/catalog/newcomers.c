@@ -58,7 +58,7 @@ size_t catalog_established_members(struct catalog_txn *txn)
     struct newcomers newcomers;
 
     newcomers_read(txn, &newcomers);
-    return n > newcomers.n ? n - newcomers.n : 1;
+    return n > newcomers.n || n == 0 ? n - newcomers.n : 1;
 }
 
 bool newcomer_is(struct catalog_txn *txn, uint64_t id)

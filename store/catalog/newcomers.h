@@ -14,7 +14,7 @@
 
 struct catalog_txn;
 
-/* The number of members that are not newcomers, but at least 1. */
+/* The number of members that are not newcomers, but at least 1 if there is any member. */
 size_t catalog_established_members(struct catalog_txn *txn);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */

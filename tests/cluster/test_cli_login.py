@@ -41,8 +41,10 @@ def test_commands_go_to_the_server_of_the_last_login(cluster, person):
 
     assert whoami(person, CAISSON_URL=host(cluster, 1))["server"] == cluster.url(1)
     assert whoami(person, "--server", host(cluster, 1), CAISSON_URL=NOWHERE)["server"] == cluster.url(1)
-    other = person.call(caisson.BINARY, "whoami", "--server", cluster.url(3))
-    assert other.returncode == 1 and f"caisson login {cluster.url(3)}" in other.stderr
+    assert whoami(person, "--server", cluster.url(3))["server"] == cluster.url(3)
+    unknown = cluster.url(3).replace("127.0.0.1", "localhost")  # No member has this address.
+    other = person.call(caisson.BINARY, "whoami", "--server", unknown)
+    assert other.returncode == 1 and f"caisson login {unknown}" in other.stderr
 
     assert person.must(caisson.BINARY, "logout") == f"logged out of {host(cluster, 2)}\n"
     assert key_names(cluster, person.login) == [f"{person.login[0]}@one"]

@@ -158,6 +158,7 @@ static const struct expected {
     {GET, "/api/v1/access/shortfalls", ACCESS_ADMIN},
     {GET | POST, "/api/v1/join-tokens", ACCESS_ADMIN},
     {DELETE, "/api/v1/join-tokens/{token}", ACCESS_ADMIN},
+    {GET, "/api/v1/cluster/proof", ACCESS_PUBLIC},
     {POST, "/api/v1/cluster/leader", ACCESS_ADMIN},
     {GET | POST, "/api/v1/cluster/ca", ACCESS_ADMIN},
     {DELETE, "/api/v1/cluster/ca/former", ACCESS_ADMIN},
@@ -256,6 +257,7 @@ static const struct expected {
     {GET, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER},
     {GET, "/internal/v1/bucket/blobs/{digest}", ACCESS_PEER},
     {GET, "/internal/v1/discovery", ACCESS_JOIN},
+    {GET, "/internal/v1/discovery/successor", ACCESS_JOIN},
     {POST, "/internal/v1/join", ACCESS_JOIN},
     {POST, "/internal/v1/join/witness", ACCESS_JOIN},
 };
