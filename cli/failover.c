@@ -29,6 +29,7 @@ static struct {
     bool is_pinned;
     bool is_borrowed;        /* The login is that of another member. */
     bool is_unproven;        /* It would be, but the proof is missing. */
+    bool is_last_resort;     /* The last check found no usable node. */
     uint64_t fresh_until_ms; /* Monotonic. */
 } route;
 
@@ -236,6 +237,7 @@ static void fail_over(json_t *urls, const struct own_key *key, enum member_state
         }
     }
     found = find_usable(urls, key, state != MEMBER_NOT_READY);
+    route.is_last_resort = found == NULL;
     go_to(found != NULL ? found : home, state);
 }
 
@@ -270,6 +272,7 @@ bool cli_failover_target(const char *server, char url[CLI_SERVER_MAX])
     pthread_mutex_lock(&lock);
     is_routed = strcmp(server, route.server) == 0;
     if (is_routed && clock_monotonic_ms() >= route.fresh_until_ms) {
+        route.is_last_resort = false;
         is_allowed = own_key_find_at(server, &key);
         if (is_allowed) {
             is_allowed = choose(&key);
@@ -285,7 +288,9 @@ bool cli_failover_target(const char *server, char url[CLI_SERVER_MAX])
 void cli_failover_doubt(void)
 {
     pthread_mutex_lock(&lock);
-    route.fresh_until_ms = 0;
+    if (!route.is_last_resort) { /* That failure was expected. */
+        route.fresh_until_ms = 0;
+    }
     pthread_mutex_unlock(&lock);
 }
 

@@ -1,5 +1,6 @@
 #include "cli/login/login.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -299,8 +300,10 @@ static int keep(const struct login *login, const json_t *made)
                           .password = memory_string(json_member_string(made, "password")),
                           .expires = memory_string(expires != NULL ? expires : ""),
                           .ca_file = ca_file != NULL ? ca_file : memory_string("")};
-    int code = hand_out(login->host, &key);
+    int code;
 
+    PRE(login->host != NULL);
+    code = hand_out(login->host, &key);
     if (code == CLI_OK) {
         print_login(login->host, &key, made);
     }
