@@ -1,10 +1,12 @@
 #include "cli/login/login.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/failover.h"
 #include "cli/input.h"
 #include "cli/login/browser.h"
 #include "cli/login/docker_config.h"
@@ -267,7 +269,9 @@ static int hand_out(const char *host, const struct own_key *key)
     int own = own_key_put(host, key), code;
 
     /* Jobs may have no home to write to, and name their server anyway. */
-    (void)cli_server_remember(host, key, is_stored);
+    if (cli_server_remember(host, key, is_stored) == CLI_OK) {
+        cli_failover_learn(key);
+    }
     if (is_stored) {
         code = docker_config_store(host, key->user, key->password);
     } else {
@@ -296,8 +300,10 @@ static int keep(const struct login *login, const json_t *made)
                           .password = memory_string(json_member_string(made, "password")),
                           .expires = memory_string(expires != NULL ? expires : ""),
                           .ca_file = ca_file != NULL ? ca_file : memory_string("")};
-    int code = hand_out(login->host, &key);
+    int code;
 
+    PRE(login->host != NULL);
+    code = hand_out(login->host, &key);
     if (code == CLI_OK) {
         print_login(login->host, &key, made);
     }
