@@ -169,7 +169,7 @@ static size_t collect(const struct drill_history *history, unsigned key,
     for (size_t i = 0; i < history->n; i++) {
         const struct drill_operation *operation = &history->operations[i];
 
-        if (operation->key != key || operation->kind == DRILL_LIST ||
+        if (operation->key != key || (!is_write(operation) && operation->kind != DRILL_READ) ||
             operation->outcome == DRILL_REFUSED) {
             continue;
         }

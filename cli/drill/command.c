@@ -20,6 +20,7 @@
 #include "cli/drill/local.h"
 #include "cli/drill/report.h"
 #include "cli/drill/run.h"
+#include "cli/drill/signals.h"
 #include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/report.h"
@@ -39,14 +40,16 @@ static struct {
 
 #define EXIT_CODES                                                                                 \
     "Exit codes: 0 passed; 2 over a limit; 6 an acknowledged write was lost, a read\n"             \
-    "was stale, or the history is not linearizable; 1 it could not run; 5 no node\n"               \
-    "answered; 64 the command line is wrong.\n"
+    "was stale, or the history is not linearizable; 1 it could not run, did not\n"                 \
+    "observe a fault, or a layer failed; 5 no node answered; 64 the command line is\n"             \
+    "wrong.\n"
 
 static const char *const usage =
     "Usage: caisson drill run [KIND ...] [OPTIONS]\n"
     "\n"
     "Injects failures while test clients push and read, checks their results, and\n"
-    "measures interruptions.\n"
+    "measures interruptions. It passes only if it observed each failure, and layers\n"
+    "could be pushed and pulled through every node.\n"
     "\n"
     "Kinds, one after the other (default: handover):\n"
     "\n"
@@ -55,23 +58,25 @@ static const char *const usage =
     "  pause             the leader freezes, and continues\n"
     "  partition         the leader is cut off from the network\n"
     "  full-disk         the leader's disk is full\n"
+    "  hang-disk         the leader's disk hangs\n"
     "  rolling-restart   every node is restarted, the leader last\n"
     "\n"
     "Access to the nodes (not needed for handover):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
-    "                        start, pause, resume, cut, heal, fill, free, restart;\n"
-    "                        must end with 0 within 60s\n"
+    "                        start, pause, resume, cut, heal, fill, free, freeze,\n"
+    "                        thaw, restart; must end with 0 within 60s\n"
     "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
     "  --local               use a temporary cluster\n"
     "  --nodes N             the size of that (default 3)\n"
     "\n"
     "  --repository NAME     that of the test clients (default caisson/drill)\n"
-    "  --hold TIME           how long a fault lasts (default 3s)\n"
+    "  --hold TIME           how long a fault lasts at least (default 3s)\n"
     "  --calm TIME           pause before the first fault and after each (default 1s)\n"
     "  --timeout TIME        timeout of one test request (default 5s)\n"
     "  --max-write-gap TIME  a limit for the verdict: the longest time without writes\n"
     "  --max-read-gap TIME   the same for reads\n"
-    "  --max-errors N        the same for failed requests\n"
+    "  --max-errors N        the same for failed requests, except those at the\n"
+    "                        broken node\n"
     "  --report DIR          write report.txt, report.json, report.html and\n"
     "                        operations.jsonl there\n"
     "  --no-record           do not store the result in the cluster\n"
@@ -179,11 +184,15 @@ static bool wants(const struct drill_command *drill, enum drill_fault fault)
 static enum error make_local(struct drill_command *drill, struct reason *why)
 {
     struct drill_setup *setup = &drill->setup;
+    enum drill_disk disk = wants(drill, DRILL_HANG_DISK)   ? DRILL_DISK_FREEZABLE
+                           : wants(drill, DRILL_FULL_DISK) ? DRILL_DISK_SMALL
+                                                           : DRILL_DISK_SHARED;
     enum error error;
 
     fprintf(stderr, "Making a throw-away cluster of %zu nodes\n", drill->n_local);
     error = drill_local_start(&drill->local, setup, drill->n_local, wants(drill, DRILL_PARTITION),
-                              wants(drill, DRILL_FULL_DISK), why);
+                              disk, why);
+    drill->injector.freezer = disk == DRILL_DISK_FREEZABLE ? &drill->local.freezer : NULL;
     drill->injector.directory = drill->local.directory;
     drill->injector.is_ours = true;
     drill->injector.disk = drill->local.disk;
@@ -362,7 +371,8 @@ static int end(struct drill_command *drill, const struct drill_result *result, e
     const struct drill_check *check = &result->check;
     int code;
 
-    if (error == ERROR_CANCELED && (!drill_check_passed(check) || result->lost_content > 0)) {
+    if ((error == ERROR_CANCELED || result->n_steps == 0) &&
+        (!drill_check_passed(check) || result->lost_content > 0)) {
         return cli_fail(CLI_UNSAFE, "%s; and before that: %s", why->text,
                         check->first[0] != '\0' ? check->first : "acknowledged content was lost");
     }

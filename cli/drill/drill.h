@@ -2,6 +2,7 @@
 #define CLI_DRILL_DRILL_H
 
 #include "base/bytes.h"
+#include "cli/drill/proof.h"
 
 #include <jansson.h>
 #include <stdatomic.h>
@@ -31,7 +32,7 @@ struct drill_setup {
     size_t n_nodes;
     const char *user, *password, *ca_file; /* NULL: none. */
     const char *repository;
-    uint64_t hold_ms;    /* Duration of a fault. */
+    uint64_t hold_ms;    /* Least duration of a fault. */
     uint64_t calm_ms;    /* Pause before the first fault, and after each. */
     uint64_t timeout_ms; /* Limit for one canary operation. */
     uint64_t start_ns, start_wall_ms;
@@ -66,7 +67,7 @@ struct drill_event {
     uint64_t term, at_us;
 };
 
-/* Watches each node's /api/v1/cluster. */
+/* Watches each node's /api/v1/cluster and /readyz. */
 struct drill_watch {
     const struct drill_setup *setup;
     struct drill_event events[DRILL_EVENTS_MAX];
@@ -80,6 +81,9 @@ struct drill_watch {
         struct drill_watch *watch;
         unsigned node;
         bool is_there;
+        unsigned silences; /* In a row, since since_us. */
+        uint64_t since_us; /* Requests from before do not count for the sightings. */
+        struct drill_sightings sightings;
     } watchers[DRILL_NODES_MAX];
     atomic_bool is_stopping;
 };

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "cli/drill/drill.h"
+#include "cli/drill/freezer.h"
 #include "cli/drill/program.h"
 
 #include <errno.h>
@@ -56,7 +57,7 @@ enum error drill_fault_parse(const char *name, enum drill_fault *out, struct rea
     }
     return fail(why, ERROR_NOT_FOUND,
                 "there is no drill of kind '%.40s'; there are handover, kill-leader, pause, "
-                "partition, full-disk and rolling-restart",
+                "partition, full-disk, hang-disk and rolling-restart",
                 name);
 }
 
@@ -83,6 +84,11 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
         return fail(why, ERROR_UNSUPPORTED,
                     "full-disk takes a node with a small disk of its own: --local run by root (it "
                     "mounts a tmpfs), or --hook");
+    }
+    if (fault == DRILL_HANG_DISK && injector->freezer == NULL) {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "hang-disk takes a node with a file system of its own: --local run by root (it "
+                    "makes one on a loop device), or --hook");
     }
     return OK;
 }
@@ -282,6 +288,10 @@ static enum error do_here(const struct drill_faults *injector, const char *actio
     }
     if (strcmp(action, "cut") == 0 || strcmp(action, "heal") == 0) {
         return set_link(injector, number, action[0] == 'c' ? "down" : "up", why);
+    }
+    if (strcmp(action, "freeze") == 0 || strcmp(action, "thaw") == 0) {
+        CHECK(injector->freezer != NULL && number + 1 == injector->disk);
+        return drill_freezer_set(injector->freezer, action[0] == 'f', why);
     }
     CHECK(strcmp(action, "fill") == 0 || strcmp(action, "free") == 0);
     error = fill_disk(injector, node, strcmp(action, "fill") == 0, why);

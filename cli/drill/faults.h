@@ -10,6 +10,7 @@
 /* The faults of a drill, and the two ways to inject them: a program that the operator names (the
  * hook), or directly, in a directory made by scripts/cluster (D/node-1.pid, D/node-1.yaml). */
 
+struct drill_freezer;
 struct drill_setup;
 
 #define DRILL_FAULT_LIST(X)                                                                        \
@@ -18,6 +19,7 @@ struct drill_setup;
     X(DRILL_PAUSE, "pause", "pause", "resume")                                                     \
     X(DRILL_PARTITION, "partition", "cut", "heal")                                                 \
     X(DRILL_FULL_DISK, "full-disk", "fill", "free")                                                \
+    X(DRILL_HANG_DISK, "hang-disk", "freeze", "thaw")                                              \
     X(DRILL_ROLLING_RESTART, "rolling-restart", "restart", "")
 
 enum drill_fault {
@@ -41,17 +43,18 @@ struct drill_faults {
     const char *hook;      /* NULL: none. Called with an action and the node's name. */
     const char *directory; /* NULL: none. */
     /* For a throw-away cluster (cli/drill/local.h). */
-    bool is_ours;     /* Its processes are our children. */
-    char network[16]; /* Prefix of its network devices; "": no namespaces. */
-    unsigned disk;    /* The node whose disk can be filled, from 1; 0: none. */
-    uint64_t hook_ms; /* 0: DRILL_HOOK_MS. */
+    bool is_ours;                        /* Its processes are our children. */
+    char network[16];                    /* Prefix of its network devices; "": no namespaces. */
+    unsigned disk;                       /* The node whose disk can be filled, from 1; 0: none. */
+    const struct drill_freezer *freezer; /* Of that disk; NULL: it cannot be frozen. */
+    uint64_t hook_ms;                    /* 0: DRILL_HOOK_MS. */
 };
 
 /* Check that this fault can be injected. ERROR_UNSUPPORTED: why gives the reason and a remedy. */
 enum error drill_faults_can(const struct drill_faults *injector, enum drill_fault fault,
                             struct reason *why) MUST_USE;
-/* Perform an action on a node: kill, start, pause, resume, cut, heal, fill, free, restart.
- * Blocking, bounded in time. */
+/* Perform an action on a node: kill, start, pause, resume, cut, heal, fill, free, freeze, thaw,
+ * restart. Blocking, bounded in time. */
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
                            struct reason *why) MUST_USE;
 

@@ -41,6 +41,22 @@ void drill_history_add(struct drill_history *history, const struct drill_operati
     uv_mutex_unlock(&history->lock);
 }
 
+bool drill_history_has_done(struct drill_history *history, enum drill_kind kind, uint64_t from_us)
+{
+    bool is_found = false;
+
+    uv_mutex_lock(&history->lock);
+    for (size_t i = history->n; !is_found && i > 0 && history->operations[i - 1].to_us >= from_us;
+         i--) {
+        const struct drill_operation *operation = &history->operations[i - 1];
+
+        is_found = operation->kind == kind && operation->outcome == DRILL_DONE &&
+                   operation->from_us >= from_us;
+    }
+    uv_mutex_unlock(&history->lock);
+    return is_found;
+}
+
 const char *drill_kind_name(enum drill_kind kind)
 {
     switch (kind) {
@@ -52,6 +68,10 @@ const char *drill_kind_name(enum drill_kind kind)
         return "read";
     case DRILL_LIST:
         return "list";
+    case DRILL_PUSH_LAYER:
+        return "push-layer";
+    case DRILL_PULL_LAYER:
+        return "pull-layer";
     }
     IMPOSSIBLE("no such kind of operation");
 }
@@ -80,6 +100,8 @@ void drill_operation_write(const struct drill_operation *operation, const char *
 
     if (operation->kind == DRILL_LIST) {
         json_object_set_new(object, "tags", json_integer((json_int_t)operation->keys));
+    } else if (operation->kind == DRILL_PUSH_LAYER || operation->kind == DRILL_PULL_LAYER) {
+        json_object_set_new(object, "layer", json_integer((json_int_t)operation->value));
     } else {
         json_object_set_new(object, "tag", json_sprintf("canary-%u", operation->key));
         json_object_set_new(object, "value", json_integer((json_int_t)operation->value));
@@ -92,6 +114,9 @@ void drill_operation_write(const struct drill_operation *operation, const char *
     }
     if (operation->error[0] != '\0') {
         json_object_set_new(object, "error", json_string(operation->error));
+    }
+    if (operation->is_expected) {
+        json_object_set_new(object, "expected_error", json_true());
     }
     if (operation->is_final) {
         json_object_set_new(object, "final", json_true());

@@ -13,11 +13,13 @@
 #define LEFT       84.0
 #define PLOT       (WIDTH - LEFT - 12.0)
 #define COLOURS    6
-#define WRITES_TOP 96
-#define READS_TOP  196
-#define ERRORS_TOP 296
-#define LANE       80
-#define HEIGHT     404
+#define FAULT_TOP  76
+#define ROW        24 /* From one thin lane to the next. */
+#define WRITES_TOP 206
+#define READS_TOP  286
+#define ERRORS_TOP 366
+#define LANE       64
+#define HEIGHT     458
 
 static const char *const style =
     ":root{--ink:#16202b;--soft:#5b6b7c;--line:#dfe5ec;--paper:#fff;--ground:#f3f6f9;"
@@ -124,6 +126,10 @@ static void write_header(const json_t *report, struct buffer *out)
         escape(out, json_string_value(why));
         buffer_append_string(out, "</p>");
     }
+    if (!drill_report_has_proof_fields(report)) {
+        buffer_append_string(out, "<p style=\"color:var(--bad)\">Without proof: this report does "
+                                  "not show that its faults happened, or that layers worked.</p>");
+    }
     if (json_member_string(report, "finding") != NULL &&
         json_member_string(report, "finding")[0] != '\0') {
         buffer_append_string(out, "<p class=\"soft\">First finding: ");
@@ -136,7 +142,8 @@ static void write_header(const json_t *report, struct buffer *out)
 static void card(const json_t *report, const char *key, const char *what, bool is_time,
                  bool must_be_zero, struct buffer *out)
 {
-    const json_t *limit = json_object_get(json_object_get(report, "limits"), key);
+    const json_t *limit = json_object_get(json_object_get(report, "limits"),
+                                          strcmp(key, "unexpected_errors") == 0 ? "errors" : key);
     int64_t is = json_member_int(report, key, 0);
     bool is_over = must_be_zero ? is > 0 : json_is_integer(limit) && is > json_integer_value(limit);
 
@@ -165,7 +172,12 @@ static void write_cards(const json_t *report, struct buffer *out)
     card(report, "stale", "stale reads", false, true, out);
     card(report, "write_gap_ms", "longest time without a write", true, false, out);
     card(report, "read_gap_ms", "longest time without a read", true, false, out);
-    card(report, "errors", "errors that clients saw", false, false, out);
+    if (drill_report_has_proof_fields(report)) {
+        card(report, "unexpected_errors", "errors, besides those at the broken node", false, false,
+             out);
+    } else {
+        card(report, "errors", "errors that clients saw", false, false, out);
+    }
     buffer_append_string(out, "</div>");
 }
 
@@ -208,10 +220,80 @@ static void draw_faults(const json_t *report, struct buffer *out)
                      "<rect x=\"%.1f\" y=\"30\" width=\"%.1f\" height=\"%d\" fill=\"#e8a33d\" "
                      "fill-opacity=\".16\"/><line x1=\"%.1f\" x2=\"%.1f\" y1=\"30\" y2=\"%d\" "
                      "stroke=\"#b97a14\"/><text x=\"%.1f\" y=\"%d\" style=\"fill:#8a5a0c\">",
-                     from, to - from < 1 ? 1 : to - from, HEIGHT - 62, from, from, HEIGHT - 32,
+                     from, to - from < 1 ? 1 : to - from, HEIGHT - 58, from, from, HEIGHT - 28,
                      from, i % 2 == 0 ? 24 : 11);
         member(out, step, "kind");
         buffer_append_string(out, "</text>");
+    }
+}
+
+enum phase {
+    PHASE_FAULT,
+    PHASE_ELECTION,
+    PHASE_WRITE_GAP,
+    PHASE_READ_GAP,
+    PHASE_RECOVERY,
+    PHASE_N
+};
+
+static const struct phase_row {
+    const char *name, *colour;
+    const char *from, *to; /* Members of a step. */
+    bool is_length;        /* to is counted from from. */
+} phases[PHASE_N] = {
+    {"fault", "#b97a14", "from_ms", "repaired_ms", false},
+    {"election", "#84528c", "from_ms", "elected_ms", false},
+    {"write gap", "var(--write)", "write_gap_from_ms", "write_gap_ms", true},
+    {"read gap", "var(--read)", "read_gap_from_ms", "read_gap_ms", true},
+    {"recovery", "var(--good)", "repaired_ms", "healed_ms", false},
+};
+
+/* A bar with its length beside it. Nothing if the step did not have that phase. */
+static void draw_phase(const json_t *report, const json_t *step, enum phase phase,
+                       struct buffer *out)
+{
+    const struct phase_row *row = &phases[phase];
+    bool is_repaired = json_is_integer(json_object_get(step, "repaired_ms"));
+    /* A handover or a restart needs no repair: the fault lasts until it has shown. */
+    const char *repair = is_repaired ? "repaired_ms" : "observed_ms";
+    const char *from_key = phase == PHASE_RECOVERY ? repair : row->from;
+    const char *to_key = phase == PHASE_FAULT ? repair : row->to;
+    int64_t from = time_of(step, from_key),
+            to = time_of(step, to_key) + (row->is_length ? from : 0);
+    double x = x_of(report, from), width = x_of(report, to) - x;
+    int top = FAULT_TOP + ROW * (int)phase;
+    bool is_inside = width > 56;
+
+    if (!json_is_integer(json_object_get(step, from_key)) ||
+        !json_is_integer(json_object_get(step, to_key)) || to < from) {
+        return;
+    }
+    buffer_print(out,
+                 "<rect class=\"phase\" x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"18\" rx=\"2\" "
+                 "fill=\"%s\"><title>%s: ",
+                 x, top, width < 2 ? 2 : width, row->colour, row->name);
+    duration(out, to - from);
+    buffer_append_string(out, "</title></rect>");
+    if (is_inside || json_array_size(json_object_get(report, "steps")) <= 8) {
+        buffer_print(out, "<text x=\"%.1f\" y=\"%d\"%s>", is_inside ? x + 5 : x + width + 6,
+                     top + 13, is_inside ? " style=\"fill:#fff\"" : "");
+        duration(out, to - from);
+        buffer_append_string(out, "</text>");
+    }
+}
+
+static void draw_phases(const json_t *report, struct buffer *out)
+{
+    const json_t *step;
+    size_t i;
+
+    for (enum phase phase = 0; phase < PHASE_N; phase++) {
+        buffer_print(out, "<text x=\"0\" y=\"%d\">%s</text>", FAULT_TOP + ROW * (int)phase + 13,
+                     phases[phase].name);
+        json_array_foreach(json_object_get(report, "steps"), i, step)
+        {
+            draw_phase(report, step, phase, out);
+        }
     }
 }
 
@@ -256,6 +338,24 @@ static int64_t number_at(const json_t *numbers, size_t i)
     return number < 0 ? 0 : number;
 }
 
+/* most: the number that fills the lane. */
+static void draw_numbers(const json_t *numbers, int64_t most, const char *colour, int top,
+                         struct buffer *out)
+{
+    size_t n = json_array_size(numbers);
+
+    for (size_t i = 0; i < n; i++) {
+        double height = (double)number_at(numbers, i) * LANE / (double)most;
+
+        if (height > 0) {
+            buffer_print(out,
+                         "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" fill=\"%s\"/>",
+                         LEFT + PLOT * (double)i / (double)n, top + LANE - height,
+                         PLOT / (double)n * .86, height, colour);
+        }
+    }
+}
+
 static void draw_bars(const json_t *report, const char *key, const char *colour, int top,
                       struct buffer *out)
 {
@@ -273,15 +373,9 @@ static void draw_bars(const json_t *report, const char *key, const char *colour,
                  "<line x1=\"%.0f\" x2=\"%.0f\" y1=\"%d\" y2=\"%d\" stroke=\"#dfe5ec\"/>",
                  top + 14, key, top + 32, (double)most / (bucket_s <= 0 ? 1 : bucket_s), LEFT,
                  LEFT + PLOT, top + LANE, top + LANE);
-    for (i = 0; i < n; i++) {
-        double height = (double)number_at(numbers, i) * LANE / (double)most;
-
-        if (height > 0) {
-            buffer_print(out,
-                         "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" fill=\"%s\"/>",
-                         LEFT + PLOT * (double)i / (double)n, top + LANE - height,
-                         PLOT / (double)n * .86, height, colour);
-        }
+    draw_numbers(numbers, most, colour, top, out);
+    if (strcmp(key, "errors") == 0) {
+        draw_numbers(json_object_get(timeline, "expected_errors"), most, "#aab5c0", top, out);
     }
 }
 
@@ -305,19 +399,23 @@ static void draw_axis(const json_t *report, struct buffer *out)
 
 static void write_timeline(const json_t *report, struct buffer *out)
 {
-    buffer_print(out,
-                 "<h2>Time line</h2><div class=\"panel\"><svg viewBox=\"0 0 %.0f %d\" "
-                 "role=\"img\" aria-label=\"Writes, reads, errors and leaders over time\">",
-                 WIDTH, HEIGHT);
+    buffer_print(
+        out,
+        "<h2>Time line</h2><div class=\"panel\"><svg viewBox=\"0 0 %.0f %d\" "
+        "role=\"img\" aria-label=\"Faults, elections, gaps, recoveries and operations over time\">",
+        WIDTH, HEIGHT);
     draw_faults(report, out);
     draw_leaders(report, out);
+    draw_phases(report, out);
     draw_bars(report, "writes", "var(--write)", WRITES_TOP, out);
     draw_bars(report, "reads", "var(--read)", READS_TOP, out);
     draw_bars(report, "errors", "var(--bad)", ERRORS_TOP, out);
     draw_axis(report, out);
-    buffer_append_string(out, "</svg><p class=\"soft\">Shaded: from the fault until every node was "
-                              "healthy again. Bars count the canary clients' operations; errors "
-                              "include those of clients at a dead node.</p></div>");
+    buffer_append_string(
+        out, "</svg><p class=\"soft\">Shaded: from the fault until every node was "
+             "healthy again. Election: until another node led. Recovery: from the repair until "
+             "every node was ready. Bars count the test clients' operations; grey errors are the "
+             "expected ones, at the broken node.</p></div>");
 }
 
 /* --- tables ----------------------------------------------------------------------------------- */
@@ -329,12 +427,15 @@ static void write_steps(const json_t *report, struct buffer *out)
 
     buffer_append_string(
         out, "<h2>What was done</h2><div class=\"panel\"><table><tr><th>drill</th><th>node</th>"
-             "<th>leader before</th><th>leader after</th><th class=\"n\">longest without a write"
-             "</th><th class=\"n\">without a read</th><th class=\"n\">errors</th>"
+             "<th>observed</th><th>leader before</th><th>leader after</th><th class=\"n\">longest "
+             "without a write"
+             "</th><th class=\"n\">without a read</th><th class=\"n\">errors</th><th "
+             "class=\"n\">of them expected</th>"
              "<th class=\"n\">all well after</th></tr>");
     json_array_foreach(json_object_get(report, "steps"), i, step)
     {
-        static const char *const keys[] = {"kind", "node", "leader_before", "leader_after"};
+        static const char *const keys[] = {"kind", "node", "observed", "leader_before",
+                                           "leader_after"};
 
         buffer_append_string(out, "<tr>");
         for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
@@ -346,8 +447,10 @@ static void write_steps(const json_t *report, struct buffer *out)
         duration(out, time_of(step, "write_gap_ms"));
         buffer_append_string(out, "</td><td class=\"n\">");
         duration(out, time_of(step, "read_gap_ms"));
-        buffer_print(out, "</td><td class=\"n\">%" PRId64 "</td><td class=\"n\">",
-                     json_member_int(step, "errors", 0));
+        buffer_print(
+            out,
+            "</td><td class=\"n\">%" PRId64 "</td><td class=\"n\">%" PRId64 "</td><td class=\"n\">",
+            json_member_int(step, "errors", 0), json_member_int(step, "expected_errors", 0));
         duration(out, time_of(step, "healed_ms") - time_of(step, "from_ms"));
         buffer_append_string(out, "</td></tr>");
     }
@@ -374,6 +477,16 @@ static void write_proof(const json_t *report, struct buffer *out)
         (double)json_member_int(operations, "write_p99_us", 0) / 1000,
         (double)json_member_int(operations, "read_p50_us", 0) / 1000,
         (double)json_member_int(operations, "read_p99_us", 0) / 1000);
+    if (drill_report_has_proof_fields(report)) {
+        const json_t *layers = json_object_get(report, "layers");
+
+        buffer_print(out,
+                     "<p>%" PRId64 " layers of %" PRId64 " KiB were pushed, and %" PRId64
+                     " pulls matched their digests.</p>",
+                     json_member_int(layers, "pushed", 0),
+                     json_member_int(layers, "size", 0) / 1024,
+                     json_member_int(layers, "pulled", 0));
+    }
     json_object_foreach(json_object_get(report, "error_classes"), name, count)
     {
         buffer_print(out, "<p class=\"soft\">%" JSON_INTEGER_FORMAT " x ",

@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
+#include "cli/drill/freezer.h"
 #include "cli/drill/http.h"
 #include "cli/drill/program.h"
 #include "node/cluster/files.h"
@@ -25,7 +26,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define DISK_OPTIONS "size=320m,mode=0700"
+#define DISK_SIZE    "320m"
+#define DISK_OPTIONS "size=" DISK_SIZE ",mode=0700"
 #define READY_MS     30000
 #define IP_MS        10000
 #define LOG_MAX      (1024 * 1024)
@@ -230,11 +232,31 @@ static enum error make_first(struct drill_local *local, struct reason *why)
     return error == OK ? write_file(local, "join-token", init.token, why) : error;
 }
 
+/* As on a real machine, the node's standard error is not on the disk of its data. */
+static enum error make_freezable_disk(struct drill_local *local, const char *path,
+                                      struct reason *why)
+{
+    char image[300], log[300];
+    enum error error;
+
+    snprintf(image, sizeof image, "%s.img", path);
+    snprintf(log, sizeof log, "%s/caisson.log", path);
+    local->has_mount = true;
+    error = drill_freezer_open(&local->freezer, image, DISK_SIZE, path, why);
+    if (error == OK && local->disk > 1 && symlink("../frozen-node.log", log) != 0) {
+        error = fail_errno(why, errno, "cannot make %s", log);
+    }
+    return error;
+}
+
 static enum error make_disk(struct drill_local *local, struct reason *why)
 {
     char path[256];
 
     snprintf(path, sizeof path, "%s/node-%u", local->directory, local->disk);
+    if (local->disk_kind == DRILL_DISK_FREEZABLE) {
+        return make_freezable_disk(local, path, why);
+    }
     if (mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, DISK_OPTIONS) != 0) {
         return fail_errno(why, errno, "cannot mount a small disk at %s", path);
     }
@@ -331,16 +353,20 @@ static enum error start_nodes(struct drill_local *local, struct drill_setup *set
 }
 
 enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_network, bool has_disk, struct reason *why)
+                             bool has_network, enum drill_disk disk, struct reason *why)
 {
+    bool has_disk = disk != DRILL_DISK_SHARED;
     enum error error;
 
-    *local = (struct drill_local){.n_nodes = n_nodes, .disk = has_disk ? (unsigned)n_nodes : 0};
+    *local = (struct drill_local){
+        .n_nodes = n_nodes, .disk = has_disk ? (unsigned)n_nodes : 0, .disk_kind = disk};
     if ((has_network || has_disk) && geteuid() != 0) {
         return fail(why, ERROR_UNSUPPORTED,
                     "%s of a throw-away cluster takes root: it %s; run it as root, or leave that "
                     "kind out",
-                    has_network ? "partition" : "full-disk",
+                    has_network                ? "partition"
+                    : disk == DRILL_DISK_SMALL ? "full-disk"
+                                               : "hang-disk",
                     has_network ? "makes network namespaces" : "mounts a small disk");
     }
     random_hex(local->password, 16);
@@ -377,6 +403,7 @@ void drill_local_stop(struct drill_local *local, const struct drill_faults *inje
     if (local->directory[0] == '\0') {
         return;
     }
+    drill_freezer_close(&local->freezer);
     for (unsigned i = 0; i < local->n_nodes; i++) {
         struct reason why;
 

@@ -2,6 +2,7 @@
 #define CLI_DRILL_LOCAL_H
 
 #include "base/error.h"
+#include "cli/drill/freezer.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,28 +10,33 @@
 /* A throw-away cluster: nodes of this same program in a directory of their own, with the layout of
  * scripts/cluster. With a network, each node lives in a network namespace behind one bridge, so
  * that it can be cut off; with a disk, the last node's data is on a small tmpfs, so that it can be
- * filled. Both need root. drill_local_stop() removes everything. */
+ * filled, or on a loop device, so that it can also be frozen. These need root.
+ * drill_local_stop() removes everything. */
 
 struct drill_faults;
 struct drill_setup;
 
 #define DRILL_LOCAL_NODES_MAX 9
 
+enum drill_disk { DRILL_DISK_SHARED, DRILL_DISK_SMALL, DRILL_DISK_FREEZABLE };
+
 struct drill_local {
     char directory[128], network[16];
     char password[33]; /* The admin's. */
     size_t n_nodes;
-    unsigned disk; /* From 1; 0: none. */
+    unsigned disk;                /* From 1; 0: none. */
+    struct drill_freezer freezer; /* Open with DRILL_DISK_FREEZABLE. */
     /* Private. */
+    enum drill_disk disk_kind;
     unsigned base_port, subnet;
     bool has_network, has_mount;
     size_t n_namespaces;
 };
 
 /* Fills in the names and URLs of setup->nodes. Call drill_local_stop() even after an error.
- * ERROR_UNSUPPORTED: has_network or has_disk without root. */
+ * ERROR_UNSUPPORTED: has_network or a disk of its own without root. */
 enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_network, bool has_disk, struct reason *why) MUST_USE;
+                             bool has_network, enum drill_disk disk, struct reason *why) MUST_USE;
 /* injector: those that the drill used. */
 void drill_local_stop(struct drill_local *local, const struct drill_faults *injector);
 

@@ -45,36 +45,57 @@ static uint64_t *collect(const struct drill_history *history,
     return out;
 }
 
-static uint64_t gap(const struct drill_history *history,
-                    bool (*wanted)(const struct drill_operation *operation), uint64_t from_us,
-                    uint64_t to_us)
+static void keep_longer(struct drill_span *longest, uint64_t from_us, uint64_t to_us)
 {
-    size_t n;
-    uint64_t *ends = collect(history, wanted, false, &n);
-    uint64_t longest = 0, before = from_us;
+    if (to_us - from_us > longest->to_us - longest->from_us) {
+        *longest = (struct drill_span){from_us, to_us};
+    }
+}
 
-    PRE(from_us <= to_us);
-    for (size_t i = 0; i < n; i++) {
-        if (ends[i] > from_us && before < to_us && ends[i] - before > longest) {
-            longest = ends[i] - before;
+static struct drill_span gap(const struct drill_history *history,
+                             bool (*wanted)(const struct drill_operation *operation),
+                             struct drill_span span, bool is_last)
+{
+    size_t n, i;
+    uint64_t *ends = collect(history, wanted, false, &n), before = span.from_us;
+    struct drill_span longest = {span.from_us, span.from_us};
+
+    PRE(span.from_us <= span.to_us);
+    for (i = 0; i < n && ends[i] <= span.to_us; i++) {
+        if (ends[i] > span.from_us) {
+            keep_longer(&longest, before, ends[i]);
         }
         before = ends[i];
     }
-    if (before < to_us && to_us - before > longest) { /* The gap lasts to the end. */
-        longest = to_us - before;
+    if (is_last && before < span.to_us) {
+        keep_longer(&longest, before, i < n ? ends[i] : span.to_us);
     }
     free(ends);
     return longest;
 }
 
-uint64_t drill_write_gap_us(const struct drill_history *history, uint64_t from_us, uint64_t to_us)
+struct drill_span drill_write_gap(const struct drill_history *history, struct drill_span span,
+                                  bool is_last)
 {
-    return gap(history, is_write, from_us, to_us);
+    return gap(history, is_write, span, is_last);
 }
 
-uint64_t drill_read_gap_us(const struct drill_history *history, uint64_t from_us, uint64_t to_us)
+struct drill_span drill_read_gap(const struct drill_history *history, struct drill_span span,
+                                 bool is_last)
 {
-    return gap(history, is_read, from_us, to_us);
+    return gap(history, is_read, span, is_last);
+}
+
+void drill_expect_errors(struct drill_history *history, unsigned node, struct drill_span broken)
+{
+    for (size_t i = 0; i < history->n; i++) {
+        struct drill_operation *operation = &history->operations[i];
+
+        if (operation->outcome == DRILL_FAILED && operation->node == node &&
+            operation->to_us >= broken.from_us && operation->from_us < broken.to_us) {
+            operation->is_expected = true;
+        }
+    }
 }
 
 static void percentiles(const struct drill_history *history,
@@ -99,6 +120,9 @@ void drill_count(const struct drill_history *history, struct drill_counts *out)
         out->writes += is_done && is_write(operation);
         out->reads += is_done && is_read(operation);
         out->lists += is_done && operation->kind == DRILL_LIST;
+        out->layers_pushed += is_done && operation->kind == DRILL_PUSH_LAYER;
+        out->layers_pulled += is_done && operation->kind == DRILL_PULL_LAYER;
+        out->expected_errors += operation->is_expected;
         out->refused += operation->outcome == DRILL_REFUSED;
         out->errors += operation->outcome == DRILL_FAILED;
     }
@@ -106,15 +130,16 @@ void drill_count(const struct drill_history *history, struct drill_counts *out)
     percentiles(history, is_read, &out->read_p50_us, &out->read_p99_us);
 }
 
-uint64_t drill_errors_between(const struct drill_history *history, uint64_t from_us, uint64_t to_us)
+uint64_t drill_errors_in(const struct drill_history *history, struct drill_span span,
+                         bool is_expected)
 {
     uint64_t errors = 0;
 
     for (size_t i = 0; i < history->n; i++) {
         const struct drill_operation *operation = &history->operations[i];
 
-        errors += operation->outcome == DRILL_FAILED && operation->to_us >= from_us &&
-                  operation->to_us < to_us;
+        errors += operation->outcome == DRILL_FAILED && operation->is_expected == is_expected &&
+                  operation->to_us >= span.from_us && operation->to_us < span.to_us;
     }
     return errors;
 }
@@ -132,10 +157,11 @@ void drill_timeline(const struct drill_history *history, uint64_t to_us, struct 
         }
         if (operation->outcome == DRILL_FAILED) {
             out->errors[at]++;
+            out->expected_errors[at] += operation->is_expected;
         } else if (is_write(operation)) {
             out->writes[at]++;
             out->slowest_us[at] = took > out->slowest_us[at] ? took : out->slowest_us[at];
-        } else {
+        } else if (is_read(operation) || operation->kind == DRILL_LIST) {
             out->reads[at]++;
         }
     }

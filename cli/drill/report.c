@@ -5,6 +5,7 @@
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
 #include "cli/drill/history.h"
+#include "cli/drill/layers.h"
 #include "cli/drill/measure.h"
 #include "cli/drill/run.h"
 
@@ -25,13 +26,39 @@ static json_t *limit_of(uint64_t limit)
     return limit == UINT64_MAX ? json_null() : json_integer((json_int_t)limit);
 }
 
+/* A moment; null if it never came. */
+static json_t *moment_of(uint64_t us)
+{
+    return us == 0 ? json_null() : ms_of(us);
+}
+
+static json_t *length_of(struct drill_span span)
+{
+    return ms_of(span.to_us - span.from_us);
+}
+
+static void add_measures(json_t *object, const struct drill_history *history,
+                         struct drill_span span, bool is_last)
+{
+    struct drill_span writes = drill_write_gap(history, span, is_last);
+    struct drill_span reads = drill_read_gap(history, span, is_last);
+    json_int_t expected = (json_int_t)drill_errors_in(history, span, true);
+    json_int_t others = (json_int_t)drill_errors_in(history, span, false);
+
+    json_object_update_new(object,
+                           json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:I}", "write_gap_ms",
+                                     length_of(writes), "write_gap_from_ms", ms_of(writes.from_us),
+                                     "read_gap_ms", length_of(reads), "read_gap_from_ms",
+                                     ms_of(reads.from_us), "errors", expected + others,
+                                     "expected_errors", expected, "unexpected_errors", others));
+}
+
 static json_t *steps_json(const struct drill_setup *setup, const struct drill_result *result)
 {
     json_t *steps = json_array();
 
     for (size_t i = 0; i < result->n_steps; i++) {
         const struct drill_step *step = &result->steps[i];
-        const struct drill_history *history = &result->history;
         json_t *object = json_pack("{s:s, s:s, s:s, s:s}", "kind", drill_fault_name(step->fault),
                                    "node", setup->nodes[step->node].name, "leader_before",
                                    setup->nodes[step->leader_before].name, "leader_after",
@@ -40,13 +67,14 @@ static json_t *steps_json(const struct drill_setup *setup, const struct drill_re
         json_object_set_new(object, "from_ms", ms_of(step->from_us));
         json_object_set_new(object, "healed_ms", ms_of(step->healed_us));
         json_object_set_new(object, "to_ms", ms_of(step->to_us));
-        json_object_set_new(object, "write_gap_ms",
-                            ms_of(drill_write_gap_us(history, step->from_us, step->to_us)));
-        json_object_set_new(object, "read_gap_ms",
-                            ms_of(drill_read_gap_us(history, step->from_us, step->to_us)));
-        json_object_set_new(
-            object, "errors",
-            json_integer((json_int_t)drill_errors_between(history, step->from_us, step->to_us)));
+        json_object_update_new(
+            object,
+            json_pack("{s:s?, s:o, s:o, s:o, s:b}", "observed", step->proof.seen, "observed_ms",
+                      moment_of(step->proof.seen == NULL ? 0 : step->proof.seen_us), "elected_ms",
+                      moment_of(step->elected_us), "repaired_ms", moment_of(step->repaired_us),
+                      "served", (int)step->has_served));
+        add_measures(object, &result->history, (struct drill_span){step->from_us, step->to_us},
+                     i + 1 == result->n_steps);
         json_array_append_new(steps, object);
     }
     return steps;
@@ -98,7 +126,7 @@ static json_t *events_json(const struct drill_setup *setup, const struct drill_w
 }
 
 /* The number of times each error was seen, by its text. */
-static json_t *errors_json(const struct drill_history *history)
+static json_t *errors_json(const struct drill_history *history, bool with_expected)
 {
     json_t *classes = json_object();
 
@@ -107,7 +135,7 @@ static json_t *errors_json(const struct drill_history *history)
         const char *text = operation->error[0] != '\0' ? operation->error : "bad answer";
         json_t *count = json_object_get(classes, text);
 
-        if (operation->outcome != DRILL_FAILED) {
+        if (operation->outcome != DRILL_FAILED || (operation->is_expected && !with_expected)) {
             continue;
         }
         if (count != NULL) {
@@ -134,10 +162,11 @@ static json_t *timeline_json(const struct drill_result *result)
     struct drill_timeline timeline;
 
     drill_timeline(&result->history, result->to_us, &timeline);
-    return json_pack("{s:I, s:o, s:o, s:o, s:o}", "bucket_us", (json_int_t)timeline.bucket_us,
+    return json_pack("{s:I, s:o, s:o, s:o, s:o, s:o}", "bucket_us", (json_int_t)timeline.bucket_us,
                      "writes", numbers_json(timeline.writes, 1), "reads",
                      numbers_json(timeline.reads, 1), "errors", numbers_json(timeline.errors, 1),
-                     "slowest_ms", numbers_json(timeline.slowest_us, 1000));
+                     "expected_errors", numbers_json(timeline.expected_errors, 1), "slowest_ms",
+                     numbers_json(timeline.slowest_us, 1000));
 }
 
 static json_t *operations_json(const struct drill_history *history)
@@ -154,6 +183,20 @@ static json_t *operations_json(const struct drill_history *history)
                      "read_p99_us", (json_int_t)counts.read_p99_us);
 }
 
+static void add_counts(json_t *report, const struct drill_history *history)
+{
+    struct drill_counts counts;
+
+    drill_count(history, &counts);
+    json_object_update_new(
+        report, json_pack("{s:I, s:I, s:o, s:{s:I, s:I, s:I}}", "expected_errors",
+                          (json_int_t)counts.expected_errors, "unexpected_errors",
+                          (json_int_t)(counts.errors - counts.expected_errors),
+                          "unexpected_error_classes", errors_json(history, false), "layers",
+                          "pushed", (json_int_t)counts.layers_pushed, "pulled",
+                          (json_int_t)counts.layers_pulled, "size", (json_int_t)DRILL_LAYER_SIZE));
+}
+
 /* --- the verdict ------------------------------------------------------------------------------ */
 
 static void judge_limit(json_t *why, const json_t *report, const char *key, uint64_t limit,
@@ -167,6 +210,16 @@ static void judge_limit(json_t *why, const json_t *report, const char *key, uint
     }
 }
 
+static bool is_proven(const struct drill_result *result)
+{
+    for (size_t i = 0; i < result->n_steps; i++) {
+        if (result->steps[i].proof.seen == NULL || !result->steps[i].has_served) {
+            return false;
+        }
+    }
+    return result->n_steps > 0;
+}
+
 static void judge(json_t *report, const struct drill_result *result,
                   const struct drill_limits *limits)
 {
@@ -176,6 +229,8 @@ static void judge(json_t *report, const struct drill_result *result,
 
     if (result->failure.text[0] != '\0') {
         json_array_append_new(why, json_string(result->failure.text));
+    } else if (!is_proven(result)) {
+        json_array_append_new(why, json_string("not every fault was observed and survived"));
     }
     if (lost > 0) {
         json_array_append_new(why, json_sprintf("%" PRIu64 " acknowledged write%s lost", lost,
@@ -202,7 +257,8 @@ static void judge(json_t *report, const struct drill_result *result,
     }
     judge_limit(why, report, "write_gap_ms", limits->write_gap_ms, "no write for", " ms");
     judge_limit(why, report, "read_gap_ms", limits->read_gap_ms, "no read for", " ms");
-    judge_limit(why, report, "errors", limits->errors, "errors seen:", "");
+    judge_limit(why, report, "unexpected_errors", limits->errors, "unexpected errors:", "");
+    json_object_set_new(report, "proven", json_boolean(is_proven(result)));
     json_object_set_new(report, "passed", json_boolean(json_array_size(why) == 0));
     json_object_set_new(report, "why", why);
     json_object_set_new(report, "finding", json_string(check->first));
@@ -214,24 +270,25 @@ static void judge(json_t *report, const struct drill_result *result,
 json_t *drill_report_json(const struct drill_setup *setup, const struct drill_result *result,
                           const struct drill_limits *limits)
 {
-    uint64_t from = result->from_us, to = result->to_us;
+    const struct drill_span all = {result->from_us, result->to_us};
     char started[CLOCK_TEXT_MAX];
     json_t *report, *operations = operations_json(&result->history);
 
     clock_format(setup->start_wall_ms, started);
     report = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "run", setup->id, "cluster",
                        setup->cluster, "caisson", CAISSON_VERSION, "repository", setup->repository,
-                       "started", started, "duration_ms", ms_of(to));
+                       "started", started, "duration_ms", ms_of(all.to_us));
     json_object_set_new(report, "nodes", nodes_json(setup));
     json_object_set_new(report, "kinds", kinds_json(result));
     json_object_set_new(report, "steps", steps_json(setup, result));
     json_object_set_new(report, "write_gap_ms",
-                        ms_of(drill_write_gap_us(&result->history, from, to)));
+                        length_of(drill_write_gap(&result->history, all, true)));
     json_object_set_new(report, "read_gap_ms",
-                        ms_of(drill_read_gap_us(&result->history, from, to)));
+                        length_of(drill_read_gap(&result->history, all, true)));
     json_object_set(report, "errors", json_object_get(operations, "errors"));
     json_object_set_new(report, "operations", operations);
-    json_object_set_new(report, "error_classes", errors_json(&result->history));
+    json_object_set_new(report, "error_classes", errors_json(&result->history, true));
+    add_counts(report, &result->history);
     json_object_set_new(report, "events", events_json(setup, &result->watch));
     json_object_set_new(report, "timeline", timeline_json(result));
     json_object_set_new(report, "limits",
@@ -245,6 +302,11 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
 bool drill_report_passed(const json_t *report)
 {
     return json_is_true(json_object_get(report, "passed"));
+}
+
+bool drill_report_has_proof_fields(const json_t *report)
+{
+    return json_is_boolean(json_object_get(report, "proven"));
 }
 
 bool drill_report_is_safe(const json_t *report)

@@ -24,6 +24,9 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
 bool drill_report_passed(const json_t *report);
 /* False if acknowledged writes were lost, reads were stale, or a history was not linearizable. */
 bool drill_report_is_safe(const json_t *report);
+/* False for reports of versions that neither observed faults, nor pushed layers, nor counted
+ * expected errors separately. */
+bool drill_report_has_proof_fields(const json_t *report);
 
 /* The report as text for a terminal. Missing members are shown as "-", since another version may
  * have written the document. */

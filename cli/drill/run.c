@@ -11,15 +11,20 @@
 #include "cli/drill/faults.h"
 #include "cli/drill/history.h"
 #include "cli/drill/http.h"
+#include "cli/drill/layers.h"
+#include "cli/drill/measure.h"
+#include "cli/drill/proof.h"
+#include "cli/drill/signals.h"
 #include "cli/drill/watch.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <time.h>
 
 #define READY_MS       90000
 #define READY_POLL_MS  50
 #define LEADER_MS      15000
+#define OBSERVE_MS     15000 /* How much longer than --hold a fault may take to show. */
+#define CANARY_MS      30000
 #define HANDOVER_TRIES 3
 #define REPAIR_TRIES   3
 #define REPAIR_PACE_MS 1000
@@ -30,6 +35,7 @@ struct run {
     struct drill_result *result;
     void (*tell)(const char *sentence);
     struct drill_http http;
+    struct drill_layers *layers;
 };
 
 static void tell(const struct run *run, const char *format, ...)
@@ -43,24 +49,6 @@ static void tell(const struct run *run, const char *format, ...)
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     run->tell(text);
-}
-
-void drill_signals(sigset_t *out)
-{
-    sigemptyset(out);
-    sigaddset(out, SIGINT);
-    sigaddset(out, SIGTERM);
-    sigaddset(out, SIGHUP); /* The terminal is gone. */
-}
-
-/* Wait. ERROR_CANCELED: one of drill_signals() arrived. */
-static enum error sleep_for(uint64_t ms, struct reason *why)
-{
-    const struct timespec time = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
-    sigset_t wanted;
-
-    drill_signals(&wanted);
-    return sigtimedwait(&wanted, NULL, &time) > 0 ? fail(why, ERROR_CANCELED, "interrupted") : OK;
 }
 
 /* --- health ----------------------------------------------------------------------------------- */
@@ -117,7 +105,7 @@ static enum error wait_ready(const struct drill_setup *setup, uint64_t timeout_m
             error = fail(why, ERROR_TIMEOUT, "the cluster is not well after %llu s: %s",
                          (unsigned long long)timeout_ms / 1000, what);
         } else {
-            error = sleep_for(READY_POLL_MS, why);
+            error = drill_sleep(READY_POLL_MS, why);
             node = 0;
         }
     }
@@ -133,7 +121,7 @@ static enum error find_leader(struct run *run, unsigned *leader, struct reason *
     enum error error = OK;
 
     while (error == OK && !drill_watch_leader(&run->result->watch, leader)) {
-        error = clock_monotonic_ms() < end ? sleep_for(READY_POLL_MS, why)
+        error = clock_monotonic_ms() < end ? drill_sleep(READY_POLL_MS, why)
                                            : fail(why, ERROR_UNAVAILABLE, "no node names a leader");
     }
     return error;
@@ -147,7 +135,7 @@ static enum error wait_for_leader(struct run *run, unsigned other_than, struct r
 
     while (error == OK && drill_watch_leader(&run->result->watch, &leader) &&
            leader == other_than) {
-        error = clock_monotonic_ms() < end ? sleep_for(READY_POLL_MS, why)
+        error = clock_monotonic_ms() < end ? drill_sleep(READY_POLL_MS, why)
                                            : fail(why, ERROR_TIMEOUT, "leadership did not leave %s",
                                                   run->setup->nodes[other_than].name);
     }
@@ -174,7 +162,7 @@ static enum error ask_to_hand_over(struct run *run, unsigned leader, const char 
     }
     call.body = bytes_of_string(body);
     while (error == OK && (status = drill_http_call(&run->http, &call)) == 503 && tries-- > 0) {
-        error = sleep_for(200, why);
+        error = drill_sleep(200, why);
     }
     if (error == OK && status != 202 &&
         !(to != NULL && status == 409)) { /* 409: it leads already. */
@@ -200,18 +188,99 @@ static enum error hand_over(struct run *run, unsigned leader, const char *to, st
     return error;
 }
 
-static enum error restart_all(struct run *run, unsigned leader, struct reason *why)
+static enum error prove(struct run *run, struct drill_step *step, unsigned node, struct reason *why)
 {
-    const struct drill_setup *setup = run->setup;
+    struct drill_sightings sightings;
+
+    drill_watch_sightings(&run->result->watch, node, &sightings);
+    step->elected_us = sightings.elected_us;
+    return drill_prove(step->fault, &sightings, run->setup->n_nodes, run->setup->nodes[node].name,
+                       &step->proof, why);
+}
+
+/* Wait until the fault is proven, or OBSERVE_MS have passed. Fails only for a signal. */
+static enum error observe(struct run *run, struct drill_step *step, unsigned node,
+                          struct reason *why)
+{
+    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
+    struct reason not_yet;
     enum error error = OK;
 
-    for (unsigned i = 1; error == OK && i <= setup->n_nodes; i++) {
-        unsigned node = (leader + i) % (unsigned)setup->n_nodes; /* The leader comes last. */
+    while (error == OK && prove(run, step, node, &not_yet) != OK && clock_monotonic_ms() < end) {
+        error = drill_sleep(READY_POLL_MS, why);
+    }
+    return error;
+}
 
-        tell(run, "restart %s", setup->nodes[node].name);
-        error = drill_faults_do(run->injector, drill_fault_begin(DRILL_ROLLING_RESTART), node, why);
-        if (error == OK) {
-            error = wait_ready(setup, READY_MS, why);
+static enum error restart_one(struct run *run, struct drill_step *step, unsigned node,
+                              struct reason *why)
+{
+    enum error error;
+
+    tell(run, "restart %s", run->setup->nodes[node].name);
+    drill_watch_expect(&run->result->watch, node);
+    step->proof.seen = NULL;
+    step->broken[node].from_us = drill_now_us(run->setup);
+    error = drill_faults_do(run->injector, drill_fault_begin(step->fault), node, why);
+    error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
+    /* A hook may return before the old process has stopped. */
+    error = error == OK ? observe(run, step, node, why) : error;
+    error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
+    error = error == OK ? prove(run, step, node, why) : error;
+    step->broken[node].to_us = drill_now_us(run->setup);
+    return error;
+}
+
+static enum error restart_all(struct run *run, struct drill_step *step, struct reason *why)
+{
+    unsigned n = (unsigned)run->setup->n_nodes;
+    enum error error = OK;
+
+    for (unsigned i = 1; error == OK && i <= n; i++) {
+        error = restart_one(run, step, (step->node + i) % n, why); /* The leader comes last. */
+    }
+    if (error != OK) {
+        step->proof.seen = NULL;
+    }
+    return error;
+}
+
+/* Wait for a write and a read that began after this call. Thus every gap so far has ended. */
+static enum error wait_for_canary(struct run *run, struct reason *why)
+{
+    struct drill_history *history = &run->result->history;
+    uint64_t from_us = drill_now_us(run->setup);
+    uint64_t end = clock_monotonic_ms() + CANARY_MS + run->setup->timeout_ms;
+    enum error error = OK;
+
+    while (error == OK && !(drill_history_has_done(history, DRILL_PUSH, from_us) &&
+                            drill_history_has_done(history, DRILL_READ, from_us))) {
+        error = clock_monotonic_ms() < end
+                    ? drill_sleep(READY_POLL_MS / 5, why)
+                    : fail(why, ERROR_IO, "no tag was written and read for %d s", CANARY_MS / 1000);
+    }
+    return error;
+}
+
+/* except: as for drill_layers_prove(). */
+static enum error prove_service(struct run *run, unsigned except, struct reason *why)
+{
+    enum error error = drill_layers_prove(run->layers, except, why);
+
+    return error == OK ? wait_for_canary(run, why) : error;
+}
+
+/* Keep the fault for --hold, and beyond that until it is observed and the other nodes have served.
+ * A fault that does not show is no error here: that of a failed repair matters more. */
+static enum error hold(struct run *run, struct drill_step *step, struct reason *why)
+{
+    enum error error = drill_sleep(run->setup->hold_ms, why);
+
+    error = error == OK ? observe(run, step, step->node, why) : error;
+    if (error == OK && step->proof.seen != NULL && drill_others_must_serve(run->setup->n_nodes)) {
+        error = prove_service(run, step->node, why);
+        if (error != OK && error != ERROR_CANCELED) {
+            reason_prefix(why, "while %s was broken", run->setup->nodes[step->node].name);
         }
     }
     return error;
@@ -238,21 +307,28 @@ static enum error repair(struct run *run, enum drill_fault fault, unsigned node,
 }
 
 /* Inject the fault, wait, and always heal it. */
-static enum error break_and_repair(struct run *run, enum drill_fault fault, unsigned node,
-                                   struct reason *why)
+static enum error break_and_repair(struct run *run, struct drill_step *step, struct reason *why)
 {
-    struct reason later = {""};
-    enum error error, repaired;
+    struct reason later = {""}, unseen = {""};
+    enum drill_fault fault = step->fault;
+    unsigned node = step->node;
+    enum error error, repaired, proven = OK;
 
     tell(run, "%s %s", drill_fault_begin(fault), run->setup->nodes[node].name);
     error = drill_faults_do(run->injector, drill_fault_begin(fault), node, why);
-    if (error == OK) {
-        error = sleep_for(run->setup->hold_ms, why);
+    error = error == OK ? hold(run, step, why) : error;
+    if (error == OK && step->proof.seen == NULL) {
+        /* Too late to count, even if it shows now: the others were not tried. */
+        (void)fail(&unseen, ERROR_IO, "the fault was not observed in time: raise --hold");
+        proven = prove(run, step, node, &unseen);
+        proven = proven == OK ? ERROR_IO : proven;
+        step->proof.seen = NULL;
     }
     repaired = repair(run, fault, node, &later);
+    step->repaired_us = repaired == OK ? drill_now_us(run->setup) : 0;
     if (error == OK) {
-        *why = later;
-        return repaired;
+        *why = repaired != OK ? later : unseen;
+        return repaired != OK ? repaired : proven;
     }
     if (repaired != OK) {
         reason_prefix(&later, "%s", why->text);
@@ -261,58 +337,73 @@ static enum error break_and_repair(struct run *run, enum drill_fault fault, unsi
     return error;
 }
 
-/* Choose the node for the fault. If only one node has a disk that can be filled, make it the leader
- * first. */
+/* Choose the node for the fault. If only one node has a disk that can be filled or frozen, make it
+ * the leader first. */
 static enum error choose_node(struct run *run, enum drill_fault fault, unsigned leader,
                               unsigned *node, struct reason *why)
 {
-    *node = leader;
-    if (fault != DRILL_FULL_DISK || run->injector->hook != NULL ||
-        run->injector->disk - 1 == leader) {
-        return OK;
+    bool needs_disk = fault == DRILL_FULL_DISK || fault == DRILL_HANG_DISK;
+    enum error error = OK;
+
+    *node = needs_disk && run->injector->hook == NULL ? run->injector->disk - 1 : leader;
+    for (unsigned tries = 0; error == OK && leader != *node; tries++) {
+        const char *name = run->setup->nodes[*node].name;
+
+        error = tries < HANDOVER_TRIES
+                    ? hand_over(run, leader, name, why)
+                    : fail(why, ERROR_TIMEOUT, "%s does not become the leader", name);
+        error = error == OK ? wait_for_canary(run, why) : error;
+        (void)drill_watch_leader(&run->result->watch, &leader);
     }
-    *node = run->injector->disk - 1;
-    return hand_over(run, leader, run->setup->nodes[*node].name, why);
+    return error;
 }
 
-static enum error make_fault(struct run *run, enum drill_fault fault, struct drill_step *step,
-                             struct reason *why)
+/* Returns when all nodes are ready again. */
+static enum error make_fault(struct run *run, struct drill_step *step, struct reason *why)
 {
-    switch (fault) {
-    case DRILL_HANDOVER:
-        tell(run, "leadership leaves %s", run->setup->nodes[step->node].name);
-        return hand_over(run, step->node, NULL, why);
-    case DRILL_ROLLING_RESTART:
-        return restart_all(run, step->node, why);
-    default:
-        return break_and_repair(run, fault, step->node, why);
+    enum error error;
+
+    if (step->fault == DRILL_ROLLING_RESTART) {
+        return restart_all(run, step, why);
     }
+    if (step->fault == DRILL_HANDOVER) {
+        tell(run, "leadership leaves %s", run->setup->nodes[step->node].name);
+        error = hand_over(run, step->node, NULL, why);
+        error = error == OK ? prove(run, step, step->node, why) : error;
+        return error == OK ? wait_ready(run->setup, READY_MS, why) : error;
+    }
+    error = break_and_repair(run, step, why);
+    error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
+    if (step->proof.seen != NULL) {
+        step->broken[step->node] = (struct drill_span){step->from_us, drill_now_us(run->setup)};
+    }
+    return error;
 }
 
 static enum error run_step(struct run *run, enum drill_fault fault, struct reason *why)
 {
     struct drill_result *result = run->result;
     struct drill_step *step = &result->steps[result->n_steps];
-    unsigned leader;
-    enum error error = find_leader(run, &leader, why);
+    enum error error;
 
     *step = (struct drill_step){.fault = fault};
-    if (error == OK) {
-        error = choose_node(run, fault, leader, &step->node, why);
-    }
-    if (error != OK) {
-        return error;
-    }
-    (void)drill_watch_leader(&result->watch, &step->leader_before);
+    do { /* An election may come in between. */
+        error = find_leader(run, &step->leader_before, why);
+        error = error == OK ? choose_node(run, fault, step->leader_before, &step->node, why)
+                            : error;
+        if (error != OK) {
+            return error;
+        }
+        drill_watch_expect(&result->watch, step->node);
+        (void)drill_watch_leader(&result->watch, &step->leader_before);
+    } while (step->leader_before != step->node);
+    drill_layers_begin_step(run->layers);
     step->from_us = drill_now_us(run->setup);
-    error = make_fault(run, fault, step, why);
-    if (error == OK) {
-        error = wait_ready(run->setup, READY_MS, why);
-    }
+    error = make_fault(run, step, why);
     step->healed_us = drill_now_us(run->setup);
-    if (error == OK) {
-        error = sleep_for(run->setup->calm_ms, why);
-    }
+    error = error == OK ? drill_sleep(run->setup->calm_ms, why) : error;
+    error = error == OK ? prove_service(run, DRILL_LAYERS_ALL, why) : error;
+    step->has_served = error == OK;
     step->to_us = drill_now_us(run->setup);
     (void)drill_watch_leader(&result->watch, &step->leader_after);
     result->n_steps++;
@@ -320,6 +411,26 @@ static enum error run_step(struct run *run, enum drill_fault fault, struct reaso
         reason_prefix(why, "%s", drill_fault_name(fault));
     }
     return error;
+}
+
+/* Stop the clients, and check what they saw. */
+static void finish(struct run *run, struct drill_canary *canary)
+{
+    struct drill_result *result = run->result;
+    struct drill_layers_end layers;
+
+    tell(run, "read everything a last time");
+    drill_canary_finish(canary, &result->lost_content, &result->unread);
+    drill_layers_finish(run->layers, &layers);
+    result->lost_content += layers.lost;
+    result->unread = layers.unread > result->unread ? layers.unread : result->unread;
+    result->not_deleted = drill_canary_clean(canary) + layers.not_deleted;
+    drill_check(&result->history, &result->check);
+    for (size_t i = 0; i < result->n_steps; i++) {
+        for (unsigned node = 0; node < run->setup->n_nodes; node++) {
+            drill_expect_errors(&result->history, node, result->steps[i].broken[node]);
+        }
+    }
 }
 
 enum error drill_run(const struct drill_setup *setup, const struct drill_faults *injector,
@@ -340,9 +451,13 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
     if (error == OK) {
         error = drill_canary_start(setup, &result->history, &canary, why);
     }
+    if (error == OK) {
+        run.layers = drill_layers_start(setup, &result->history);
+        error = drill_layers_prove(run.layers, DRILL_LAYERS_ALL, why);
+    }
     result->from_us = drill_now_us(setup);
     if (error == OK) {
-        error = sleep_for(setup->calm_ms, why);
+        error = drill_sleep(setup->calm_ms, why);
     }
     for (size_t i = 0; error == OK && i < n_faults; i++) {
         error = run_step(&run, faults[i], why);
@@ -352,10 +467,7 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
         result->failure = *why;
     }
     if (canary != NULL) {
-        tell(&run, "read everything a last time");
-        drill_canary_finish(canary, &result->lost_content, &result->unread);
-        result->not_deleted = drill_canary_clean(canary);
-        drill_check(&result->history, &result->check);
+        finish(&run, canary);
     }
     drill_watch_stop(&result->watch);
     drill_http_close(&run.http);

@@ -6,8 +6,8 @@
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
 #include "cli/drill/history.h"
-
-#include <signal.h>
+#include "cli/drill/measure.h"
+#include "cli/drill/proof.h"
 
 /* One run of a drill: start the canary, inject and heal each fault in turn, stop the canary, check
  * the history. */
@@ -17,6 +17,10 @@ struct drill_step {
     unsigned node; /* The target; for a rolling restart or a handover, the previous leader. */
     unsigned leader_before, leader_after;
     uint64_t from_us, healed_us, to_us; /* Start of the fault; all nodes ready again; next step. */
+    uint64_t elected_us, repaired_us;   /* Another node led; the fault was taken away. 0: never. */
+    struct drill_proof proof;
+    bool has_served; /* Layers and tags worked: during the fault if they must, and after it. */
+    struct drill_span broken[DRILL_NODES_MAX]; /* For each node; empty if it was left alone. */
 };
 
 struct drill_result {
@@ -26,14 +30,11 @@ struct drill_result {
     struct drill_history history;
     struct drill_watch watch;
     struct drill_check check;
-    uint64_t lost_content;   /* Acknowledged manifests that a node did not return at the end. */
+    uint64_t lost_content;   /* Acknowledged manifests and layers that a node did not return. */
     uint64_t unread;         /* Nodes where some tags could not be read at the end. */
     size_t not_deleted;      /* Canary manifests that are still there. */
     uint64_t from_us, to_us; /* Start and end of the canary. */
 };
-
-/* The signals that end a drill: SIGINT, SIGTERM and SIGHUP. */
-void drill_signals(sigset_t *out);
 
 /* result is filled as far as the run got, even on failure; always drill_result_release() it.
  * ERROR_CANCELED: one of drill_signals() arrived (they must be blocked in all threads); the fault

@@ -177,9 +177,11 @@ static bool fits(const struct search *search, const struct drill_operation *oper
     case DRILL_READ:
         return operation->value == search->value;
     case DRILL_LIST:
+    case DRILL_PUSH_LAYER:
+    case DRILL_PULL_LAYER:
         break;
     }
-    IMPOSSIBLE("lists are not searched");
+    IMPOSSIBLE("only operations on one tag are searched");
 }
 
 static void toggle_placed(struct search *search, size_t number)

@@ -23,7 +23,8 @@ static const char *const list_usage =
     "Usage: caisson drill list\n"
     "\n"
     "Lists the stored drills, newest first. SIGNATURE is \"valid\" if the cluster\n"
-    "signed the result.\n"
+    "signed the result. VERDICT is \"unproven\" if a drill passed without observing\n"
+    "its faults, as those of earlier versions did.\n"
     "\n"
     "Example:\n"
     "  caisson drill list\n";
@@ -47,7 +48,9 @@ static void gap_cell(struct cli_table *table, const json_t *ms)
 
 static void verdict_cell(struct cli_table *table, const json_t *drill)
 {
-    cli_table_cell(table, "%s", drill_report_passed(drill) ? "passed" : "not passed");
+    const char *passed = json_is_false(json_object_get(drill, "proven")) ? "unproven" : "passed";
+
+    cli_table_cell(table, "%s", drill_report_passed(drill) ? passed : "not passed");
 }
 
 static void print_list(const json_t *body)

@@ -9,21 +9,27 @@
 
 static void write_steps(const json_t *report, struct buffer *out)
 {
+    bool is_new = drill_report_has_proof_fields(report);
     const json_t *step;
     size_t i;
 
-    buffer_print(out, "\n%-16s %-14s %-24s %10s %10s %8s\n", "DRILL", "NODE", "LEADER", "WRITE GAP",
-                 "READ GAP", "ERRORS");
+    buffer_print(out, "\n%-16s %-14s %-24s %10s %10s %8s %9s  %s\n", "DRILL", "NODE", "LEADER",
+                 "WRITE GAP", "READ GAP", "ERRORS", "EXPECTED", "OBSERVED");
     json_array_foreach(json_object_get(report, "steps"), i, step)
     {
         char leader[140];
 
         snprintf(leader, sizeof leader, "%.64s -> %.64s", cli_text_or(step, "leader_before", "-"),
                  cli_text_or(step, "leader_after", "-"));
-        buffer_print(out, "%-16.40s %-14.64s %-24s %7" PRId64 " ms %7" PRId64 " ms %8" PRId64 "\n",
+        buffer_print(out,
+                     "%-16.40s %-14.64s %-24s %7" PRId64 " ms %7" PRId64 " ms %8" PRId64
+                     " %9" PRId64 "  %.20s\n",
                      cli_text_or(step, "kind", "-"), cli_text_or(step, "node", "-"), leader,
                      json_member_int(step, "write_gap_ms", 0),
-                     json_member_int(step, "read_gap_ms", 0), json_member_int(step, "errors", 0));
+                     json_member_int(step, "read_gap_ms", 0),
+                     json_member_int(step, is_new ? "unexpected_errors" : "errors", 0),
+                     json_member_int(step, "expected_errors", 0),
+                     cli_text_or(step, "observed", is_new ? "NO" : "unknown"));
     }
 }
 
@@ -40,7 +46,8 @@ static void write_limit(const json_t *report, const char *key, const char *unit,
 static void write_figures(const json_t *report, struct buffer *out)
 {
     const json_t *operations = json_object_get(report, "operations");
-    const json_t *count;
+    const json_t *layers = json_object_get(report, "layers"), *count;
+    bool is_new = drill_report_has_proof_fields(report);
     const char *name;
 
     buffer_print(out, "\nLongest without a write   %" PRId64 " ms",
@@ -49,12 +56,21 @@ static void write_figures(const json_t *report, struct buffer *out)
     buffer_print(out, "Longest without a read    %" PRId64 " ms",
                  json_member_int(report, "read_gap_ms", 0));
     write_limit(report, "read_gap_ms", " ms", out);
-    buffer_print(out, "Errors seen               %" PRId64, json_member_int(report, "errors", 0));
+    buffer_print(out, "Errors seen               %" PRId64,
+                 json_member_int(report, is_new ? "unexpected_errors" : "errors", 0));
     write_limit(report, "errors", "", out);
-    json_object_foreach(json_object_get(report, "error_classes"), name, count)
+    json_object_foreach(
+        json_object_get(report, is_new ? "unexpected_error_classes" : "error_classes"), name, count)
     {
         buffer_print(out, "  %8" JSON_INTEGER_FORMAT " x  %.64s\n", json_integer_value(count),
                      name);
+    }
+    if (is_new) {
+        buffer_print(out,
+                     "Expected at broken nodes  %" PRId64 "\nLayers                    %" PRId64
+                     " pushed, %" PRId64 " pulled and verified\n",
+                     json_member_int(report, "expected_errors", 0),
+                     json_member_int(layers, "pushed", 0), json_member_int(layers, "pulled", 0));
     }
     buffer_print(out,
                  "Acknowledged writes lost  %" PRId64 "\nStale reads               %" PRId64 "\n",
@@ -84,10 +100,14 @@ void drill_report_text(const json_t *report, struct buffer *out)
     write_steps(report, out);
     write_figures(report, out);
     buffer_print(out, "\n%s\n", drill_report_passed(report) ? "PASSED" : "NOT PASSED");
+    if (!drill_report_has_proof_fields(report)) {
+        buffer_append_string(out, "  without proof: this report does not show that its faults "
+                                  "happened, or that layers worked\n");
+    }
     json_array_foreach(json_object_get(report, "why"), i, why)
     {
         if (json_is_string(why)) {
-            buffer_print(out, "  %.200s\n", json_string_value(why));
+            buffer_print(out, "  %.300s\n", json_string_value(why));
         }
     }
     if (finding[0] != '\0' && finding[0] != '-') {

@@ -35,6 +35,7 @@ static const struct {
     {"DRILL_MISSING", "no drill yet"},
     {"DRILL_TOO_OLD", "the last drill is too long ago"},
     {"DRILL_TOO_SLOW", "the last drill took too long"},
+    {"DRILL_UNPROVEN", "the last drill has no proof"},
     {"EVIDENCE_TOO_MUCH", "too much is attached"},
     {"EVIDENCE_UNVERIFIED", "attachments are being verified"},
     {"FOREIGN_LAYER", "a layer is on another server"},

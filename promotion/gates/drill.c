@@ -7,6 +7,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/drill_result.h"
+#include "store/catalog/level.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,15 +15,18 @@
 /* "drill": the cluster recently passed its failover drills. For each of "kinds", the newest stored
  * drill of that kind is not older than maxAge (log time), lost nothing, read no stale data, met its
  * own limits, and had a write gap of at most maxWriteGap. Only the newest counts: a failed drill
- * cancels an earlier success. */
+ * cancels an earlier success. From LEVEL_VERIFIED on, it must also have observed its faults. */
 
 struct drill_settings {
     const json_t *kinds;                   /* From the gate's document. */
     uint64_t max_age_ms, max_write_gap_ms; /* max_write_gap_ms 0: any. */
 };
 
-static enum error check_kinds(const json_t *kinds, const char *place, struct reason *why)
+static enum error check_kinds(const json_t *kinds, const struct gate_document *document,
+                              struct gate *gate, struct reason *why)
 {
+    const char *place = document->place;
+    bool knows_hangs = document->level >= LEVEL_VERIFIED;
     const json_t *kind;
     size_t i;
 
@@ -39,6 +43,10 @@ static enum error check_kinds(const json_t *kinds, const char *place, struct rea
         const char *name = json_string_value(kind);
         size_t k = 0;
 
+        if (knows_hangs && name != NULL && strcmp(name, "hang-disk") == 0) {
+            gate->level = LEVEL_VERIFIED;
+            continue;
+        }
         while (k < sizeof known / sizeof known[0] &&
                (name == NULL || strcmp(known[k], name) != 0)) {
             k++;
@@ -46,8 +54,8 @@ static enum error check_kinds(const json_t *kinds, const char *place, struct rea
         if (k == sizeof known / sizeof known[0]) {
             return fail(why, ERROR_INVALID,
                         "%s: unknown kind of drill \"%.40s\"; there are handover, kill-leader, "
-                        "pause, partition, full-disk and rolling-restart",
-                        place, name == NULL ? "?" : name);
+                        "pause, partition, full-disk%s and rolling-restart",
+                        place, name == NULL ? "?" : name, knows_hangs ? ", hang-disk" : "");
         }
     }
     return OK;
@@ -59,7 +67,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     enum error error;
 
     settings->kinds = json_object_get(document->object, "kinds");
-    error = check_kinds(settings->kinds, document->place, why);
+    error = check_kinds(settings->kinds, document, gate, why);
     if (error != OK) {
         return error;
     }
@@ -139,6 +147,12 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
         snprintf(out->text, sizeof out->text,
                  "the last drill of kind %s (%.*s, %s ago) was not passed", kind,
                  BYTES_ARG(newest.record.id), age);
+    } else if (catalog_level(input->txn) >= LEVEL_VERIFIED && !drill_is_proven(&newest.record)) {
+        gate_refuse(out, GATE_FAIL, "DRILL_UNPROVEN");
+        snprintf(out->text, sizeof out->text,
+                 "the last drill of kind %s (%.*s) does not prove that its fault happened: an "
+                 "older program ran it",
+                 kind, BYTES_ARG(newest.record.id));
     } else if (settings->max_write_gap_ms > 0 &&
                newest.fact.write_gap_ms > settings->max_write_gap_ms) {
         gate_refuse(out, GATE_FAIL, "DRILL_TOO_SLOW");

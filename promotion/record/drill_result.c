@@ -99,6 +99,16 @@ bool drill_record_next(struct table_cursor *cursor, struct drill_record *out)
 
 /* --- documents -------------------------------------------------------------------------------- */
 
+bool drill_is_proven(const struct drill_record *record)
+{
+    json_t *document = NULL;
+    bool is_proven = json_parse(record->document, DRILL_DOCUMENT_MAX, &document, NULL) == OK &&
+                     json_is_true(json_object_get(document, "proven"));
+
+    json_decref(document);
+    return is_proven;
+}
+
 static enum error add_step(const json_t *step, struct drill_record *out, struct reason *why)
 {
     const char *kind = json_member_string(step, "kind");

@@ -44,6 +44,9 @@ enum error drill_find(struct catalog_txn *txn, struct bytes id, struct drill_rec
     RECORD_FOR_EACH (drill, table_cursor_under(txn, TABLE_DRILLS, BYTES_LITERAL("r\0")),           \
                      drill_record_next)
 bool drill_record_next(struct table_cursor *cursor, struct drill_record *out);
+/* True if the document says that each fault was observed, and that layers and tags worked. Parses
+ * the document, so that it also holds for records that an older version stored. */
+bool drill_is_proven(const struct drill_record *record);
 
 /* ERROR_INVALID: the document is not the report of a drill; ERROR_EXISTS: the id was used;
  * ERROR_DENIED: the signature is not that of the cluster's key. */

@@ -1,5 +1,6 @@
 """Failover drills: a temporary cluster with every kind of fault, verdicts, the operator's hook, results that the
 cluster stores and signs, and a gate that requires a recent one."""
+import concurrent.futures
 import contextlib
 import http.server
 import json
@@ -19,6 +20,9 @@ import caisson
 QUICK = ("--hold", "1200ms", "--calm", "300ms")
 ROOT_ONLY = pytest.mark.skipif(os.geteuid() != 0 or shutil.which("ip") is None,
                                reason="network namespaces and a small disk take root and iproute2")
+LOOP_ONLY = pytest.mark.skipif(os.geteuid() != 0 or shutil.which("mkfs.ext4") is None
+                               or not os.path.exists("/dev/loop-control"),
+                               reason="a disk that hangs takes root, mkfs.ext4 and a loop device")
 
 
 @pytest.fixture
@@ -74,11 +78,23 @@ def test_a_throw_away_cluster_is_drilled(local, tmp_path):
     assert report["operations"]["writes"] > 50 and report["operations"]["reads"] > 100
     assert report["errors"] == sum(report["error_classes"].values())
     operations = [json.loads(line) for line in (out / "operations.jsonl").read_text().splitlines()]
-    assert {one["kind"] for one in operations} == {"push", "swap", "read", "list"}
+    assert {one["kind"] for one in operations} == {"push", "swap", "read", "list", "push-layer", "pull-layer"}
+    assert report["proven"] and report["layers"]["size"] > 64 * 1024
+    assert report["layers"]["pushed"] <= 3 * (1 + 10 * len(kinds))
+    assert [step["observed"] for step in report["steps"]] == ["new leader", "away", "away", "restarted"]
+    for step in report["steps"]:
+        assert step["from_ms"] <= step["write_gap_from_ms"] + step["write_gap_ms"] + 1 <= step["to_ms"] + 2, step
+        assert {(one["kind"], one["node"]) for one in operations if "layer" in one and one["outcome"] == "done"
+                and step["healed_ms"] - 1 <= one["from_us"] / 1000 <= step["to_ms"]} == \
+            {(kind, node) for kind in ("push-layer", "pull-layer") for node in report["nodes"]}
+    handover, kill = report["steps"][:2]
+    assert handover["expected_errors"] == 0 < kill["expected_errors"]
+    assert report["errors"] == report["expected_errors"] + report["unexpected_errors"]
     assert sum(one.get("final", False) for one in operations) >= 15
     assert "PASSED" in (out / "report.txt").read_text()
     page = (out / "report.html").read_text()
     assert "<svg" in page and "kill-leader" in page
+    assert all(f"<title>{phase}: " in page for phase in ("fault", "election", "write gap", "recovery"))
     assert not re.search(r"<script|https?://|@import|url\(", page), "the page fetches something"
 
 
@@ -95,6 +111,63 @@ def test_a_node_is_cut_off_and_a_disk_is_full(local, tmp_path):
 
 
 @pytest.mark.long
+@LOOP_ONLY
+def test_a_disk_hangs(local, tmp_path):
+    out = tmp_path / "out"
+    step = verdict(local("hang-disk", "--report", out), out)["steps"][0]
+    assert step["node"] == step["leader_before"] == "node-3" and step["observed"] in ("disk hangs", "away")
+    assert step["from_ms"] < step["elected_ms"] < step["repaired_ms"], step
+    assert str(tmp_path) not in pathlib.Path("/proc/self/mounts").read_text(), "a disk is still mounted"
+
+
+@pytest.mark.long
+@LOOP_ONLY
+def test_a_frozen_disk_thaws_when_the_drill_is_killed(binary, tmp_path):
+    scratch = tmp_path / "scratch"
+    scratch.mkdir()
+    with subprocess.Popen([binary, "drill", "run", "--local", "hang-disk", "--hold", "5m"], text=True,
+                          env=dict(os.environ, TMPDIR=str(scratch)), stderr=subprocess.PIPE) as drill:
+        assert any("freeze node-3" in line for line in drill.stderr), "it ended early"
+        disk, = scratch.glob("*/node-3")
+        writers = []
+
+        def hangs():
+            writers.append(subprocess.Popen(["touch", disk / "probe"]))
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                writers[-1].wait(2 * caisson.BUSY)
+            return writers[-1].poll() is None
+        try:
+            caisson.wait_until(hangs, 60, "the disk is frozen")
+            drill.kill()
+            assert writers[-1].wait(30) == 0
+        finally:
+            drill.kill()
+            if os.path.ismount(disk):
+                subprocess.run(["fsfreeze", "--unfreeze", disk], check=False, capture_output=True)
+            for path in scratch.glob("*/*.pid"):
+                os.kill(int(path.read_text()), signal.SIGKILL)
+            subprocess.run(["umount", "--lazy", disk], check=True)
+
+
+@pytest.mark.long
+def test_a_hook_that_does_nothing_passes_no_kind(run, login, cluster, tmp_path):
+    hook = tmp_path / "hook"
+    hook.write_text("#!/bin/sh\nexit 0\n")
+    hook.chmod(0o700)
+    actions = {"kill-leader": "kill", "pause": "pause", "partition": "cut", "full-disk": "fill",
+               "hang-disk": "freeze", "rolling-restart": "restart"}
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        results = pool.map(lambda kind: run("drill", "run", kind, *QUICK, "--hook", hook, "--yes", "--repository",
+                                            f"idle/{kind}", *login, timeout=300), actions)
+    for action, done in zip(actions.values(), results):
+        assert done.returncode == 1 and "NOT PASSED" in done.stdout, done
+        assert "the fault was not observed" in done.stdout and f"Check that the hook's action '{action}'" in done.stdout
+    kept = cluster.call(1, "/api/v1/drills").json()["drills"][:len(actions)]
+    assert {one["kinds"][0] for one in kept} == set(actions)
+    assert not any(one["passed"] or one["proven"] for one in kept)
+
+
+@pytest.mark.long
 def test_a_limit_that_nothing_can_meet_is_missed(run, login):
     done = run("drill", *QUICK, "--max-write-gap", "1ms", "--no-record", *login)
     assert done.returncode == 2, done.stdout + done.stderr
@@ -103,12 +176,13 @@ def test_a_limit_that_nothing_can_meet_is_missed(run, login):
 
 class Front(http.server.ThreadingHTTPServer):
     """A proxy in front of node 1, which the cluster also advertises. After leadership has moved, it refuses to GET
-    manifests whose path contains `lost`."""
+    manifests whose path contains `lost`. `layers`: "refused" for uploads of layers, "damaged" for their pulls."""
     daemon_threads = True
 
-    def __init__(self, cluster, lost):
+    def __init__(self, cluster, lost, layers=None):
         super().__init__(("127.0.0.1", 0), FrontHandler)
         self.cluster, self.lost, self.is_late = cluster, lost, False
+        self.layers = layers
         self.address = f"127.0.0.1:{self.server_address[1]}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -121,12 +195,16 @@ class FrontHandler(http.server.BaseHTTPRequestHandler):
         front.is_late |= self.path == "/api/v1/cluster/leader"
         if front.is_late and self.command == "GET" and f"/manifests/{front.lost}" in self.path:
             status, headers, body = 503, {}, b"{}"
+        elif front.layers == "refused" and len(body) > 64 * 1024:
+            status, headers, body = 503, {}, b"{}"
         else:
             got = caisson.request(front.cluster.url(1) + self.path, self.command, body or None,
                                   {key: value for key, value in self.headers.items()
                                    if key in ("Authorization", "Content-Type", "If-Match")})
             status, headers = got.status, got.headers
             body = got.body.replace(front.cluster.url(1)[7:].encode(), front.address.encode())
+            if front.layers == "damaged" and self.command == "GET" and "/blobs/" in self.path:
+                body = body[::-1]
         self.send_response(status)
         self.send_header("Content-Type", headers.get("Content-Type", "text/plain"))
         self.send_header("Content-Length", str(len(body)))
@@ -155,11 +233,23 @@ def test_what_a_node_does_not_give_at_the_end_is_no_pass(run, login, cluster, lo
     assert done.returncode == code and why in done.stdout, done.stdout + done.stderr
 
 
+@pytest.mark.parametrize("layers, code, why", [
+    pytest.param("refused", 1, "a layer cannot be pushed through node-1 (503", marks=pytest.mark.long),
+    ("damaged", 6, "a layer cannot be pulled through node-1 (wrong bytes)")])
+def test_a_node_that_fails_layers_is_no_pass(run, login, cluster, layers, code, why):
+    with Front(cluster, "nothing", layers) as front:
+        done = run("drill", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:], timeout=300)
+        front.shutdown()
+    assert done.returncode == code and why in done.stderr, done.stdout + done.stderr
+
+
 def test_what_cannot_be_done_says_why(run, login, cluster):
     done = run("drill", "kill-leader", *login)
     assert done.returncode == 1 and "--hook" in done.stderr
     done = run("drill", "partition", "--cluster-dir", cluster.dir, *login)
     assert done.returncode == 1 and "--local" in done.stderr
+    done = run("drill", "hang-disk", "--cluster-dir", cluster.dir, *login)
+    assert done.returncode == 1 and "--local run by root" in done.stderr
     assert run("drill", "earthquake").returncode == 64
     assert run("drill", "--hold", "soon").returncode == 64
     assert run("drill", "--local", "--hook", "x").returncode == 64
@@ -256,6 +346,9 @@ def test_the_canary_leaves_nothing(run, login, cluster):
     done = run("drill", *QUICK, "--repository", "canary/clean", "--no-record", *login)
     assert done.returncode == 0, done.stdout + done.stderr
     assert cluster.call(2, "/v2/canary/clean/tags/list").json()["tags"] in ([], None)
+    assert "could not be deleted" not in done.stderr
+    deleted = cluster.call(2, "/api/v1/repositories/canary/clean/content", "DELETE").json()
+    assert deleted["manifests"] == 0, deleted
 
 
 def gated(cluster):
@@ -300,6 +393,14 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
                               (("report", "latest", "--format", "html"), "<svg")):
         done = run("drill", *arguments, *login)
         assert done.returncode == 0 and wanted in done.stdout, done
+    # One of an earlier version stays readable, but opens no gate.
+    old = {key: value for key, value in one["report"].items() if key != "proven"}
+    assert cluster.call(1, "/api/v1/drills", "POST", old).status == 201
+    assert "unproven" in run("drill", "list", *login).stdout
+    assert "without proof" in run("drill", "show", "latest", *login).stdout
+    cluster.push_image(1, "drill-dev/web", "1.0", "drill-old")
+    again = promote(cluster, 1)
+    assert again.status == 412 and "DRILL_UNPROVEN" in again.body.decode(), again
     # A failed drill counts from now on.
     report = dict(one["report"], lost=1)
     assert cluster.call(1, "/api/v1/drills", "POST", report).status == 201

@@ -9,6 +9,7 @@
 #include "cli/drill/faults.h"
 #include "cli/drill/history.h"
 #include "cli/drill/measure.h"
+#include "cli/drill/proof.h"
 #include "cli/drill/report.h"
 #include "cli/drill/run.h"
 #include "tests/lib/test.h"
@@ -46,19 +47,49 @@ static void fill(struct drill_history *history)
     history->operations[7].expected = 5;
 }
 
-static void test_drill_measure__gaps_are_between_acknowledgements(void **state)
+static uint64_t write_gap_ms(const struct drill_history *history, uint64_t from_ms, uint64_t to_ms,
+                             bool is_last)
+{
+    struct drill_span gap =
+        drill_write_gap(history, (struct drill_span){from_ms * 1000, to_ms * 1000}, is_last);
+
+    return (gap.to_us - gap.from_us) / 1000;
+}
+
+static void test_drill_measure__a_gap_belongs_to_the_step_in_which_it_ends(void **state)
 {
     struct drill_history history;
+    struct drill_span reads;
 
     (void)state;
     fill(&history);
-    assert_int_equal(drill_write_gap_us(&history, 0, 2000000), 1500000);
-    assert_int_equal(drill_read_gap_us(&history, 0, 2000000), 1050000); /* From 950 to the end. */
-    /* One that reaches over an end of the interval counts whole. */
-    assert_int_equal(drill_write_gap_us(&history, 190000, 210000), 1500000);
-    assert_int_equal(drill_write_gap_us(&history, 1750000, 1760000), 100000);
-    assert_int_equal(drill_errors_between(&history, 900000, 901000), 1);
-    assert_int_equal(drill_errors_between(&history, 0, 900000), 0);
+    add(&history, DRILL_PUSH_LAYER, DRILL_DONE, 990, 1000, 0); /* It writes no tag. */
+    assert_int_equal(write_gap_ms(&history, 0, 2000, true), 1500);
+    assert_int_equal(write_gap_ms(&history, 0, 210, false), 100);
+    assert_int_equal(write_gap_ms(&history, 210, 2000, true), 1500);
+    assert_int_equal(write_gap_ms(&history, 0, 210, true), 1500); /* No other step can take it. */
+    reads = drill_read_gap(&history, (struct drill_span){0, 2000000}, true);
+    assert_int_equal(reads.from_us, 950000);
+    assert_int_equal(reads.to_us, 2000000);
+    drill_history_release(&history);
+}
+
+static void test_drill_measure__errors_are_expected_only_where_and_while_it_was_broken(void **state)
+{
+    const struct drill_span all = {0, 2000000};
+    struct drill_history history;
+
+    (void)state;
+    fill(&history); /* One fails at node 0, from 210 to 900 ms. */
+    drill_expect_errors(&history, 1, all);
+    drill_expect_errors(&history, 0, (struct drill_span){0, 0});
+    drill_expect_errors(&history, 0, (struct drill_span){901000, 2000000});
+    assert_int_equal(drill_errors_in(&history, all, false), 1);
+    assert_int_equal(drill_errors_in(&history, all, true), 0);
+    drill_expect_errors(&history, 0, (struct drill_span){300000, 400000});
+    assert_int_equal(drill_errors_in(&history, all, false), 0);
+    assert_int_equal(drill_errors_in(&history, all, true), 1);
+    assert_int_equal(drill_errors_in(&history, (struct drill_span){0, 900000}, true), 0);
     drill_history_release(&history);
 }
 
@@ -88,7 +119,7 @@ static void test_drill_measure__counts_and_percentiles(void **state)
 }
 
 static json_t *make_report_of(const struct drill_limits *limits, uint64_t last_read,
-                              uint64_t unread)
+                              uint64_t unread, const char *seen, bool has_served)
 {
     struct drill_setup *setup = memory_zero(sizeof *setup);
     struct drill_result *result = memory_zero(sizeof *result);
@@ -108,6 +139,8 @@ static json_t *make_report_of(const struct drill_limits *limits, uint64_t last_r
                                            .from_us = 150000,
                                            .healed_us = 1800000,
                                            .to_us = 2000000,
+                                           .proof = {seen, 300000},
+                                           .has_served = has_served,
                                            .leader_after = 1};
     result->watch.events[0] = (struct drill_event){DRILL_LEADER, 0, 1, 0};
     result->watch.n_events = 1;
@@ -121,13 +154,62 @@ static json_t *make_report_of(const struct drill_limits *limits, uint64_t last_r
 
 static json_t *make_report(const struct drill_limits *limits, uint64_t last_read)
 {
-    return make_report_of(limits, last_read, 0);
+    return make_report_of(limits, last_read, 0, "away", true);
+}
+
+static bool proves(enum drill_fault fault, unsigned sign, bool is_elected, size_t n_nodes)
+{
+    struct drill_sightings sightings = {.elected_us = is_elected ? 9 : 0};
+    struct drill_proof proof;
+    struct reason why;
+    enum error error;
+
+    if (sign < DRILL_SIGN_N) {
+        sightings.signs_us[sign] = 5;
+    }
+    error = drill_prove(fault, &sightings, n_nodes, "one", &proof, &why);
+    assert_int_equal(error == OK, proof.seen != NULL);
+    return error == OK;
+}
+
+static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
+{
+    (void)state;
+    for (enum drill_fault fault = 0; fault < DRILL_FAULT_N; fault++) {
+        assert_false(proves(fault, DRILL_SIGN_N, false, 3));
+        assert_false(proves(fault, DRILL_SIGN_N, false, 1));
+        assert_int_equal(proves(fault, DRILL_SIGN_N, true, 3), fault == DRILL_HANDOVER);
+        /* Any election makes a node unready for a moment. */
+        assert_int_equal(proves(fault, DRILL_SIGN_UNREADY, true, 3),
+                         fault == DRILL_HANDOVER || fault == DRILL_PARTITION);
+        assert_false(proves(fault, DRILL_SIGN_AWAY, false, 3));
+        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, true, 3), fault != DRILL_ROLLING_RESTART);
+    }
+    assert_true(proves(DRILL_KILL_LEADER, DRILL_SIGN_AWAY, false, 2)); /* Nobody else can lead. */
+    assert_true(proves(DRILL_ROLLING_RESTART, DRILL_SIGN_RESTARTED, false, 3));
+    assert_true(proves(DRILL_FULL_DISK, DRILL_SIGN_DISK_FULL, false, 3));
+    assert_true(proves(DRILL_HANG_DISK, DRILL_SIGN_DISK_BAD, true, 3));
+    assert_false(proves(DRILL_HANG_DISK, DRILL_SIGN_DISK_BAD, false, 3));
+}
+
+static void test_drill_report__a_step_without_proof_is_no_pass(void **state)
+{
+    const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    json_t *reports[] = {make_report_of(&wide, 6, 0, NULL, true),
+                         make_report_of(&wide, 6, 0, "away", false)};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        assert_false(drill_report_passed(reports[i]));
+        assert_true(json_is_false(json_object_get(reports[i], "proven")));
+        json_decref(reports[i]);
+    }
 }
 
 static void test_drill_report__what_could_not_be_read_is_no_pass(void **state)
 {
     const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
-    json_t *report = make_report_of(&wide, 6, 1);
+    json_t *report = make_report_of(&wide, 6, 1, "away", true);
 
     (void)state;
     assert_false(drill_report_passed(report));
@@ -207,7 +289,11 @@ static void test_drill_report__strange_documents_do_no_harm(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_drill_measure__gaps_are_between_acknowledgements),
+        cmocka_unit_test(test_drill_measure__a_gap_belongs_to_the_step_in_which_it_ends),
+        cmocka_unit_test(
+            test_drill_measure__errors_are_expected_only_where_and_while_it_was_broken),
+        cmocka_unit_test(test_drill_proof__each_kind_needs_its_own_signs),
+        cmocka_unit_test(test_drill_report__a_step_without_proof_is_no_pass),
         cmocka_unit_test(test_drill_measure__counts_and_percentiles),
         cmocka_unit_test(test_drill_report__what_could_not_be_read_is_no_pass),
         cmocka_unit_test(test_drill_report__the_verdict_keeps_the_limits),

@@ -2,12 +2,14 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "promotion/evidence/signature.h"
 #include "promotion/record/drill_result.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/signing_key.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"
@@ -43,9 +45,11 @@ static enum error record(struct catalog_fixture *fixture, const char *name,
     return fixture_apply(fixture, &command);
 }
 
-#define RESULT(passed, lost, gap)                                                                  \
-    "{\"lost\":" #lost ",\"not_linearizable\":0,\"passed\":" #passed ",\"stale\":0,\"steps\":["    \
-    "{\"kind\":\"pause\",\"read_gap_ms\":5,\"write_gap_ms\":" #gap "},"                            \
+#define RESULT(passed, lost, gap) RESULT_OF("\"proven\":true,", #passed, #lost, #gap)
+#define UNPROVEN                  RESULT_OF("", "true", "0", "90")
+#define RESULT_OF(proof, passed, lost, gap)                                                        \
+    "{" proof "\"lost\":" lost ",\"not_linearizable\":0,\"passed\":" passed ",\"stale\":0,"        \
+    "\"steps\":[{\"kind\":\"pause\",\"read_gap_ms\":5,\"write_gap_ms\":" gap "},"                  \
     "{\"kind\":\"pause\",\"read_gap_ms\":50,\"write_gap_ms\":10}]}"
 
 static void test_drill__the_first_key_stays_and_only_its_signatures_are_taken(void **state)
@@ -173,6 +177,42 @@ static void test_gate_drill__wants_one_that_is_fresh_passed_and_quick(void **sta
     assert_string_equal(attempt(fixture, "5"), "");
 }
 
+static int setup_before_proofs(void **state)
+{
+    *state = memory_zero(sizeof(struct catalog_fixture));
+    shop_open_at(*state, LEVEL_GUARANTEES);
+    return 0;
+}
+
+static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void **state)
+{
+    static const char *const hangs =
+        "\"type\":\"drill\",\"kinds\":[\"hang-disk\"],\"maxAge\":\"2h\"";
+    struct catalog_fixture *fixture = *state;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+    struct manifest_put put = fixture_put_of("dev/shop/web", "image");
+    struct bytes tag = text_of("1.0");
+
+    put.tags = &tag;
+    put.n_tags = 1;
+    assert_int_equal(fixture_put(fixture, &put), OK);
+    assert_int_equal(shop_gate(fixture, hangs), ERROR_INVALID);
+    guard(fixture);
+    make_key(fixture, key);
+    assert_int_equal(record(fixture, "a", key, UNPROVEN), OK);
+    assert_string_equal(attempt(fixture, "1"), "");
+    shop_announce(fixture, 1, LEVEL_VERIFIED);
+    shop_announce(fixture, 2, LEVEL_VERIFIED);
+    put = fixture_put_of("dev/shop/web", "next");
+    put.tags = &tag;
+    put.n_tags = 1;
+    assert_int_equal(fixture_put(fixture, &put), OK);
+    assert_string_equal(attempt(fixture, "2"), "DRILL_UNPROVEN");
+    assert_int_equal(record(fixture, "b", key, RESULT(true, 0, 90)), OK);
+    assert_string_equal(attempt(fixture, "3"), "");
+    assert_int_equal(shop_gate(fixture, hangs), OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +221,9 @@ int main(void)
         SHOP_TEST(test_drill__what_says_too_little_is_refused),
         SHOP_TEST(test_drill__the_newest_hundred_are_kept),
         SHOP_TEST(test_gate_drill__wants_one_that_is_fresh_passed_and_quick),
+        cmocka_unit_test_setup_teardown(
+            test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on, setup_before_proofs,
+            shop_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

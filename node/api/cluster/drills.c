@@ -33,10 +33,11 @@ static json_t *record_json(struct catalog_txn *txn, const struct drill_record *r
 
     hex_format(key.public_key, key_text);
     clock_format(record->time_ms, time);
-    return json_pack("{s:o, s:s, s:I, s:o, s:b, s:s, s:s}", "id", json_of_text(record->id),
+    return json_pack("{s:o, s:s, s:I, s:o, s:b, s:b, s:s, s:s}", "id", json_of_text(record->id),
                      "recorded", time, "index", (json_int_t)record->index, "actor",
-                     json_of_text(record->actor), "passed", (int)record->is_passed, "signature",
-                     is_valid ? "valid" : "invalid", "key", key_text);
+                     json_of_text(record->actor), "passed", (int)record->is_passed, "proven",
+                     (int)drill_is_proven(record), "signature", is_valid ? "valid" : "invalid",
+                     "key", key_text);
 }
 
 static json_t *report_of(const struct drill_record *record)

@@ -1,0 +1,45 @@
+#ifndef CLI_DRILL_LAYERS_H
+#define CLI_DRILL_LAYERS_H
+
+#include "base/error.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* The clients of a drill that push and pull layers. Canary manifests travel in the log, so only
+ * these use the content ports and the blob stores. Each layer is new, and has a manifest without a
+ * tag, which keeps it from being collected. Each pull is compared with the digest.
+ *
+ * One thread for each node pushes and pulls throughout. All functions are for the thread of
+ * drill_run(). */
+
+struct drill_history;
+struct drill_layers;
+struct drill_setup;
+
+#define DRILL_LAYER_SIZE      (80u * 1024) /* Bytes; up to 64 KiB, content goes into the log. */
+#define DRILL_LAYERS_PER_STEP 8u           /* Of each node's thread. */
+#define DRILL_LAYERS_ALL      UINT32_MAX
+
+struct drill_layers_end {
+    uint64_t lost;      /* Acknowledged layers that a node returned wrong, or not at the end. */
+    uint64_t unread;    /* Nodes that did not answer at the end. */
+    size_t not_deleted; /* Manifests. */
+};
+
+/* Start the threads; the canary must have pushed its empty blob. Borrows both arguments until
+ * drill_layers_finish(). */
+struct drill_layers *drill_layers_start(const struct drill_setup *setup,
+                                        struct drill_history *history);
+/* Let each thread push DRILL_LAYERS_PER_STEP layers from now on. */
+void drill_layers_begin_step(struct drill_layers *layers);
+/* Push a new layer through each node, and pull each of them through each node. except: a node to
+ * leave out, or DRILL_LAYERS_ALL. Requests are repeated for a limited time. At most twice for each
+ * step, and once before. ERROR_IO names the node and its answer; ERROR_CANCELED: a signal. */
+enum error drill_layers_prove(struct drill_layers *layers, unsigned except,
+                              struct reason *why) MUST_USE;
+/* Stop the threads, pull every acknowledged layer at every node, delete the manifests, and free
+ * layers. */
+void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out);
+
+#endif

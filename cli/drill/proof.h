@@ -1,0 +1,42 @@
+#ifndef CLI_DRILL_PROOF_H
+#define CLI_DRILL_PROOF_H
+
+#include "base/error.h"
+#include "cli/drill/faults.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* Decides whether a fault happened, from what the drill saw of the cluster. A hook's exit code
+ * proves nothing. Pure. */
+
+enum drill_sign {
+    DRILL_SIGN_RESTARTED, /* Its process is younger than the fault. */
+    DRILL_SIGN_DISK_FULL, /* Its free space is at or below its mark. */
+    DRILL_SIGN_DISK_BAD,  /* /readyz fails because of its disk. */
+    DRILL_SIGN_AWAY,      /* Two requests in a row got no view of the cluster. */
+    DRILL_SIGN_UNREADY,   /* /readyz fails. */
+    DRILL_SIGN_N
+};
+
+/* When each thing was first seen after the fault began, in microseconds since the drill's start.
+ * 0: never. */
+struct drill_sightings {
+    uint64_t signs_us[DRILL_SIGN_N]; /* At the node that was to be broken. */
+    uint64_t elected_us;             /* Another node led. */
+};
+
+struct drill_proof {
+    const char *seen; /* Static: "away", "restarted", ...; NULL: the fault was not observed. */
+    uint64_t seen_us;
+};
+
+/* True if the other nodes are a majority, and must serve while one is broken. */
+bool drill_others_must_serve(size_t n_nodes);
+/* node: its name, for the message. ERROR_IO: the fault was not observed; why says what to check,
+ * and out->seen is NULL. */
+enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sightings,
+                       size_t n_nodes, const char *node, struct drill_proof *out,
+                       struct reason *why) MUST_USE;
+
+#endif
