@@ -15,6 +15,7 @@
 #define COLOURS    6
 #define FAULT_TOP  76
 #define ROW        24 /* From one thin lane to the next. */
+#define LABEL      56 /* The width of a duration. */
 #define WRITES_TOP 206
 #define READS_TOP  286
 #define ERRORS_TOP 366
@@ -242,13 +243,13 @@ static const struct phase_row {
     bool is_length;        /* to is counted from from. */
 } phases[PHASE_N] = {
     {"fault", "#b97a14", "from_ms", "repaired_ms", false},
-    {"election", "#84528c", "from_ms", "elected_ms", false},
+    {"election", "#84528c", "election_from_ms", "elected_ms", false},
     {"write gap", "var(--write)", "write_gap_from_ms", "write_gap_ms", true},
     {"read gap", "var(--read)", "read_gap_from_ms", "read_gap_ms", true},
     {"recovery", "var(--good)", "repaired_ms", "healed_ms", false},
 };
 
-/* A bar with its length beside it. Nothing if the step did not have that phase. */
+/* A bar with its length where that fits. Nothing if the step did not have that phase. */
 static void draw_phase(const json_t *report, const json_t *step, enum phase phase,
                        struct buffer *out)
 {
@@ -262,7 +263,7 @@ static void draw_phase(const json_t *report, const json_t *step, enum phase phas
             to = time_of(step, to_key) + (row->is_length ? from : 0);
     double x = x_of(report, from), width = x_of(report, to) - x;
     int top = FAULT_TOP + ROW * (int)phase;
-    bool is_inside = width > 56;
+    bool is_inside = width > LABEL;
 
     if (!json_is_integer(json_object_get(step, from_key)) ||
         !json_is_integer(json_object_get(step, to_key)) || to < from) {
@@ -274,7 +275,7 @@ static void draw_phase(const json_t *report, const json_t *step, enum phase phas
                  x, top, width < 2 ? 2 : width, row->colour, row->name);
     duration(out, to - from);
     buffer_append_string(out, "</title></rect>");
-    if (is_inside || json_array_size(json_object_get(report, "steps")) <= 8) {
+    if (is_inside || x + width + LABEL < x_of(report, time_of(step, "to_ms"))) {
         buffer_print(out, "<text x=\"%.1f\" y=\"%d\"%s>", is_inside ? x + 5 : x + width + 6,
                      top + 13, is_inside ? " style=\"fill:#fff\"" : "");
         duration(out, to - from);

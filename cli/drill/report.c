@@ -73,6 +73,11 @@ static json_t *steps_json(const struct drill_setup *setup, const struct drill_re
                       moment_of(step->proof.seen == NULL ? 0 : step->proof.seen_us), "elected_ms",
                       moment_of(step->elected_us), "repaired_ms", moment_of(step->repaired_us),
                       "served", (int)step->has_served));
+        /* A rolling restart reaches the leader last. */
+        json_object_set_new(object, "election_from_ms",
+                            ms_of(step->broken[step->node].from_us > 0
+                                      ? step->broken[step->node].from_us
+                                      : step->from_us));
         add_measures(object, &result->history, (struct drill_span){step->from_us, step->to_us},
                      i + 1 == result->n_steps);
         json_array_append_new(steps, object);

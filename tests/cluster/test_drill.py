@@ -347,8 +347,7 @@ def test_the_canary_leaves_nothing(run, login, cluster):
     assert done.returncode == 0, done.stdout + done.stderr
     assert cluster.call(2, "/v2/canary/clean/tags/list").json()["tags"] in ([], None)
     assert "could not be deleted" not in done.stderr
-    deleted = cluster.call(2, "/api/v1/repositories/canary/clean/content", "DELETE").json()
-    assert deleted["manifests"] == 0, deleted
+    assert cluster.call(2, "/api/v1/images?repository=canary/clean").json()["images"] == []
 
 
 def gated(cluster):
