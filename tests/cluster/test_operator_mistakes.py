@@ -96,7 +96,7 @@ def test_start_without_the_volume(fresh_cluster):
     members.append(member_of(cluster, 3))
 
     cluster.kill(3)
-    caisson.wait_until(lambda: not any(names(cluster, node)["node-3"]["reachable"] for node in (1, 2)), 60, "it is away")
+    caisson.wait_until(lambda: not any(names(cluster, node)["node-3"]["reachable"] for node in (1, 2)), 60, "it is off")
     shutil.rmtree(directory)
     volume.rename(directory)
     done = subprocess.run([caisson.BINARY, "serve", "--check", "--config", cluster.dir / "node-3.yaml"], check=False)
