@@ -102,7 +102,7 @@ paths:
         '200': {$ref: '#/components/responses/Text'}
   /readyz:
     get:
-      summary: Check that this node has a quorum, has caught up with the log, and is reached by the others
+      summary: Check that this node has a quorum and a working disk, has caught up, and is reached by the others
       operationId: getReadiness
       tags: [Service]
       x-caisson-right: none
@@ -173,6 +173,29 @@ paths:
         content: {application/json: {schema: {type: object, properties: {member: {type: string}}}}}
       responses:
         '200': {$ref: '#/components/responses/Object'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/cluster/proof:
+    get:
+      summary: Prove that this node is a member of the cluster that made a key, before the key is sent to it
+      operationId: getMemberProof
+      tags: [Cluster]
+      x-caisson-right: none
+      security: []
+      parameters:
+        - {name: key, in: query, required: true, description: The first 8 bytes of the key's SHA-256, schema: {type: string, pattern: '^[0-9a-f]{16}$'}}
+        - {name: nonce, in: query, required: true, description: 32 random bytes, schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
+      responses:
+        '200':
+          description: The addresses for clients, and an HMAC of them and the nonce
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [address, members, proof]
+                properties:
+                  address: {type: string}
+                  members: {type: array, items: {type: string}}
+                  proof: {type: string}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/ca:
     get:
@@ -1262,7 +1285,9 @@ paths:
               schema:
                 type: object
                 required: [id, recorded, index, actor, signature, key, signed, document, report]
-                properties: {signature: {type: string, enum: [valid, invalid]}}
+                properties:
+                  signature: {type: string, enum: [valid, invalid]}
+                  proven: {type: boolean, description: 'Each fault was observed, and layers worked'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/exports:
     post:
