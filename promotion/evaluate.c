@@ -22,6 +22,7 @@
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/newcomers.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -180,7 +181,7 @@ static void check_replicas(struct catalog_txn *txn, const struct promotion *prom
                            struct evaluation *evaluation)
 {
     struct gate_outcome *out = add_outcome(evaluation, "replicated");
-    size_t wanted = table_count(txn, TABLE_MEMBERS) < 2 ? table_count(txn, TABLE_MEMBERS) : 2;
+    size_t wanted = catalog_established_members(txn) < 2 ? catalog_established_members(txn) : 2;
     size_t fewest = SIZE_MAX, lacking = 0, n = 0, n_objects = 0, i, k;
     char digest[DIGEST_TEXT_MAX] = "";
 

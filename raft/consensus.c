@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "raft/announce.h"
+#include "raft/contradiction.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
 #include "raft/gossip.h"
@@ -86,10 +87,7 @@ static void moved(void *data)
     core_schedule(consensus);
     if (consensus->raft.state == RAFT_UNAVAILABLE) {
         if (consensus->guard.is_contradicted) {
-            fail_stop("the other nodes lack changes that the cluster had acknowledged, so the disk "
-                      "of one was probably restored from an old image. Do not empty this node's "
-                      "data directory: it may have the only copy. Stop the others, and run "
-                      "`caisson cluster recover` here");
+            contradiction_stop(consensus->directory);
         }
         if (consensus->life != LIFE_CLOSING) {
             fail_stop("libraft has given up: %s", raft_errmsg(&consensus->raft));
@@ -486,10 +484,11 @@ static enum error check_machine(const struct consensus *consensus, struct reason
 
 enum error consensus_start(struct consensus *consensus, struct reason *why)
 {
-    enum error error = check_machine(consensus, why);
+    enum error error = contradiction_check(consensus->directory, why);
     int rv;
 
     PRE(consensus->life == LIFE_OPEN);
+    error = error != OK ? error : check_machine(consensus, why);
     if (error != OK) {
         return error;
     }

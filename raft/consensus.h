@@ -117,7 +117,8 @@ enum error consensus_open(const struct consensus_options *options, struct consen
  * (ERROR_EXISTS otherwise). */
 enum error consensus_bootstrap(struct consensus *consensus, struct reason *why) MUST_USE;
 /* Replay, then take part. Restores the machine from the newest snapshot when that is ahead of it.
- * ERROR_CORRUPT: the log cannot be replayed, or ends before the machine's last applied entry. */
+ * ERROR_CORRUPT: the log cannot be replayed, or ends before the machine's last applied entry.
+ * ERROR_DENIED: see raft/contradiction.h. */
 enum error consensus_start(struct consensus *consensus, struct reason *why) MUST_USE;
 /* Stop taking part: a leader hands over first (for at most an election time-out); waiting calls
  * fail with ERROR_CANCELED; links and files are closed. consensus ends with closed_cb, which the

@@ -69,9 +69,9 @@ def etcd_hangs():
         members.wait_ready()
         leader = members.leader() - members.base
         url = f"http://127.0.0.1:{members.base + leader % 3 + 1}/v2/keys/key"
+        form = {"Content-Type": "application/x-www-form-urlencoded"}
         with made[leader].frozen():
-            return seconds_until(lambda: caisson.request(
-                url, "PUT", b"value=v", {"Content-Type": "application/x-www-form-urlencoded"}, timeout=1).status < 300)[0]
+            return seconds_until(lambda: caisson.request(url, "PUT", b"value=v", form, timeout=1).status < 300)[0]
 
 
 def load_on_slow_disks(seconds):

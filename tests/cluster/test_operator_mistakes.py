@@ -10,6 +10,7 @@ import subprocess
 import pytest
 
 import caisson
+import pipelines
 from membership import Joining, names, remove
 
 
@@ -63,6 +64,9 @@ def test_unfinished_join_stops_no_push(fresh_cluster, binary, tmp_path):
         assert layer_status(cluster) == 201
         cluster.push_image(1, "app", attempt, attempt)
     assert cluster.call(1, "/api/v1/settings", "PUT", {"write_quorum": 3}).status == 400
+    name = pipelines.new_pipeline(cluster)
+    cluster.push_image(1, f"dev/{name}/web", "1", name)
+    assert pipelines.ask(cluster, 1, name, "dev", "test", "1").status == 200
 
 
 def test_removed_node_stays_out(fresh_cluster):

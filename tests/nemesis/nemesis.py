@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """Three real nodes, clients that record every operation, and a plan of faults that a seed draws.
 
-  nemesis.py [--seed N] [--seconds N] [--faults a,b,...] [--record FILE] [--list]
+  nemesis.py [--seed N] [--seconds N] [--faults a,b,...] [--record FILE] [--trust-status] [--list]
 
 Prints the plan first; the same seed gives the same plan. In the end the network and the disks are
 healed, all nodes run, and the history is judged: linearizable per tag, nothing acknowledged lost,
 promotions once, content whole at every node, one state hash. While one node is half dead, writes
 must go on. Exit 0: nothing found; 1: a finding,
 with the seed that shows it; 2: too few operations for a verdict. A fault whose tools the machine
-lacks is left out, and said."""
+lacks is left out, and said.
+
+With --trust-status, each fault lasts until the nodes can know of it. If one of them then says that any
+node may be taken down, one is killed, and a layer and a tag must still be accepted."""
 import argparse
 import base64
 import contextlib
@@ -39,6 +42,7 @@ import network as network_module  # noqa: E402
 import workload  # noqa: E402
 
 CLIENTS = 6
+NOTICE_SECONDS = 8  # The manual promises that the verdict shows a fault by then.
 REPO = "dev/nemesis/app"
 PLAIN_TAGS = [f"plain-{i}" for i in range(4)]
 FULL_TAGS = [f"full-{i}" for i in range(40)]  # With delete and compare-and-set: few operations each.
@@ -199,7 +203,8 @@ class Promoter(threading.Thread):
 class Run:
     """A cluster on spoilable ground, clients on it, and what they saw."""
 
-    def __init__(self, seed, names, seconds, least, record=None):
+    def __init__(self, seed, names, seconds, least, record=None, trusts_status=False):
+        self.trusts_status = trusts_status
         self.seed = seed
         self.least = least
         self.seconds = seconds
@@ -284,6 +289,9 @@ class Run:
         caisson.let_pass(max(0, seconds - (time.monotonic() - since)))
         if fault in faults.HALF_DEAD:
             self.expect_progress(f"{fault.__name__} ({what})")
+        if self.trusts_status:
+            caisson.let_pass(max(0, NOTICE_SECONDS - (time.monotonic() - since)))
+            self.take_one_down_if_allowed(f"{fault.__name__} ({what})")
         next(steps, None)
         if self.network:
             self.network.heal()
@@ -303,6 +311,32 @@ class Run:
             caisson.wait_until(has_written, 30, f"a write during {what}")
         except AssertionError as error:
             self.surprises.append(str(error))
+
+    def take_one_down_if_allowed(self, what):
+        def says_yes(node):
+            with contextlib.suppress(OSError):
+                answer = self.cluster.call(node, "/api/v1/cluster", timeout=3)
+                return answer.status == 200 and answer.json()["can_lose_a_node"]["yes"]
+            return False
+
+        def push(node):
+            with contextlib.suppress(caisson.Unavailable):
+                self.cluster.push_blob(node, "dev/trusted", random.randbytes(caisson.COPIED))
+                return self.cluster.push_image(node, "dev/trusted", "tag", what)
+            return None
+
+        gone = self.dice.choice(list(self.cluster.all()))
+        if not any(map(says_yes, self.cluster.all())):
+            return
+        print(f"    a node may go, so node {gone} is killed", flush=True)
+        self.cluster.kill(gone)
+        try:
+            for node in set(self.cluster.all()) - {gone}:
+                caisson.wait_until(lambda node=node: push(node), 30, f"a push at node {node} during {what}")
+        except AssertionError as error:
+            self.surprises.append(f"status said that a node may go, but without node {gone}: {error}")
+        self.cluster.launch(gone)
+        self.cluster.wait_answering(gone)
 
     def expect_exit(self, node):
         """A fault of its disk may stop this node. Any other node that ends is a finding."""
@@ -408,6 +442,7 @@ def main():
     parser.add_argument("--faults", default="")
     parser.add_argument("--record")
     parser.add_argument("--least", type=int, default=200, help="operations for a verdict")
+    parser.add_argument("--trust-status", action="store_true")
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
     if options.list:
@@ -417,7 +452,7 @@ def main():
     if unknown:
         parser.error(f"no such fault: {', '.join(sorted(unknown))} (--list)")
     run = Run(options.seed, [name for name in options.faults.split(",") if name], options.seconds,
-              options.least, options.record)
+              options.least, options.record, options.trust_status)
     print(f"seed {run.seed}: " + ", ".join(
         f"{fault.__name__} {seconds:.1f} s" for fault, seconds, _ in run.plan), flush=True)
     try:

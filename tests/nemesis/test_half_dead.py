@@ -214,3 +214,11 @@ def test_the_only_node_with_acknowledged_changes_says_so(nodes, tmp_path):
     cluster.launch(keeper)
     assert cluster.wait_exit(keeper) == harness.EXIT_FAIL_STOP
     assert "Do not empty this node's data directory" in cluster.log(keeper), cluster.logs()
+    cluster.kill(restored)
+    cluster.kill(away)
+    cluster.launch(keeper)  # As a service manager would. A snapshot of the others must never reach it.
+    assert cluster.wait_exit(keeper) == 1
+    harness.command(cluster.binary, "cluster", "recover", "--data-dir", cluster.data_dir(keeper), "--yes")
+    cluster.launch(keeper)
+    cluster.wait_ready([keeper])
+    assert cluster.call(keeper, "/v2/dev/app/manifests/acknowledged").status == 200

@@ -16,10 +16,9 @@ RUNS = int(os.environ.get("CAISSON_NEMESIS_RUNS", "2"))
 SECONDS = int(os.environ.get("CAISSON_NEMESIS_SECONDS", "15"))
 
 
-def run(seed):
-    done = subprocess.run([sys.executable, str(NEMESIS), "--seed", str(seed), "--seconds",
-                           str(SECONDS)], capture_output=True, text=True, timeout=SECONDS * 4 + 600,
-                          check=False)
+def run(seed, *options):
+    done = subprocess.run([sys.executable, str(NEMESIS), "--seed", str(seed), "--seconds", str(SECONDS), *options],
+                          capture_output=True, text=True, timeout=SECONDS * 4 + 600, check=False)
     return seed, done.returncode, done.stdout + done.stderr
 
 
@@ -29,6 +28,11 @@ def test_nemesis__seeds():
         for seed, code, output in pool.map(run, range(first, first + RUNS)):
             print(output)
             assert code == 0, f"nemesis.py --seed {seed} --seconds {SECONDS}: {code}\n{output}"
+
+
+def test_nemesis__a_node_may_go_whenever_status_says_so():
+    _, code, output = run(1, "--seconds", "10", "--trust-status", "--faults", "bridge,hang_disk,mtu")
+    assert code == 0, output
 
 
 def test_nemesis__a_node_that_knows_nobody_yet_sends_nobody_away(nodes):

@@ -58,8 +58,6 @@ struct peer_name {
 
 /* For messages: the member's name, or "node ID" if the catalog does not have it. */
 struct peer_name peers_name(const struct peers *peers, uint64_t member);
-/* The same for the member of a request that was started. */
-struct peer_name peer_name_of(const struct peer_request *request);
 
 #define PEERS_MAX 16
 

@@ -8,6 +8,7 @@
 /* One outgoing request to a member, from its set-up to its done event. */
 
 struct peer_events;
+struct peer_name;
 struct peer_request;
 struct peers;
 
@@ -41,5 +42,8 @@ void peers_finish(struct peer_request *request, CURLcode code);
 
 /* Make the request fail with ERROR_TIMEOUT, from the loop. */
 void peer_request_give_up(struct peer_request *request);
+
+/* peers_name() of the member of a request that was started. */
+struct peer_name peer_name_of(const struct peer_request *request);
 
 #endif
