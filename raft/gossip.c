@@ -10,6 +10,7 @@
 #include "raft/core.h"
 #include "raft/disk/storage.h"
 #include "raft/divergence.h"
+#include "raft/health.h"
 #include "raft/links/frame.h"
 #include "raft/links/transport.h"
 #include "raft/peer_message.h"
@@ -430,6 +431,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.clock_skew_ms = skew_of(consensus, from, message->number);
     heard.clock_offset_ms = (int64_t)clock_wall_ms() + heard.clock_skew_ms -
                             (int64_t)heard.heard_ms;
+    health_watch_progress(consensus, state, &heard);
     *state = heard;
     divergence_check(consensus);
 }

@@ -148,6 +148,28 @@ static uint64_t time_behind(struct consensus *consensus, uint64_t committed)
     return now - health->due_ms;
 }
 
+void health_watch_progress(const struct consensus *consensus, const struct gossip_state *before,
+                           struct gossip_state *heard)
+{
+    uint64_t committed = consensus->raft.commit_index, own = heard->progress.last_index;
+
+    if (heard->health != HEALTH_UNTOLD) {
+        return;
+    }
+    if (heard->progress.applied_index >= before->due_index || consensus->leader == 0) {
+        heard->due_index = own > committed ? own : committed;
+        heard->due_ms = heard->heard_ms;
+        return;
+    }
+    /* Entries of an earlier leader may have been cut from its log. */
+    heard->due_index =
+        before->due_index <= own || before->due_index <= committed ? before->due_index : 0;
+    heard->due_ms = before->due_ms;
+    if (heard->heard_ms - heard->due_ms >= BEHIND_STALLS * health_stall_ms(consensus)) {
+        heard->health = HEALTH_BEHIND;
+    }
+}
+
 static void log_change(const struct health *health, enum member_health before, int failure)
 {
     if (health->own == HEALTH_DISK_FAILS) {

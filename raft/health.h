@@ -12,6 +12,7 @@
  * operators of slow machines raise. */
 
 struct consensus;
+struct gossip_state;
 
 /* The least limit. It exceeds the pause between two probes plus that between two reports, so that a
  * stall of all disks shows in the others' reports before any member compares itself with them. */
@@ -46,5 +47,9 @@ void health_tick(struct consensus *consensus);
 uint64_t health_stall_ms(const struct consensus *consensus);
 /* Of any member. HEALTH_UNKNOWN if its last report is old. */
 enum member_health health_of(const struct consensus *consensus, uint64_t id);
+/* A member of an earlier version does not judge itself. Make its new report HEALTH_BEHIND if its
+ * reports show that entries have waited for seconds to be applied there. */
+void health_watch_progress(const struct consensus *consensus, const struct gossip_state *before,
+                           struct gossip_state *heard);
 
 #endif

@@ -35,8 +35,8 @@ static void hand_over(struct consensus *consensus, uint64_t waited_ms)
 
     if (consensus_transfer(consensus, 0, &why) == OK) {
         LOG_WARN("the disk here answers late: the others waited %llu ms for the log's last sync, "
-                 "and %u times within some seconds; another member is to lead",
-                 (unsigned long long)waited_ms, SLOW_DISK_TIMES);
+                 "and for others before it; another member is to lead",
+                 (unsigned long long)waited_ms);
     } else {
         LOG_WARN("the disk here answers late, but: %s", why.text);
     }
@@ -54,7 +54,8 @@ static void count_wait(struct consensus *consensus, uint64_t now, uint64_t waite
         slow->times = 0;
         slow->first_ms = now;
     }
-    if (++slow->times == SLOW_DISK_TIMES) {
+    slow->times += 1 + (unsigned)(waited_ms / SLOW_DISK_MORE);
+    if (slow->times >= SLOW_DISK_TIMES) {
         slow->times = 0;
         hand_over(consensus, waited_ms);
     }

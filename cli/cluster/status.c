@@ -173,14 +173,15 @@ static bool is_bad(const struct findings *found)
     return worst != NULL && worst->level == FINDING_BAD;
 }
 
-/* The first line sums up the status. The remotes are requested last, and only if nothing is already
- * as bad: all nodes are asked, which takes seconds if one does not answer. */
+/* The first line sums up the status. More is requested only if nothing is bad already, because
+ * that takes seconds if a node is sick or does not answer. */
 static void print_sentence(const struct cli_client *client, const json_t *cluster)
 {
     struct findings *found = memory_zero(sizeof *found);
 
     cluster_find(cluster, found);
-    if (findings_ask(client, "/api/v1/read-only", frozen_find, found) && !is_bad(found)) {
+    if (!is_bad(found) && findings_ask(client, "/api/v1/read-only", frozen_find, found) &&
+        !is_bad(found)) {
         findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, found);
     }
     findings_print_sentence(found, ".");

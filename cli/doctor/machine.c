@@ -23,6 +23,7 @@
 #include <limits.h>
 #include <netdb.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,14 +32,16 @@
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#define PEM_MAX      ((size_t)256 * 1024)
-#define FILES_LEAST  4096u
-#define SYNCS        9
-#define SYNC_SLOW_MS 50
-#define CONNECT_MS   3000
-#define SPACE_SOON   ((uint64_t)10 << 30)
+#define PEM_MAX       ((size_t)256 * 1024)
+#define FILES_LEAST   4096u
+#define SYNC_HANGS_MS 10000
+#define SYNCS         9
+#define SYNC_SLOW_MS  50
+#define CONNECT_MS    3000
+#define SPACE_SOON    ((uint64_t)10 << 30)
 
 /* --- configuration, ports and the data directory ---------------------------------------------- */
 
@@ -196,29 +199,78 @@ static int compare_times(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Measure syncs, since every push waits for them. Uses a file without a name, which cannot be left
- * behind. */
-static void find_speed(const char *folder, struct findings *out)
+/* In a child: write the time of each sync to the pipe. Uses a file without a name, which cannot be
+ * left behind. */
+static _Noreturn void time_syncs(const char *folder, int results)
 {
-    int file = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    uint64_t times[SYNCS], middle;
     char page[4096] = "";
-    size_t n = 0;
+    int file;
 
-    if (file < 0) {
-        return;
-    }
-    for (; n < SYNCS; n++) {
-        uint64_t began_ns = clock_monotonic_ns();
+    /* A child that hangs must not keep whoever reads the command's output waiting. */
+    close(STDOUT_FILENO);
+    close(STDERR_FILENO);
+    file = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    for (size_t n = 0; file >= 0 && n < SYNCS; n++) {
+        uint64_t began_ns = clock_monotonic_ns(), took_ns;
 
         if (write(file, page, sizeof page) != (ssize_t)sizeof page || fdatasync(file) != 0) {
+            _exit(EXIT_FAILURE);
+        }
+        took_ns = clock_monotonic_ns() - began_ns;
+        if (write(results, &took_ns, sizeof took_ns) != (ssize_t)sizeof took_ns) {
+            _exit(EXIT_FAILURE);
+        }
+    }
+    _exit(EXIT_SUCCESS);
+}
+
+/* ERROR_TIMEOUT: the disk hangs. ERROR_IO: it fails. ERROR_UNSUPPORTED: it cannot be tested. This
+ * takes a process of its own, because one that waits for a frozen disk cannot even be killed. */
+static enum error measure_syncs(const char *folder, uint64_t times[SYNCS])
+{
+    int ends[2], status = 0;
+    bool hangs = false;
+    size_t n = 0;
+    pid_t child;
+
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        return ERROR_UNSUPPORTED;
+    }
+    child = fork();
+    if (child == 0) {
+        time_syncs(folder, ends[1]);
+    }
+    close(ends[1]);
+    for (; child > 0 && n < SYNCS; n++) {
+        hangs = poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, SYNC_HANGS_MS) == 0;
+        if (hangs || read(ends[0], &times[n], sizeof times[n]) != (ssize_t)sizeof times[n]) {
             break;
         }
-        times[n] = clock_monotonic_ns() - began_ns;
     }
-    close(file);
-    if (n < SYNCS) {
+    close(ends[0]);
+    if (hangs) {
+        (void)kill(child, SIGKILL);
+        return ERROR_TIMEOUT;
+    }
+    if (child > 0) {
+        (void)waitpid(child, &status, 0);
+    }
+    return n == SYNCS ? OK : status != 0 ? ERROR_IO : ERROR_UNSUPPORTED;
+}
+
+/* Measure syncs, since every push waits for them. */
+static void find_speed(const char *folder, struct findings *out)
+{
+    uint64_t times[SYNCS], middle;
+    enum error error = measure_syncs(folder, times);
+
+    if (error == ERROR_TIMEOUT) {
+        findings_add(out, FINDING_BAD, "disk", "the disk of %s hangs: a write took over %d s",
+                     folder, SYNC_HANGS_MS / 1000);
+    } else if (error == ERROR_IO) {
         findings_add(out, FINDING_BAD, "disk", "cannot write to %s", folder);
+    }
+    if (error != OK) {
         return;
     }
     qsort(times, SYNCS, sizeof times[0], compare_times);

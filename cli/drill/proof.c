@@ -17,7 +17,7 @@ static const struct rule {
     [DRILL_PARTITION] = {SIGN(AWAY) | SIGN(UNREADY), true, "stayed ready", "cuts the network"},
     [DRILL_FULL_DISK] = {SIGN(DISK_FULL), false, "reported no full disk",
                          "fills the file system of data_dir"},
-    [DRILL_HANG_DISK] = {SIGN(AWAY) | SIGN(DISK_BAD), true, "reported no hanging disk",
+    [DRILL_HANG_DISK] = {SIGN(DISK_BAD), true, "reported no hanging disk",
                          "freezes the file system of data_dir"},
     [DRILL_ROLLING_RESTART] = {SIGN(RESTARTED), false, "did not restart", "restarts the process"},
 };

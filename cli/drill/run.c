@@ -358,6 +358,29 @@ static enum error choose_node(struct run *run, enum drill_fault fault, unsigned 
     return error;
 }
 
+/* A node that was away may only have been cut off. That it was killed shows once it is back. */
+static enum error prove_restart(struct run *run, struct drill_step *step, struct reason *why)
+{
+    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
+    struct drill_sightings sightings;
+    enum error error = OK;
+
+    while (error == OK) {
+        drill_watch_sightings(&run->result->watch, step->node, &sightings);
+        if (sightings.signs_us[DRILL_SIGN_RESTARTED] > 0) {
+            return OK;
+        }
+        error = clock_monotonic_ms() < end
+                    ? drill_sleep(READY_POLL_MS, why)
+                    : fail(why, ERROR_IO,
+                           "the fault was not observed: %s was away, but did not restart. Check "
+                           "that the hook's action 'kill' stops the process on that machine",
+                           run->setup->nodes[step->node].name);
+    }
+    step->proof.seen = NULL;
+    return error;
+}
+
 /* Returns when all nodes are ready again. */
 static enum error make_fault(struct run *run, struct drill_step *step, struct reason *why)
 {
@@ -377,7 +400,7 @@ static enum error make_fault(struct run *run, struct drill_step *step, struct re
     if (step->proof.seen != NULL) {
         step->broken[step->node] = (struct drill_span){step->from_us, drill_now_us(run->setup)};
     }
-    return error;
+    return error == OK && step->fault == DRILL_KILL_LEADER ? prove_restart(run, step, why) : error;
 }
 
 static enum error run_step(struct run *run, enum drill_fault fault, struct reason *why)

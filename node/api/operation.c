@@ -140,7 +140,15 @@ static bool take_step(struct run *run, api_step step)
         run->result.index = catalog_txn_index(&txn);
     }
     run->call.txn = &txn;
-    error = step(&run->call);
+    /* The wait for the command's entry may have timed out, and the old state would mislead. */
+    if (step == run->operation->view && catalog_txn_index(&txn) < run->result.index) {
+        error =
+            fail(&run->why, ERROR_UNAVAILABLE,
+                 "the change was made, but this node is behind and cannot show its result: look "
+                 "at another node before you repeat it");
+    } else {
+        error = step(&run->call);
+    }
     run->call.txn = NULL;
     catalog_read_end(&txn);
     if (error == ERROR_NOT_FOUND && run->operation->change == NULL) {

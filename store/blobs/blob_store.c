@@ -115,6 +115,7 @@ enum error blob_store_open(const char *directory, struct blob_store **out, struc
     store->root = store->uploads = store->quarantine = store->trash = -1;
     store->blobs[0] = store->blobs[DIGEST_SHA256] = store->blobs[DIGEST_SHA512] = -1;
     CHECK(uv_mutex_init(&store->lock) == 0);
+    CHECK(uv_mutex_init(&store->findings_lock) == 0);
     error = store_open_all(store, directory, why);
     if (error != OK) {
         blob_store_close(store);
@@ -139,6 +140,7 @@ void blob_store_close(struct blob_store *store)
         }
     }
     uv_mutex_destroy(&store->lock);
+    uv_mutex_destroy(&store->findings_lock);
     free(store);
 }
 

@@ -15,7 +15,7 @@ size_t blob_store_findings(struct blob_store *store, struct blob_finding out[BLO
  * reports damaged copies itself. */
 void blob_store_note_missing(struct blob_store *store, const struct digest *digest);
 
-/* Add a finding; the caller holds the store's lock. */
+/* Add a finding, from any thread. */
 void blob_note(struct blob_store *store, const struct digest *digest, bool is_missing);
 
 #endif

@@ -20,7 +20,9 @@ struct blob_store {
     uint64_t mark_unit_ms;         /* Marks are multiples of it: marks_probe(). */
     atomic_bool keeps_read_times;  /* store/blobs/read_times.h */
     uv_mutex_t lock; /* Held over each rename, so that a check and its move are atomic. */
-    struct blob_finding findings[BLOB_FINDINGS_MAX]; /* Under the lock too. */
+    /* For the two below. Event loops take it, so it is never held while the disk works. */
+    uv_mutex_t findings_lock;
+    struct blob_finding findings[BLOB_FINDINGS_MAX];
     size_t n_findings;
 };
 

@@ -168,6 +168,16 @@ def test_a_hook_that_does_nothing_passes_no_kind(run, login, cluster, tmp_path):
 
 
 @pytest.mark.long
+def test_a_leader_that_was_only_paused_was_not_killed(run, cluster, login, tmp_path):
+    hook = tmp_path / "hook"
+    pids = "".join(f"node-{node}) pid={cluster.pid(node)};; " for node in (1, 2, 3))
+    hook.write_text(f'#!/bin/sh\ncase $2 in {pids}esac\n[ "$1" = kill ] && exec kill -STOP $pid\nkill -CONT $pid\n')
+    hook.chmod(0o700)
+    done = run("drill", "run", "kill-leader", *QUICK, "--hook", hook, "--yes", "--no-record", *login, timeout=300)
+    assert done.returncode == 1 and "did not restart" in done.stdout, done
+
+
+@pytest.mark.long
 def test_a_limit_that_nothing_can_meet_is_missed(run, login):
     done = run("drill", *QUICK, "--max-write-gap", "1ms", "--no-record", *login)
     assert done.returncode == 2, done.stdout + done.stderr

@@ -93,7 +93,26 @@ def test_the_leaders_file_system_is_frozen():
         with disk.frozen():
             wait_for_push(cluster, 2, "at-once")
             pushed = check_that_the_others_go_on(cluster, 1)
+            said = command.run(cluster, "doctor", "--config", cluster.dir / "node-1.yaml", code=1)
+            assert f"the disk of {cluster.data_dir(1)} hangs" in said, said
         check_that_it_returns(cluster, 1, *pushed)
+
+
+def test_a_change_at_a_node_that_cannot_apply_it_is_not_called_refused(cluster):
+    sick, other = others(cluster.leader())
+    assert cluster.call(sick, "/api/v1/robots").status == 200
+    faults(cluster, sick).sync_us = fault_io.FOREVER
+    said = command.run(cluster, "robot", "create", "ci", "--person", "admin", node=sick, code=5)
+    assert "the change was made" in said and cluster.call(other, "/api/v1/robots/ci").status == 200, said
+
+
+def test_an_upload_through_a_healthy_node_does_not_wait_for_a_hung_one(cluster):
+    sick, other = others(cluster.leader())
+    location = cluster.call(sick, "/v2/dev/app/blobs/uploads/", "POST", b"").headers["Location"]
+    faults(cluster, sick).sync_us = faults(cluster, sick).pread_us = fault_io.FOREVER
+    layer = os.urandom(LAYER)
+    answer = cluster.call(other, f"{location}?digest={caisson.digest_of(layer)}", "PUT", layer, timeout=25)
+    assert answer.status in (201, 404, 503), answer
 
 
 def test_a_lone_node_with_a_hung_disk_is_not_ready(nodes, tmp_path):
@@ -198,14 +217,18 @@ def test_a_node_behind_a_slow_link_catches_up():
 
 
 def test_the_only_node_with_acknowledged_changes_says_so(nodes, tmp_path):
-    cluster = nodes(3)
+    """No election is lost. Otherwise both histories would use one term, and only their hashes would differ."""
+    cluster = nodes(3, extra="election_timeout_ms: 3000")
     keeper = cluster.leader()
     restored, away = others(keeper)
-    assert cluster.stop(away) == 0 and cluster.stop(restored) == 0
+    assert cluster.stop(restored) == 0
     shutil.copytree(cluster.data_dir(restored), tmp_path / "image")
     cluster.launch(restored)
+    cluster.wait_ready()
+    assert cluster.stop(away) == 0
     wait_for_push(cluster, keeper, "acknowledged")
-    assert cluster.stop(keeper) == 0 and cluster.stop(restored) == 0
+    cluster.kill(restored)
+    assert cluster.stop(keeper) == 0
     cluster.wipe(restored)
     shutil.copytree(tmp_path / "image", cluster.data_dir(restored), dirs_exist_ok=True)
     cluster.launch(restored)

@@ -183,7 +183,8 @@ static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
         assert_int_equal(proves(fault, DRILL_SIGN_UNREADY, true, 3),
                          fault == DRILL_HANDOVER || fault == DRILL_PARTITION);
         assert_false(proves(fault, DRILL_SIGN_AWAY, false, 3));
-        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, true, 3), fault != DRILL_ROLLING_RESTART);
+        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, true, 3),
+                         fault != DRILL_ROLLING_RESTART && fault != DRILL_HANG_DISK);
     }
     assert_true(proves(DRILL_KILL_LEADER, DRILL_SIGN_AWAY, false, 2)); /* Nobody else can lead. */
     assert_true(proves(DRILL_ROLLING_RESTART, DRILL_SIGN_RESTARTED, false, 3));

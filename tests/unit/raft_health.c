@@ -63,6 +63,24 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **stat
     }
 }
 
+static void test_progress__an_earlier_version_is_judged_by_its_reports(void **state)
+{
+    static struct consensus consensus = {.leader = 1, .raft.commit_index = 10};
+    struct gossip_state before = {.id = 2};
+
+    (void)state;
+    for (uint64_t second = 0; second <= 7; second++) {
+        struct gossip_state heard = {
+            .health = HEALTH_UNTOLD,
+            .heard_ms = 1000 * second,
+            .progress = {.applied_index = second < 7 ? 9 : 10, .last_index = 10}};
+
+        health_watch_progress(&consensus, &before, &heard);
+        assert_int_equal(heard.health, second == 5 || second == 6 ? HEALTH_BEHIND : HEALTH_UNTOLD);
+        before = heard;
+    }
+}
+
 static struct member_status first_as_seen_by(const struct node *node)
 {
     struct consensus_status status;
@@ -155,6 +173,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_decide__a_slow_disk_is_sick_only_beside_better_ones),
+        cmocka_unit_test(test_progress__an_earlier_version_is_judged_by_its_reports),
         cmocka_unit_test(test_report__reaches_the_others),
         cmocka_unit_test(test_status__an_old_one_proves_nothing),
         cmocka_unit_test(test_vote__is_told_only_once_it_is_durable),

@@ -42,6 +42,29 @@ static void test_slow_disk__a_new_leader_stays(void **state)
     cluster_close(&cluster);
 }
 
+/* Five such waits would not fit into the time within which they count. */
+static void test_slow_disk__two_long_waits_are_enough(void **state)
+{
+    struct consensus *leader;
+    struct cluster cluster;
+    struct ask ask = {0};
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster_form(&cluster, 3);
+    assert_int_equal(read_at(leader_of(&cluster), &ask, WAIT_MS), OK);
+    leader = leader_of(&cluster)->consensus;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(core_leads(leader));
+        leader->slow_disk.led_ms = core_now(leader) - SLOW_DISK_LED;
+        leader->slow_disk.index = 1;
+        leader->slow_disk.since_ms = core_now(leader) - 2000;
+        slow_disk_tick(leader);
+    }
+    assert_false(core_leads(leader));
+    cluster_close(&cluster);
+}
+
 static void test_full_disk__a_leader_without_room_hands_over(void **state)
 {
     struct cluster cluster;
@@ -82,6 +105,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_slow_disk__a_new_leader_stays),
+        cmocka_unit_test(test_slow_disk__two_long_waits_are_enough),
         cmocka_unit_test(test_full_disk__a_leader_without_room_hands_over),
         cmocka_unit_test(test_full_disk__a_lone_member_says_so),
     };

@@ -399,7 +399,7 @@ static bool is_under_way(const struct judge *judge)
     for (size_t i = 0; i < judge->n; i++) {
         const struct node_facts *node = &judge->nodes[i];
 
-        if (!node->is_running || health_is_sick(node->told->health) ||
+        if (!node->is_running || !node->tells_links || health_is_sick(node->told->health) ||
             (node->troubles & TROUBLE_IN_ARREARS) != 0) {
             return false;
         }

@@ -22,6 +22,7 @@
 #include "node/core/peers/private.h"
 #include "node/core/peers/probe.h"
 #include "node/core/peers/sender.h"
+#include "raft/consensus.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -353,6 +354,16 @@ static bool waits_for_us(const struct peer_request *request)
            (request->has_stream && !request->ended && peer_queued(request) == 0);
 }
 
+/* A member whose disk hangs answers probes, but may never answer this. */
+static bool has_waited_enough(const struct peer_request *request, uint64_t now)
+{
+    const struct consensus *consensus = request->peers->consensus;
+    uint64_t waited_ms = now - request->progress_ms;
+
+    return waited_ms > request->idle_ms || (waited_ms > PEER_SILENT_MS && consensus != NULL &&
+                                            consensus_avoids(consensus, request->member));
+}
+
 static void tick_cb(uv_timer_t *timer)
 {
     struct peers *peers = container_of(timer, struct peers, tick_timer);
@@ -363,7 +374,7 @@ static void tick_cb(uv_timer_t *timer)
 
         if (waits_for_us(request)) {
             request->progress_ms = now;
-        } else if (now - request->progress_ms > request->idle_ms && !request->failed_idle) {
+        } else if (has_waited_enough(request, now) && !request->failed_idle) {
             peer_request_give_up(request);
         } else if (request != peers->probe && peer_request_is_silent(request, now)) {
             peers_probe(peers, request->member);
