@@ -317,7 +317,7 @@ static void add_health(json_t *object, const struct member_status *told)
     enum member_health health = told != NULL ? told->health : HEALTH_UNKNOWN;
 
     json_object_set_new(object, "health", json_string(health_name(health)));
-    if (view_knows_disk_wait(told)) {
+    if (told != NULL && view_knows_disk_wait(told)) {
         json_object_set_new(object, "disk_wait_ms", json_integer((json_int_t)told->disk_wait_ms));
     }
     if (told != NULL && (told->troubles & TROUBLE_NO_INODES) != 0) {
