@@ -2457,7 +2457,7 @@ paths:
               properties:
                 name: {type: string, description: 'Where it is used: "laptop"'}
                 expires: {type: string, description: 'How long it is valid: "12h" by default, at most "30d"'}
-                limits: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: The part of its owner's rights that it has; such a key is for /v2/ only}
+                limits: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: The part of its owner's rights that it has; such a key is for /v2/ and /helm/ only}
       responses:
         '201': {$ref: '#/components/responses/PersonKey'}
         default: {$ref: '#/components/responses/Errors'}

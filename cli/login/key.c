@@ -106,7 +106,7 @@ static const char create_usage[] =
     "Usage: caisson key create PLACE [OPTIONS]\n"
     "\n"
     "  --for DURATION           how long it is valid: 12h by default, 30d at most\n"
-    "  --limit ACTIONS:PATTERN  allow no more than that; for images only\n"
+    "  --limit ACTIONS:PATTERN  allow no more than that; for images and charts only\n"
     "  --source PROVIDER        log in for it at this provider of single sign-on\n"
     "  --device                 the same, with the browser on another device\n"
     "\n"

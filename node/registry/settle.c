@@ -8,7 +8,8 @@
  *
  * The request waits until the first outcome, or for SETTLE_MS. The search goes on without it, so it
  * counts its references: one for the chain of lookups with its proposal, one for the timer, and one
- * while "unsure" is being proposed. */
+ * while "unsure" is being proposed. The searches for a list have no timer and no waiting request of
+ * their own: their batch waits for all of them. */
 
 #include "node/registry/settle.h"
 
@@ -44,8 +45,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define BATCH_SEARCHES_MAX 8u /* At a time, so that a long list does not flood a remote. */
+
+struct owner_batch {
+    struct exchange *exchange; /* Held until the end. */
+    json_t *names;
+    size_t next; /* Index of the next name to ask for. */
+    unsigned n_searches;
+    bool is_waiting, is_starting, has_called_back;
+    uv_timer_t timer;
+    void (*cb)(void *data);
+    void *data;
+};
+
 struct owner_search {
     struct exchange *exchange; /* Held until the end, even if it no longer waits. */
+    struct owner_batch *batch; /* NULL: the search is for the request's own name. */
     struct owner_lookup question;
     bool is_push, is_waiting, is_unsure; /* is_unsure: the log has recorded this. */
     size_t next;                         /* Index of the next member to ask. */
@@ -56,13 +71,20 @@ struct owner_search {
     unsigned references;
 };
 
+static void batch_go_on(struct owner_batch *batch);
+
 static void owner_search_release(struct owner_search *search)
 {
     PRE(search->references > 0);
-    if (--search->references == 0) {
-        exchange_release(search->exchange);
-        free(search);
+    if (--search->references > 0) {
+        return;
     }
+    if (search->batch != NULL) {
+        search->batch->n_searches--;
+        batch_go_on(search->batch);
+    }
+    exchange_release(search->exchange);
+    free(search);
 }
 
 static void closed_cb(uv_handle_t *timer)
@@ -243,18 +265,28 @@ static void ask_next(struct owner_search *search)
     buffer_release(&whole);
 }
 
-static void ask(struct exchange *exchange, const struct owner_lookup *question, bool is_push)
+/* The search has one reference, for its lookups. */
+static struct owner_search *owner_search_new(struct exchange *exchange,
+                                             const struct owner_lookup *question)
 {
     struct owner_search *search = memory_zero(sizeof *search);
 
     search->exchange = exchange;
     search->question = *question;
+    search->list.data = search;
+    search->references = 1;
+    exchange_hold(exchange);
+    return search;
+}
+
+static void ask(struct exchange *exchange, const struct owner_lookup *question, bool is_push)
+{
+    struct owner_search *search = owner_search_new(exchange, question);
+
     search->is_push = is_push;
     search->is_waiting = true;
-    search->list.data = search;
     search->timer.data = search;
-    search->references = 2;
-    exchange_hold(exchange);
+    search->references++;
     CHECK(uv_timer_init(&exchange_worker(exchange)->loop, &search->timer) == 0);
     CHECK(uv_timer_start(&search->timer, timer_cb, SETTLE_MS, 0) == 0);
     ask_next(search);
@@ -313,6 +345,81 @@ static bool settle_owner(struct exchange *exchange)
         exchange_fail(exchange, error, &why);
     }
     return is_open || error != OK;
+}
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+static void batch_closed_cb(uv_handle_t *timer)
+{
+    struct owner_batch *batch = timer->data;
+
+    batch->cb(batch->data);
+    batch->has_called_back = true;
+    batch_go_on(batch);
+}
+
+static void batch_wait_ends(uv_timer_t *timer)
+{
+    struct owner_batch *batch = timer->data;
+
+    batch->is_waiting = false;
+    uv_close((uv_handle_t *)timer, batch_closed_cb);
+}
+
+static void batch_ask_next(struct owner_batch *batch)
+{
+    const char *named = json_string_value(json_array_get(batch->names, batch->next++));
+    struct owner_lookup question;
+    struct catalog_txn txn;
+    bool is_open;
+
+    catalog_read(exchange_worker(batch->exchange)->catalog, &txn);
+    is_open = pull_question(&txn, bytes_of_string(named), &question);
+    catalog_read_end(&txn);
+    if (is_open) {
+        struct owner_search *search = owner_search_new(batch->exchange, &question);
+
+        search->batch = batch;
+        batch->n_searches++;
+        ask_next(search);
+    }
+}
+
+/* Start searches while the request waits, and free the batch after the last one. */
+static void batch_go_on(struct owner_batch *batch)
+{
+    if (batch->is_starting) { /* A search has ended at once, within the loop below. */
+        return;
+    }
+    batch->is_starting = true;
+    while (batch->is_waiting && batch->n_searches < BATCH_SEARCHES_MAX &&
+           batch->next < json_array_size(batch->names)) {
+        batch_ask_next(batch);
+    }
+    batch->is_starting = false;
+    if (batch->n_searches == 0 && batch->is_waiting) {
+        batch_wait_ends(&batch->timer);
+    } else if (batch->n_searches == 0 && batch->has_called_back) {
+        exchange_release(batch->exchange);
+        json_decref(batch->names);
+        free(batch);
+    }
+}
+
+void names_settle_list(struct exchange *exchange, json_t *names, void (*cb)(void *data), void *data)
+{
+    struct owner_batch *batch = memory_alloc(sizeof *batch);
+
+    *batch = (struct owner_batch){.exchange = exchange,
+                                  .names = json_incref(names),
+                                  .is_waiting = true,
+                                  .cb = cb,
+                                  .data = data};
+    batch->timer.data = batch;
+    exchange_hold(exchange);
+    CHECK(uv_timer_init(&exchange_worker(exchange)->loop, &batch->timer) == 0);
+    CHECK(uv_timer_start(&batch->timer, batch_wait_ends, SETTLE_MS, 0) == 0);
+    batch_go_on(batch);
 }
 
 /* --- old names -------------------------------------------------------------------------------- */

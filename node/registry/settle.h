@@ -1,6 +1,7 @@
 #ifndef NODE_REGISTRY_SETTLE_H
 #define NODE_REGISTRY_SETTLE_H
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /* Determines the owner of a name in a virtual repository (store/catalog/virtuals/owners.h) if that
@@ -18,5 +19,12 @@ struct exchange;
  * request needs it, so that no handler of a route with {name} works with an old name. Also refuses
  * pushes that would take over a name, before their content is read. */
 bool names_settle(struct exchange *exchange);
+
+/* For a list: ask the remotes about an array of names in virtual repositories ("all/acme/web"), as
+ * pulls of them would. The caller has checked the right to pull them, and keeps its reference.
+ * Calls cb from the loop when each has an outcome, or after SETTLE_MS; names may be undecided then.
+ */
+void names_settle_list(struct exchange *exchange, json_t *names, void (*cb)(void *data),
+                       void *data);
 
 #endif

@@ -2,6 +2,7 @@
 serves all of it, whatever others push here or publish there. The other registries belong to the tests, on
 loopback."""
 import itertools
+import json
 import sys
 import time
 
@@ -9,10 +10,10 @@ import pytest
 
 import caisson
 import command
-from accounts import new_user
+from accounts import new_key, new_user
 from artifacts import push_chart
 from caisson import BUSY, Cluster, wait_until
-from pipelines import new_pipeline
+from pipelines import new_name, new_pipeline, put_pipeline, two_stages
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 from upstream import Mood, Upstream  # noqa: E402  pylint: disable=wrong-import-position
@@ -183,10 +184,77 @@ def test_helms_index_has_the_cached_charts_that_a_remote_serves(nodes, hub):
 def test_a_remotes_chart_cannot_take_the_name_of_a_local_one(nodes, hub):
     virtual = Virtual(nodes, hub=hub)
     push_chart(nodes, 1, f"{virtual.apps}/a/team/shop", "1.0.0")
-    hub.add_manifest("a/shop", virtual.get("a/team/shop/manifests/1.0.0").body, "9.0.0")
+    manifest = virtual.get("a/team/shop/manifests/1.0.0").body
+    hub.add_manifest("a/shop", manifest.replace(b'"1.0.0"', b'"9.0.0"'), "9.0.0")
     virtual.digest("a/shop", "9.0.0")
     wait_until(lambda: "a/shop" in charts(nodes, virtual.name), 10, "the chart is cached")
     assert charts(nodes, f"{virtual.name}/a") == {"shop": [f"{virtual.name}/a/team/shop:1.0.0"]}
+    # The name stays taken while the local chart is not offered.
+    reader = new_user(nodes, f"reader-{virtual.name}", ["pull"], f"{virtual.remotes['hub']}/**")
+    assert charts(nodes, f"{virtual.name}/a", auth=reader) == {}
+    hub.mood.fail = 503
+    command.run(nodes, "repository", "rename", f"{virtual.apps}/a/team/shop", f"{virtual.apps}/a/new/shop")
+    assert charts(nodes, f"{virtual.name}/a") == {}
+    # Nor can a local chart take the remote's path as its title.
+    posing = json.loads(manifest)
+    posing["annotations"]["org.opencontainers.image.title"] = "a/shop"
+    virtual.put(claims={virtual.apps: ["a/new/*"]})
+    assert nodes.put_manifest(1, f"{virtual.apps}/a/new/shop", "1.0.0", json.dumps(posing).encode()).status == 201
+    assert charts(nodes, virtual.name)["a/shop"] == [f"{virtual.name}/a/shop:9.0.0"]
+
+
+def test_helms_index_asks_the_remotes_about_promoted_charts(nodes, hub):
+    virtual, team = Virtual(nodes, hub=hub), put_pipeline(nodes, two_stages(new_name()))
+    virtual.put(members=["test", virtual.remotes["hub"]], push=None)
+    ours = [f"chart{number}" for number in range(9)]  # More than are asked for at a time.
+    for name in (*ours, "theirs"):
+        push_chart(nodes, 1, f"dev/{team}/{name}", "1.0.0-rc.1")
+    nodes.push_image(1, f"dev/{team}/image", "1.0.0-rc.1", team)
+    hub.push(f"{team}/theirs", "1.0")
+    items = [{"repo": f"dev/{team}/{name}", "tag": "1.0.0-rc.1", "tags": ["1.0.0"]}
+             for name in (*ours, "theirs", "image")]
+    answer = nodes.call(1, "/api/v1/promotions", "POST", {"pipeline": team, "to": "test", "wait": 20, "items": items})
+    assert answer.json()["state"] == "committed", answer
+    stranger = new_user(nodes, f"stranger-{team}", ["pull"], "other/**")
+    assert charts(nodes, virtual.name, auth=stranger) == {} and hub.count() == 0
+    assert charts(nodes, f"{virtual.name}/{team}") == {name: [f"{virtual.name}/{team}/{name}:1.0.0"] for name in ours}
+    assert virtual.explain(f"{team}/theirs", 1)["member"] == virtual.remotes["hub"]
+    assert virtual.explain(f"{team}/image", 1)["state"] == "unsure"
+
+
+def test_helms_index_goes_on_without_a_silent_remote(nodes, hub):
+    virtual = Virtual(nodes, hub=hub)
+    push_chart(nodes, 1, f"{virtual.apps}/a/shop", "1.0.0")
+    push_chart(nodes, 1, f"{virtual.apps}/old/shop", "2.0.0")
+    command.run(nodes, "repository", "rename", f"{virtual.apps}/old/shop", f"{virtual.apps}/b/shop", "--for", "1d")
+    hub.mood.fail = "hang"
+    assert charts(nodes, virtual.name) == {"shop": [f"{virtual.name}/a/shop:1.0.0"]}
+    virtual.put(claims={virtual.apps: ["b/**"]})
+    assert charts(nodes, virtual.name).keys() == {"a/shop", "b/shop"}  # Without the alias.
+
+
+def test_helms_index_has_what_a_limited_key_may_pull(nodes):
+    virtual = Virtual(nodes)
+    for name in ("a", "b"):
+        push_chart(nodes, 1, f"{virtual.apps}/{name}/shop", "1.0.0")
+    owner = new_user(nodes, f"owner-{virtual.name}", ["pull"], f"{virtual.apps}/**")
+    made = new_key(nodes, owner, "deploy", limits=[{"repositories": f"{virtual.apps}/a/*", "actions": ["pull"]}])
+    key = (made["username"], made["password"])
+    for folder in (virtual.name, virtual.apps):
+        assert charts(nodes, folder, auth=key) == {"shop": [f"{folder}/a/shop:1.0.0"]}
+    (only,) = nodes.call(1, "/helm/index.yaml", auth=key).json()["entries"]["shop"]
+    assert only["urls"][0].endswith(f"/{virtual.apps}/a/shop:1.0.0")
+    assert nodes.call(1, "/api/v1/repositories", auth=key).status == 403
+
+
+def test_helms_index_has_no_tag_that_contradicts_the_chart(nodes):
+    virtual = Virtual(nodes)
+    push_chart(nodes, 1, f"{virtual.apps}/shop", "1.2.3-rc.1+b5")
+    manifest = virtual.get("shop/manifests/1.2.3-rc.1_b5").body
+    for tag in ("v1.2.3", "1.2.4", "2026.1.15"):
+        assert nodes.put_manifest(1, f"{virtual.apps}/shop", tag, manifest).status == 201
+    listed = [f"{virtual.name}/shop:{tag}" for tag in ("v1.2.3", "1.2.3-rc.1_b5")]
+    assert charts(nodes, virtual.name) == {"shop": listed}
 
 
 def test_an_outage_gives_no_name_to_the_next_remote(nodes, hub):

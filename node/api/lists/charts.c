@@ -12,6 +12,7 @@
 #include "node/http/handler/pull_rule.h"
 #include "node/http/remote_name.h"
 #include "node/http/virtual_name.h"
+#include "node/registry/settle.h"
 #include "node/remotes/known.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/blocked.h"
@@ -48,6 +49,8 @@ struct listing {
     size_t n;                  /* Number of charts. */
     json_t *found;             /* Name of a chart -> path of a repository -> [version, ...] */
     json_t *of_remotes;        /* Only in a virtual repository: path -> [version, ...] */
+    json_t *reserved;          /* Likewise: the names of local charts, listed or not, as keys. */
+    json_t *unsure;            /* Likewise: [name, ...] with charts whose member is undecided. */
     /* The current repository. */
     struct bytes repository;
     struct bytes named;  /* Its name in the index, which may be in a virtual repository. */
@@ -103,27 +106,45 @@ static json_t *member_of(json_t *object, struct bytes key, json_t *(*make)(void)
     return json_object_getn(object, (const char *)key.data, key.size);
 }
 
-/* A tag such as 1.2 or 4711 may also be a moving tag or a build number on a chart with another
- * version. Helm would then take the build number for the newest version. */
+/* A tag such as 1.2, 4711 or 2026.1.15 may also be a moving tag, a build number or a date on a
+ * chart with another version, which Helm would then take for the newest. A full version needs only
+ * the chart's numbers, because a promotion may release 1.2.3-rc.1 as 1.2.3. */
 static bool is_own_version(struct bytes tag, const struct version *version, const json_t *notes)
 {
     const json_t *own = json_object_get(notes, ANNOTATION "version");
     json_t *tagged = version_json(tag);
-    bool is_own = version->n == 3 || own == NULL || json_equal(own, tagged);
+    bool is_same = own == NULL || json_equal(own, tagged);
+    struct bytes text = json_member_bytes(notes, ANNOTATION "version");
+    ptrdiff_t build = bytes_find(text, '+');
+    struct version of_chart;
 
     json_decref(tagged);
-    return is_own;
+    text = build < 0 ? text : bytes_slice(text, 0, (size_t)build);
+    return is_same || (version->n == 3 && version_parse_chart(text, &of_chart) &&
+                       version_compare_numbers(version, &of_chart) == 0);
+}
+
+/* Helm allows no '/' in a chart's name. Such a title could pass for the path of another chart. */
+static struct bytes name_of(const struct listing *listing, const json_t *notes)
+{
+    struct bytes title = json_member_bytes(notes, ANNOTATION "title");
+
+    return title.size > 0 && bytes_find(title, '/') < 0 ? title : last_part(listing->named);
+}
+
+static bool is_local_member(const struct listing *listing)
+{
+    return listing->virtual_name.size > 0 && listing->remote.size == 0;
 }
 
 static void add_chart(struct listing *listing, struct bytes tag, uint64_t since_ms,
                       const json_t *notes)
 {
-    struct bytes name = json_member_bytes(notes, ANNOTATION "title");
+    struct bytes name = name_of(listing, notes);
     json_t *chart = json_pack("{s:s, s:o, s:o}", "apiVersion", "v2", "version", version_json(tag),
                               "created", json_of_time(since_ms));
     json_t *paths = listing->of_remotes;
 
-    name = name.size > 0 ? name : last_part(listing->named);
     json_object_set_new(chart, "name", json_of_text(name));
     json_object_set_new(
         chart, "urls",
@@ -157,8 +178,9 @@ static bool is_blocked(const struct listing *listing, const struct pullable *cha
     return catalog_remote_blocks(listing->txn, listing->remote, &chart->digest, NULL);
 }
 
-/* Helm warns of other versions in an index, and would choose one that cannot be pulled. */
-static void add_tag(struct listing *listing, struct bytes name)
+/* False: the tag is no version of a chart. Helm warns of other versions in an index, and would
+ * choose one that cannot be pulled. A local chart keeps its name even while it is not offered. */
+static bool add_tag(struct listing *listing, struct bytes name, bool is_offered)
 {
     struct manifest_record manifest;
     struct pullable chart;
@@ -169,33 +191,41 @@ static void add_tag(struct listing *listing, struct bytes name)
     if (!version_parse_chart(name, &version) ||
         catalog_tag(listing->txn, listing->repository, name, &tag) != OK ||
         catalog_manifest(listing->txn, listing->repository, &tag.digest, &manifest) != OK ||
-        !bytes_equal_string(manifest.artifact_type, ARTIFACT_CHART) ||
-        pullable_find(exchange_worker(listing->exchange), listing->txn, listing->repository,
-                      PULLABLE_MANIFEST, &tag.digest, &chart, NULL) != OK ||
-        is_blocked(listing, &chart)) {
-        return;
+        !bytes_equal_string(manifest.artifact_type, ARTIFACT_CHART)) {
+        return false;
     }
     notes = json_loadb((const char *)manifest.annotations.data, manifest.annotations.size, 0, NULL);
-    if (is_own_version(name, &version, notes)) {
+    if (is_local_member(listing)) {
+        (void)member_of(listing->reserved, name_of(listing, notes), json_true);
+    }
+    if (is_offered && is_own_version(name, &version, notes) &&
+        pullable_find(exchange_worker(listing->exchange), listing->txn, listing->repository,
+                      PULLABLE_MANIFEST, &tag.digest, &chart, NULL) == OK &&
+        !is_blocked(listing, &chart)) {
         add_chart(listing, name, tag.time_ms, notes);
     }
     json_decref(notes);
+    return true;
 }
 
-/* Add the charts that the caller can pull from the repository, under the name `named`. */
-static void add_repository(struct listing *listing, struct bytes named, struct bytes repository)
+/* Add the charts that the caller can pull from the repository, under the name `named`. is_unsure:
+ * a remote may own that name, so it is only noted. */
+static void add_repository(struct listing *listing, struct bytes named, struct bytes repository,
+                           bool is_unsure)
 {
     static const struct newest_place start = {0, {NULL, 0}};
     struct known_remote remote = {.settings = NULL};
+    bool may_pull = access_view_may(&listing->access, ACTION_PULL, repository);
+    bool is_offered = may_pull && !is_unsure;
     size_t n_before = listing->n;
     struct newest_place place;
     struct reason why;
 
-    if (listing->n == CHARTS_MAX || !access_view_may(&listing->access, ACTION_PULL, repository)) {
+    if (listing->n == CHARTS_MAX || (!may_pull && listing->virtual_name.size == 0)) {
         return;
     }
     if (remote_of_repository(listing->txn, repository, NULL) &&
-        (known_remote(listing->txn, repository, &remote, &why) != OK ||
+        (!may_pull || known_remote(listing->txn, repository, &remote, &why) != OK ||
          !remote_lets_pull(listing->txn, repository))) {
         return;
     }
@@ -203,7 +233,12 @@ static void add_repository(struct listing *listing, struct bytes named, struct b
     listing->named = named;
     listing->remote = remote.record.name;
     NEWEST_TAG_FOR_EACH (place, listing->txn, repository, &start) {
-        add_tag(listing, place.name);
+        if (add_tag(listing, place.name, is_offered) && !is_offered) {
+            if (may_pull) {
+                json_array_append_new(listing->unsure, json_of_text(named));
+            }
+            return;
+        }
         if (listing->n - n_before == VERSIONS_MAX || listing->n == CHARTS_MAX) {
             return;
         }
@@ -212,14 +247,15 @@ static void add_repository(struct listing *listing, struct bytes named, struct b
 
 /* --- virtual repositories --------------------------------------------------------------------- */
 
-/* A name whose member is undecided is left out, since only the remotes could settle it. */
 static void add_virtual_name(struct listing *listing, struct bytes named)
 {
     struct name_resolution resolution;
 
     if (named.size <= NAME_MAX_SIZE && name_resolve(listing->txn, named, false, &resolution) &&
-        resolution.virtual_state == VIRTUAL_SETTLED) {
-        add_repository(listing, named, bytes_of_string(resolution.repository));
+        (resolution.virtual_state == VIRTUAL_SETTLED ||
+         resolution.virtual_state == VIRTUAL_UNSURE)) {
+        add_repository(listing, named, bytes_of_string(resolution.repository),
+                       resolution.virtual_state == VIRTUAL_UNSURE);
     }
 }
 
@@ -254,8 +290,8 @@ static void add_virtual(struct listing *listing)
     listing->virtual_name = first;
     add_virtual_name(listing, folder);
     snprintf(start, sizeof start, BYTES_FMT "/", BYTES_ARG(folder));
-    virtual_names(listing->txn, &record, bytes_of_string(start + first.size + 1), virtual_visit,
-                  listing);
+    virtual_names_with_unsure(listing->txn, &record, bytes_of_string(start + first.size + 1),
+                              virtual_visit, listing);
 }
 
 /* --- the index -------------------------------------------------------------------------------- */
@@ -263,12 +299,12 @@ static void add_virtual(struct listing *listing)
 /* Charts of different repositories are different charts, whatever they call themselves: where a
  * name is ambiguous, each is listed by its path. A remote's chart is left out if its path is the
  * name of a local one, which those who install that name expect. */
-static json_t *entries_of(json_t *found, json_t *of_remotes)
+static json_t *entries_of(const struct listing *listing)
 {
     json_t *entries = json_object(), *paths, *versions;
     const char *name;
 
-    json_object_foreach(found, name, paths)
+    json_object_foreach(listing->found, name, paths)
     {
         if (json_object_size(paths) > 1) {
             json_object_update(entries, paths);
@@ -276,23 +312,26 @@ static json_t *entries_of(json_t *found, json_t *of_remotes)
             json_object_set(entries, name, json_object_iter_value(json_object_iter(paths)));
         }
     }
-    json_object_foreach(of_remotes, name, versions)
+    json_object_foreach(listing->of_remotes, name, versions)
     {
-        if (json_object_get(found, name) == NULL) {
+        if (json_object_get(listing->reserved, name) == NULL &&
+            json_object_get(entries, name) == NULL) {
             json_object_set(entries, name, versions);
         }
     }
     return entries;
 }
 
-/* folder empty: all repositories. */
-static json_t *index_json(struct api_call *call, struct bytes folder)
+/* folder empty: all repositories. Appends the names that only the remotes can settle to unsure. */
+static json_t *index_json(struct api_call *call, struct bytes folder, json_t *unsure)
 {
     struct listing listing = {.exchange = call->exchange,
                               .txn = call->txn,
                               .folder = folder,
                               .found = json_object(),
-                              .of_remotes = json_object()};
+                              .of_remotes = json_object(),
+                              .reserved = json_object(),
+                              .unsure = unsure};
     struct bytes name;
     json_t *entries;
 
@@ -302,15 +341,16 @@ static json_t *index_json(struct api_call *call, struct bytes folder)
         bool is_in = folder.size == 0 || name.size == folder.size || name.data[folder.size] == '/';
 
         if (is_in) {
-            add_repository(&listing, name, name);
+            add_repository(&listing, name, name, false);
         }
         if (listing.n == CHARTS_MAX) {
             break;
         }
     }
-    entries = entries_of(listing.found, listing.of_remotes);
+    entries = entries_of(&listing);
     json_decref(listing.found);
     json_decref(listing.of_remotes);
+    json_decref(listing.reserved);
     return json_pack("{s:s, s:o, s:o}", "apiVersion", "v1", "generated",
                      json_of_time(catalog_log_time(call->txn)), "entries", entries);
 }
@@ -325,15 +365,13 @@ static struct bytes folder_of(const struct api_call *call)
     return is_repository ? call->name : exchange_named(call->exchange);
 }
 
-enum error charts_get(struct api_call *call)
+static enum error write_index(struct api_call *call, const json_t *index)
 {
-    json_t *index = index_json(call, folder_of(call));
     struct buffer json;
     bool fits;
 
     buffer_init(&json, INDEX_MAX);
     json_write(&json, index);
-    json_decref(index);
     call->content_type = "application/yaml";
     buffer_init(&call->content, INDEX_MAX);
     controls_escape(&call->content, buffer_view(&json)); /* JSON allows some that YAML does not. */
@@ -343,4 +381,40 @@ enum error charts_get(struct api_call *call)
                 : fail(call->why, ERROR_INVALID,
                        "there are too many charts for one index: name a folder, as in "
                        "/helm/team/charts/index.yaml");
+}
+
+static void settled_cb(void *call)
+{
+    api_resume_view(call);
+}
+
+static void ask_remotes(struct api_call *call)
+{
+    json_t **asked = call->state;
+
+    names_settle_list(call->exchange, *asked, settled_cb, call);
+}
+
+/* Promotions and renames add names without asking the remotes, and Helm pulls no chart that is not
+ * listed. So the index asks, once for each request, and leaves out what is undecided after that. */
+enum error charts_get(struct api_call *call)
+{
+    json_t **asked = call->state, *unsure = json_array();
+    json_t *index = index_json(call, folder_of(call), unsure);
+    enum error error = OK;
+
+    if (*asked == NULL && json_array_size(unsure) > 0) {
+        *asked = json_incref(unsure);
+        call->wait = ask_remotes;
+    } else {
+        error = write_index(call, index);
+    }
+    json_decref(unsure);
+    json_decref(index);
+    return error;
+}
+
+void charts_release(void *state)
+{
+    json_decref(*(json_t **)state);
 }

@@ -5,6 +5,7 @@
 #include "node/api/operation.h"
 #include "node/core/route.h"
 
+#include <jansson.h>
 #include <stddef.h>
 
 const struct route routes_lists[] = {
@@ -29,7 +30,9 @@ const struct route routes_lists[] = {
               .state_size = sizeof(struct findings_search),
               .state_release = findings_release_search),
     API_ROUTE(HTTP_GET_, "/api/v1/usage", ACCESS_ADMIN, .view = usage_get),
-    API_ROUTE(HTTP_GET_, "/helm/index.yaml", ACCESS_LOGIN, .view = charts_get),
-    API_ROUTE(HTTP_GET_, "/helm/{name}/index.yaml", ACCESS_LOGIN, .view = charts_get),
+    API_ROUTE(HTTP_GET_, "/helm/index.yaml", ACCESS_LOGIN, .view = charts_get,
+              .state_size = sizeof(json_t *), .state_release = charts_release),
+    API_ROUTE(HTTP_GET_, "/helm/{name}/index.yaml", ACCESS_LOGIN, .view = charts_get,
+              .state_size = sizeof(json_t *), .state_release = charts_release),
     {0},
 };

@@ -19,8 +19,10 @@ extern const struct route routes_lists[];
 /* The images of a pipeline, with the newest tag and incoming promotions for each stage. */
 enum error board_get(struct api_call *call) MUST_USE;
 /* The charts that the caller may pull, in all repositories, or in one and those below it, in the
- * format for `helm repo add`. */
+ * format for `helm repo add`. May wait for the remotes of a virtual repository. Its state is a
+ * json_t *, for charts_release(). */
 enum error charts_get(struct api_call *call) MUST_USE;
+void charts_release(void *state);
 /* The images whose digest begins with some digits. */
 enum error digests_get(struct api_call *call) MUST_USE;
 /* The images of a repository, also those without a tag. */

@@ -55,8 +55,8 @@ static bool is_overruled(struct catalog_txn *txn, struct bytes virtual_name, str
     return is_of_stage;
 }
 
-void virtual_names(struct catalog_txn *txn, const struct virtual_record *record, struct bytes last,
-                   visit_virtual_name visit, void *data)
+static void visit_names(struct catalog_txn *txn, const struct virtual_record *record,
+                        struct bytes last, bool with_unsure, visit_virtual_name visit, void *data)
 {
     struct bytes name = next_name(txn, record, bytes_slice(last, 0, NAME_MAX_SIZE));
     struct buffer repository;
@@ -67,7 +67,7 @@ void virtual_names(struct catalog_txn *txn, const struct virtual_record *record,
         struct owner owner;
 
         virtual_owner(txn, record, name, &owner);
-        if (owner.state != OWNER_NOBODY && owner.state != OWNER_UNSURE &&
+        if (owner.state != OWNER_NOBODY && (with_unsure || owner.state != OWNER_UNSURE) &&
             !is_overruled(txn, record->name, name)) {
             buffer_clear(&repository);
             virtual_repository(txn, &record->members[owner.member], name, &repository);
@@ -77,4 +77,16 @@ void virtual_names(struct catalog_txn *txn, const struct virtual_record *record,
         name = next_name(txn, record, name);
     }
     buffer_release(&repository);
+}
+
+void virtual_names(struct catalog_txn *txn, const struct virtual_record *record, struct bytes last,
+                   visit_virtual_name visit, void *data)
+{
+    visit_names(txn, record, last, false, visit, data);
+}
+
+void virtual_names_with_unsure(struct catalog_txn *txn, const struct virtual_record *record,
+                               struct bytes last, visit_virtual_name visit, void *data)
+{
+    visit_names(txn, record, last, true, visit, data);
 }

@@ -16,5 +16,9 @@ typedef bool (*visit_virtual_name)(void *data, struct bytes name, struct bytes r
  * once, in bytewise order, while visit returns true. */
 void virtual_names(struct catalog_txn *txn, const struct virtual_record *record, struct bytes last,
                    visit_virtual_name visit, void *data);
+/* The same, including the names that a member has while the remotes have not answered
+ * (OWNER_UNSURE), which are not served yet. */
+void virtual_names_with_unsure(struct catalog_txn *txn, const struct virtual_record *record,
+                               struct bytes last, visit_virtual_name visit, void *data);
 
 #endif
