@@ -25,7 +25,7 @@ FEDORA = "ID=fedora\nVERSION_ID=41\n"
 ENGINE = r"""#!/bin/sh
 { printf '%s\t' "${0##*/}" "$@"; echo; } >>"$CALLS"
 case "$*" in
-info) [ "${0##*/}" != "$BROKEN" ] ;;
+info) [ "${0##*/}" != "$STUCK" ] || { trap '' TERM; exec sleep 90; }; [ "${0##*/}" != "$BROKEN" ] ;;
 "image inspect"*) exit 1 ;;
 "run "*--detach*) ;;
 run*) exit 7 ;;
@@ -52,7 +52,7 @@ class Host:
             (place / "os-release").write_text(release)
         self.bin.mkdir()
         self.log.touch()
-        for name in "bash cat cksum cut dirname mkdir printenv sed".split():
+        for name in "bash cat cksum cut dirname mkdir mktemp printenv rm sed sleep".split():
             (self.bin / name).symlink_to(shutil.which(name))
         (self.bin / "python3").symlink_to("/usr/bin/python3")
         write(self.bin / "uname", f"#!/bin/sh\necho {kernel}\n")
@@ -104,6 +104,21 @@ def test_docker_is_used_if_podman_does_not_work(tmp_path):
     assert refused.returncode == 1 and "'podman info' fails" in refused.stderr, refused
     assert host.call("in-debian", "--privileged", "true", BROKEN="podman").returncode == 7
     assert "--privileged" in host.calls("docker", "run")[0]
+
+
+def test_an_engine_that_hangs_is_given_up(tmp_path):
+    host = Host(tmp_path, FEDORA, "podman")
+    done = host.call("demo", STUCK="podman", CAISSON_ENGINE_SECONDS="1")
+    assert done.returncode == 1 and "did not answer within 1 s. Restart podman" in done.stderr, done
+    assert "docker is not installed" in done.stderr and host.calls() == [["podman", "info"]]
+    assert host.call("demo", CAISSON_ENGINE_SECONDS="soon").returncode == 64
+
+
+def test_help_needs_no_engine(tmp_path):
+    host = Host(tmp_path, FEDORA)
+    for script in ("demo", "image", "in-debian", "package", "setup", "static", "test"):
+        done = host.call(script, "--help")
+        assert done.returncode == 0 and f"scripts/{script} " in done.stdout, done
 
 
 @pytest.mark.parametrize("kernel, code, network", [("Linux", 0, "host"), ("Linux", 1, "host"),
