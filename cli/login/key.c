@@ -35,17 +35,30 @@ static struct {
 
 /* --- finding ---------------------------------------------------------------------------------- */
 
+static bool is_by_sign_on(void)
+{
+    return given.provider != NULL || given.is_elsewhere;
+}
+
 /* *keys: those that the caller may see. *own: the one of them that is called text, or is the
- * caller's key of this place; NULL: none. */
+ * caller's key of this place; NULL: none. Whoever is about to log in at a provider needs no login
+ * yet, and sees no keys without one. */
 static int fetch_keys(const struct cli_client *client, const char *text, json_t **keys,
                       json_t **own)
 {
-    json_t *session, *answer = NULL;
-    int code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &session);
-    const char *whole = CLI_TEXT_OF("%s@%s", cli_text(session, "name"), text);
+    struct cli_reply reply;
+    json_t *session = NULL;
+    int code = cli_request(client, &(struct cli_call){"GET", KEYS}, &reply);
+    const char *whole;
 
-    code = code != CLI_OK ? code : cli_fetch(client, &(struct cli_call){"GET", KEYS}, &answer);
-    *keys = json_incref(json_object_get(answer, "keys"));
+    if (code == CLI_OK && !(is_by_sign_on() && (reply.status == 401 || reply.status == 403))) {
+        code = cli_reply_check(&reply);
+        if (code == CLI_OK) {
+            code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &session);
+        }
+    }
+    whole = CLI_TEXT_OF("%s@%s", cli_text(session, "name"), text);
+    *keys = code == CLI_OK ? json_incref(json_object_get(reply.body, "keys")) : NULL;
     *own = NULL;
     for (size_t i = 0; i < json_array_size(*keys); i++) {
         const char *name = cli_text(json_array_get(*keys, i), "name");
@@ -55,7 +68,7 @@ static int fetch_keys(const struct cli_client *client, const char *text, json_t 
         }
     }
     json_decref(session);
-    json_decref(answer);
+    cli_reply_release(&reply);
     return code;
 }
 
@@ -131,11 +144,6 @@ static void print_secret(const json_t *answer)
     cli_line("%s", cli_text(answer, "password"));
 }
 
-static bool is_by_sign_on(void)
-{
-    return given.provider != NULL || given.is_elsewhere;
-}
-
 /* The node would refuse these only after the person has logged in. */
 static int check_before_sign_on(const struct cli_args *args)
 {
@@ -147,7 +155,8 @@ static int check_before_sign_on(const struct cli_args *args)
     }
     if (given.life != NULL && (duration_parse(bytes_of_string(given.life), &life_ms, &why) != OK ||
                                life_ms > KEY_LIFE_MAX)) {
-        return cli_fail(CLI_USAGE, "--for takes a duration of at most 30d, such as 12h or 7d");
+        return cli_fail(CLI_USAGE, "--for takes a duration of at most %llud, such as 12h or 7d",
+                        KEY_LIFE_MAX / (24 * 3600 * 1000));
     }
     return CLI_OK;
 }
@@ -197,26 +206,11 @@ static int run_put(const struct cli_args *args)
     return is_by_sign_on() ? create_by_sign_on(args, change.call.body) : cli_change(args, &change);
 }
 
-/* True if the node refuses the present login, or its lack, for the list of keys. */
-static bool lacks_login(const struct cli_client *client)
-{
-    struct cli_reply reply;
-    bool is_refused = cli_request(client, &(struct cli_call){"GET", KEYS}, &reply) == CLI_OK &&
-                      (reply.status == 401 || reply.status == 403);
-
-    cli_reply_release(&reply);
-    return is_refused;
-}
-
 static int run_create(const struct cli_args *args)
 {
     json_t *keys, *key;
-    int code;
+    int code = fetch_keys(args->client, args->items[0], &keys, &key);
 
-    if (is_by_sign_on() && lacks_login(args->client)) {
-        return run_put(args);
-    }
-    code = fetch_keys(args->client, args->items[0], &keys, &key);
     if (code == CLI_OK && json_is_true(json_object_get(key, "valid"))) {
         code = cli_fail(
             CLI_CONFLICT,
