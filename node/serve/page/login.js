@@ -28,8 +28,8 @@ export async function logIn() {
     }
     main.replaceChildren(h('div', {class: 'login card'}, brandMark(48), h('h1', {}, 'Log in'),
         canLogIn ? loginForm(sources) : httpsNotice(),
-        isPublic && h('p', {class: 'after'},
-            h('a', {href: '#/images', onclick: browseInstead}, 'Browse public images'))));
+        isPublic && linkWithoutLogin('#/images', 'Browse public images'),
+        linkWithoutLogin('#/cli', 'Get the command line')));
     main.querySelector('input')?.focus();
     document.title = 'Log in · Caisson';
 }
@@ -62,10 +62,14 @@ export function hasPublicImages() {
     return get('repositories', {n: 1}).then(({repositories}) => repositories.length > 0, () => false);
 }
 
-function browseInstead() {
-    if (location.hash === '#/images') {
-        openView(); /* The address does not change. */
-    }
+function linkWithoutLogin(href, text) {
+    const onclick = () => {
+        if (location.hash === href) {
+            openView(); /* The address does not change. */
+        }
+    };
+
+    return h('p', {class: 'after'}, h('a', {href, onclick}, text));
 }
 
 /**

@@ -22,7 +22,7 @@ let drawn = '';                    /* The view that main shows, or showed before
 let putBackAfterLogin = null;      /* See keep(). */
 let pressedUntil = 0;              /* performance.now(); a button of the mouse may be down. */
 
-/* A reader without a login, of a registry that has public images. */
+/* A reader without a login, who sees public images and where to get the command line. */
 const VISITOR = {name: 'anonymous', groups: [], administrator: false, isVisitor: true};
 
 /** Opens the view at the current address. */
@@ -104,7 +104,7 @@ async function meet(visiting) {
 }
 
 async function asVisitor(error) {
-    if (error.status === 401 && await hasPublicImages()) {
+    if (error.status === 401 && (visit.place.view === 'cli' || await hasPublicImages())) {
         return VISITOR;
     }
     throw error;
