@@ -4,8 +4,9 @@
 #include <curl/curl.h>
 
 /* The CAs that outgoing TLS trusts by default: a bundle, and a directory with hashed names, where
- * Debian, Alpine, Fedora or SUSE has them. They are looked up for each request, because the static
- * program runs on any of these systems. Any thread may call these functions. */
+ * Debian, Alpine, Fedora or SUSE has them. The static program runs on any of these systems. They
+ * are looked up for each request, usually with two system calls, so that a running node notices
+ * when CAs are installed or removed. Any thread may call these functions. */
 
 enum system_cas_user {
     CAS_FOR_NODE,    /* The environment does not count: a node has its configuration. */
