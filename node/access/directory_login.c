@@ -220,8 +220,7 @@ static void refuse_person(struct login *login, const char *reason)
 /* Does the directory's last answer to this password still count? */
 static bool counts_offline(struct login *login)
 {
-    return login->lookup.person.state != PERSON_HIDDEN &&
-           login_cache_get(login->logins->cache, login->check, true) == OK;
+    return login_cache_get(login->logins->cache, login->check, true) == OK;
 }
 
 /* The directory could not be asked; its last answer may still count. */
@@ -362,6 +361,9 @@ static void admit(struct login *login)
             ask_for_change(login->check);
         }
         refuse_person(login, why.text);
+    } else if (admission == ADMISSION_HIDDEN) {
+        login->outage = why;
+        give_up(login);
     } else {
         login->check->why = why;
         count(login, RESULT_DENIED);
@@ -495,7 +497,7 @@ static void found_cb(struct directory_lookup *lookup)
     enum person_state state = lookup->person.state;
 
     /* Only the right password learns that the state is hidden, and so that the name exists. */
-    if (lookup->error == OK && person_is_gone(state) && state != PERSON_HIDDEN) {
+    if (lookup->error == OK && person_is_gone(state)) {
         refuse_person(login, person_state_text(state));
     } else if (lookup->error == OK) {
         make_guess(login, lookup->person.stamp);

@@ -116,6 +116,20 @@ void provider_answered(struct provider_failures *failures, const char *provider)
     uv_mutex_unlock(&failures->lock);
 }
 
+void provider_failure_stands(struct provider_failures *failures, const char *provider,
+                             bool is_standing)
+{
+    struct slot *slot;
+
+    uv_mutex_lock(&failures->lock);
+    slot = use_slot(failures, provider);
+    slot->kinds[FAILURE_SETUP].is_standing = is_standing;
+    if (!is_standing) {
+        slot->kinds[FAILURE_SETUP].over_ms = slot->used_ms;
+    }
+    uv_mutex_unlock(&failures->lock);
+}
+
 const char *failure_kind_name(enum failure_kind kind)
 {
     static const char *const names[FAILURE_KINDS] = {"silent", "setup", "person"};

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "node/core/failure_kind.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The one place to report that something failed at a directory or an issuer. It writes the log, and
@@ -15,6 +16,7 @@ struct provider_failure {
     uint64_t n;           /* Since the node started. */
     uint64_t at_ms;       /* Of the last one, by the wall clock; 0: there was none. */
     uint64_t over_ms;     /* When it was last seen not to fail so; 0: never. */
+    bool is_standing;     /* See provider_failure_stands(). */
     struct reason reason; /* UTF-8, without control characters. */
 };
 
@@ -32,6 +34,10 @@ void provider_failed(struct provider_failures *failures, const char *provider,
 void provider_worked(struct provider_failures *failures, const char *provider);
 /* Report less: it has answered. That ends only FAILURE_SILENT. */
 void provider_answered(struct provider_failures *failures, const char *provider);
+/* Keep the last FAILURE_SETUP from being over when something else works, here or at another node,
+ * because it concerns only some people. With false, end it. */
+void provider_failure_stands(struct provider_failures *failures, const char *provider,
+                             bool is_standing);
 
 /* "silent", "setup", "person". */
 const char *failure_kind_name(enum failure_kind kind);

@@ -117,10 +117,10 @@ def offline(server):
         server.replace(BACKEND, nsslapd_state="backend")
 
 
-def denied(entry, attributes):
+def denied(entry, attributes, rights="read,search,compare"):
     @contextlib.contextmanager
     def outage(server):
-        rule = (f'aci: (targetattr="{attributes}")(version 3.0; acl "no"; deny (read,search,compare) '
+        rule = (f'aci: (targetattr="{attributes}")(version 3.0; acl "no"; deny ({rights}) '
                 f'userdn="ldap:///{server.reader[0]}";)')
         server.change(f"dn: {entry}\nchangetype: modify\nadd: aci\n{rule}\n")
         try:
@@ -134,7 +134,17 @@ OUTAGES = {"no-tree": denied(dirsrv.Real389.base, "*"),
            "no-people": denied(dirsrv.Real389.people_at, "*"),
            "no-groups": denied(dirsrv.Real389.groups_at, "*"),
            "no-ids": denied(dirsrv.Real389.people_at, "nsUniqueId"),
+           "no-locks": denied(dirsrv.Real389.people_at, "nsAccountLock"),
            "offline": offline}
+
+
+def test_a_lock_that_only_a_filter_shows_ends_access(company):
+    cluster, server = company
+    stays, locked = (key_of(cluster, add_developer(server, name)) for name in ("stan", "lola"))
+    with denied(server.people_at, "nsAccountLock", "read")(server):
+        server.replace(server.entry("lola"), nsAccountLock="true")
+        wait_until(lambda: log_in(cluster, locked).status == 401, 20, "the key has stopped working")
+        assert may_push(cluster, 1, stays, "dev/web")
 
 
 def changes(cluster):

@@ -114,7 +114,7 @@ def test_more_groups_than_the_server_returns(company):
 def test_groups_that_cannot_work_are_named(company, run):
     cluster, server = company
     put_directory(cluster, "corp", server, base=slapd.PEOPLE)
-    assert 'set "group_base"' in look_up(cluster, "alice")["warnings"][0]
+    assert 'set "group_base"' in look_up(cluster, "alice")["warnings"][-1]
     put_directory(cluster, "corp", server, base=slapd.PEOPLE, group_base=slapd.GROUPS)
     assert run("directory", "test", "corp", "alice", env=as_admin(cluster)).returncode == 0
     map_team(cluster, "devs")
@@ -137,20 +137,53 @@ def test_the_test_refuses_whom_a_login_refuses(company):
     assert b"as sam was refused" in cluster.call(1, "/api/v1/access/failures").body
 
 
-def test_what_cannot_be_read_gives_no_access_and_deletes_nothing(company):
+def key_of(cluster, login):
+    return login[0], cluster.call(1, "/api/v1/access/keys", "POST", {"name": "laptop"}, auth=login).json()["password"]
+
+
+def state_of(cluster):
+    return cluster.call(1, "/api/v1/directories/corp").json()["state"]
+
+
+def test_a_hidden_lock_is_an_outage(company):
     cluster, server = company
-    login = add_developer(server, "hal")
-    key = ("hal", cluster.call(1, "/api/v1/access/keys", "POST", {"name": "laptop"}, auth=login).json()["password"])
-    server.hide("pwdAccountLockedTime", "member")
+    hal, dee, lok, new = (add_developer(server, name) for name in ("hal", "dee", "lok", "hal-new"))
+    stays, deleted, locked = (key_of(cluster, login) for login in (hal, dee, lok))
+    server.hide("pwdAccountLockedTime")
     try:
-        wait_until(lambda: log_in(cluster, key).status == 401, 20, "the key has stopped working")
-        refused = log_in(cluster, login)
-        assert refused.status == 403 and "may not read pwdAccountLockedTime" in refused.error()[1], refused
-        warnings = look_up(cluster, "nobody")["warnings"]
-        assert "pwdAccountLockedTime" in warnings[0] and "may not read its member" in warnings[1], warnings
+        server.change(f"dn: uid=dee,{slapd.PEOPLE}\nchangetype: delete\n\ndn: uid=lok,{slapd.PEOPLE}\n"
+                      "changetype: modify\nadd: pwdAccountLockedTime\npwdAccountLockedTime: 000001010000Z\n")
+        wait_until(lambda: log_in(cluster, deleted).status == 401, 20, "the deleted person has left")
+        assert cluster.call(1, "/v2/dev/none/tags/list", auth=stays).status == 404
+        wait_until(lambda: state_of(cluster) == "silent", 20, "the outage")
+        refused = log_in(cluster, new)
+        assert refused.status == 503 and "may not read pwdAccountLockedTime" in refused.error()[1], refused
+        assert "pwdAccountLockedTime" in look_up(cluster, "nobody")["warnings"][0]
+
+        server.hide("pwdAccountLockedTime", level="search")  # A filter can prove the lock.
+        wait_until(lambda: state_of(cluster) == "answers", 20, "the end of the outage")
+        assert [log_in(cluster, key).status for key in (stays, locked)] == [200, 401]
     finally:
         server.hide()
-    wait_until(lambda: log_in(cluster, key).status == 200, 20, "the key works again")
+
+
+def test_one_hidden_person_is_reported_and_stops_nobody(company, run):
+    cluster, server = company
+    key, _ = (key_of(cluster, add_developer(server, name)) for name in ("pia", "pia-peer"))
+    server.hide("pwdAccountLockedTime", entry=f"uid=pia,{slapd.PEOPLE}")
+    try:
+        wait_until(lambda: "whether 1 of its people" in cluster.log(1), 20, "a recheck")
+        wait_until(lambda: state_of(cluster) == "answers", 20, "the directory counts as working")
+        doctor = run("doctor", env=as_admin(cluster))
+        assert doctor.returncode != 0 and "uid=pia," in doctor.stdout, doctor
+        assert cluster.call(1, "/v2/dev/none/tags/list", auth=key).status == 404
+        server.change(f"dn: cn=developers,{slapd.GROUPS}\nchangetype: modify\ndelete: member\n"
+                      f"member: uid=pia,{slapd.PEOPLE}\n")
+        wait_until(lambda: cluster.call(1, "/v2/dev/none/tags/list", auth=key).status != 404, 20, "the group has gone")
+    finally:
+        server.hide()
+    wait_until(lambda: all(failure["is_over"] for failure in cluster.call(1, "/api/v1/access/failures").json()[
+        "failures"] if failure["kind"] == "setup"), 20, "the failure is over")
 
 
 @pytest.mark.parametrize("name, rules, state", [
@@ -175,11 +208,11 @@ def test_a_password_that_must_be_changed_does_not_log_in(company, name, rules, s
 
 
 @pytest.mark.parametrize("hidden, reason", [(["objectClass"], "sees nobody"),
-                                            (["member", "uniqueMember", "memberUid"], "the members of no group")])
-def test_an_empty_answer_is_an_outage(company, hidden, reason):
+                                            (["member", "uniqueMember", "memberUid"], "deleted on purpose")])
+def test_an_empty_answer_is_an_outage(company, run, hidden, reason):
     cluster, server = company
     known, new = (add_developer(server, f"{name}-{hidden[0].lower()}") for name in ("known", "new"))
-    key = (known[0], cluster.call(1, "/api/v1/access/keys", "POST", {"name": "laptop"}, auth=known).json()["password"])
+    key = key_of(cluster, known)
     server.hide(*hidden)
     try:
         wait_until(lambda: any("looked up again" in line and reason in line for line in cluster.log(1).splitlines()),
@@ -187,5 +220,8 @@ def test_an_empty_answer_is_an_outage(company, hidden, reason):
         assert cluster.call(1, "/v2/dev/none/tags/list", auth=key).status == 404
         refused = log_in(cluster, new)
         assert refused.status == 503 and reason in refused.error()[1], refused
+        warnings = look_up(cluster, "nobody")["warnings"]
+        assert reason in warnings[0] and ("member" not in hidden or "may not read its member" in warnings[1]), warnings
+        assert reason in " ".join(run("doctor", env=as_admin(cluster)).stdout.split())
     finally:
         server.hide()

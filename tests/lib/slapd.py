@@ -55,8 +55,9 @@ pwdLockoutDuration: 0
 """
 
 
-def hiding(attributes):
-    return f"access to attrs={','.join(attributes)} by * none" if attributes else ""
+def hiding(attributes, level="none", entry=None):
+    where = f'dn.exact="{entry}" ' if entry else ""
+    return f"access to {where}attrs={','.join(attributes)} by * {level}" if attributes else ""
 
 
 def unit(name):
@@ -151,10 +152,11 @@ class Slapd(ldap_server.LdapServer):
         done = ldap_server.finish([PROGRAM, "-T", "add", "-q", "-f", "slapd.conf"], self.directory, data)
         assert done.returncode == 0, done
 
-    def hide(self, *attributes):
-        """Starts the server again, and from then on nobody may see exactly these attributes."""
+    def hide(self, *attributes, level="none", entry=None):
+        """Starts the server again, and from then on nobody may see exactly these attributes. With the level
+        "search", filters on them still work. entry: hide them only there."""
         self.stop()
-        self.hidden = hiding(attributes)
+        self.hidden = hiding(attributes, level, entry)
         self.configure()
         self.start()
 

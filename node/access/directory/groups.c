@@ -355,6 +355,7 @@ static enum error token_groups(struct ldap_link *link, const struct directory_tr
 
     error = error != OK ? error : ldap_link_search(link, &search, see_token, &sids, why);
     if (error == OK && out->n_found == 0) { /* Everybody has a primary group. */
+        out->is_hidden = true;
         person_hide(person, "tokenGroups");
     }
     return error;

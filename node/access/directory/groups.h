@@ -49,6 +49,7 @@ struct memberships {
     size_t n_found; /* Including groups that are not mapped. */
     bool is_cut;    /* There are more levels or groups than the limits allow. */
     bool is_full;   /* Mapped groups were left out: there are over EXTERNAL_GROUPS_MAX. */
+    bool is_hidden; /* The search account may not read them, so the list says nothing. */
     bool is_listed; /* The person's entry lists groups, wherever they are. */
 };
 

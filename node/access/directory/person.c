@@ -67,12 +67,12 @@ const char *person_state_text(enum person_state state)
 
 bool person_is_gone(enum person_state state)
 {
-    return state == PERSON_DISABLED || state == PERSON_ENDED || state == PERSON_HIDDEN;
+    return state == PERSON_DISABLED || state == PERSON_ENDED;
 }
 
 void person_hide(struct person *person, const char *attribute)
 {
-    if (!person_is_gone(person->state)) {
+    if (!person_is_gone(person->state) && person->state != PERSON_HIDDEN) {
         person->state = PERSON_HIDDEN;
         person->hidden = attribute;
     }
@@ -367,6 +367,34 @@ static enum error search_people(struct ldap_link *link, struct buffer *filter, s
     return error == ERROR_NOT_FOUND ? ERROR_INVALID : error;
 }
 
+/* The right to search by an attribute is separate from the right to read it, so a filter may prove
+ * a lock that the entry does not show. Changes the person's state only if one does. */
+static enum error find_lock(struct ldap_link *link, enum directory_kind kind, struct person *person,
+                            bool *is_found, struct reason *why)
+{
+    static const struct {
+        enum directory_kind kind;
+        const char *filter;
+        enum person_state state;
+    } locks[] = {
+        {DIRECTORY_389, "(nsAccountLock=true)", PERSON_DISABLED},
+        {DIRECTORY_OPENLDAP, "(pwdAccountLockedTime=000001010000Z)", PERSON_DISABLED},
+        {DIRECTORY_OPENLDAP, "(pwdAccountLockedTime=*)", PERSON_LOCKED},
+    };
+    enum error error = OK;
+
+    *is_found = false;
+    for (size_t i = 0; i < sizeof locks / sizeof locks[0] && error == OK && !*is_found; i++) {
+        if (locks[i].kind == kind) {
+            error = ldap_link_matches(link, person->dn, locks[i].filter, is_found, why);
+        }
+        if (error == OK && *is_found) {
+            person->state = locks[i].state;
+        }
+    }
+    return error;
+}
+
 /* Elsewhere than in Active Directory, an open account lacks the attribute that would close it, just
  * as if that were hidden. But a filter on a hidden attribute is neither true nor false (RFC 4511,
  * 4.5.1.7), so only an account that is really open matches the negation. */
@@ -374,7 +402,7 @@ static enum error confirm_open(struct ldap_link *link, const struct directory_tr
                                struct person *person, struct reason *why)
 {
     const char *filter = "(!(nsAccountLock=true))", *attributes = "nsAccountLock";
-    bool is_open, is_there;
+    bool is_open, is_locked, is_there;
     enum error error;
 
     if (person_is_gone(person->state) || person->state == PERSON_LOCKED ||
@@ -391,6 +419,10 @@ static enum error confirm_open(struct ldap_link *link, const struct directory_tr
     }
     error = ldap_link_matches(link, person->dn, filter, &is_open, why);
     if (error != OK || is_open) {
+        return error;
+    }
+    error = find_lock(link, traits->kind, person, &is_locked, why);
+    if (error != OK || is_locked) {
         return error;
     }
     /* An entry that has just disappeared, as at the start of an import, matches nothing either. */

@@ -28,7 +28,7 @@ enum person_state {
 /* "disabled". */
 const char *person_state_text(enum person_state state);
 /* True if the person has no rights while in this state. A locked account keeps them: that is
- * temporary, and anyone can cause it. */
+ * temporary, and anyone can cause it. PERSON_HIDDEN is no evidence either way. */
 bool person_is_gone(enum person_state state);
 
 /* The stamp of a password that was never changed. OpenLDAP has no time for it, and the entry's own

@@ -308,7 +308,7 @@ static enum error ask_groups(struct session *session, struct directory_lookup *l
 
     /* Losing all groups cancels a person's promotions, so an empty answer alone is not enough. */
     if (error == OK && out->n_found == 0 && session->groups.n > 0 && !lookup->is_test &&
-        !person_is_gone(person->state)) {
+        !out->is_hidden && !person_is_gone(person->state)) {
         error = groups_are_visible(session->reader, &session->traits, &lookup->why);
     }
     person_explain_hidden(person, session->traits.kind, &lookup->hidden);

@@ -41,10 +41,13 @@ enum error groups_are_visible(struct ldap_link *link, const struct directory_tra
     enum error error = ldap_link_search(link, &search, see_any, &is_seen, why);
 
     if (error == OK && !is_seen) {
-        return fail(why, ERROR_DENIED,
-                    "the user that searches sees the members of no group below %.200s: give it "
-                    "the right to read them, or correct \"group_base\"",
-                    traits->group_base);
+        return fail(
+            why, ERROR_DENIED,
+            "the user that searches sees the members of no group below %.130s, which counts "
+            "as an outage: give it the right to read them, or correct \"group_base\". If the "
+            "last group was deleted on purpose, create any group there, or remove all "
+            "mappings to this directory",
+            traits->group_base);
     }
     return error == ERROR_TOO_LARGE ? OK : error;
 }
@@ -173,6 +176,9 @@ enum error survey_take(struct ldap_link *link, const struct directory_traits *tr
                    why);
     }
     error = note(out, check_people(link, traits, groups, &is_listed, why), why);
+    if (error == OK && groups->n > 0 && traits->kind != DIRECTORY_AD && !is_listed) {
+        error = note(out, groups_are_visible(link, traits, why), why);
+    }
     for (i = 0; i < groups->n && error == OK && clock_monotonic_ms() < until_ms; i++) {
         error = note(out, check_group(link, traits, groups->list[i].given, is_listed, why), why);
     }

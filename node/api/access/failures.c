@@ -1,6 +1,7 @@
 /* Members tell each other what they know in this form, which is also the one that is merged:
  *
- *   {"corp": {"setup": {"count": 3, "at_ms": 2, "over_ms": 4, "reason": "..."}, ...}, ...} */
+ *   {"corp": {"setup": {"count": 3, "at_ms": 2, "over_ms": 4, "reason": "...", "stands": false},
+ *             ...}, ...} */
 
 #include "node/api/access/failures.h"
 
@@ -26,9 +27,9 @@ static void add_known(void *data, const char *provider,
     for (enum failure_kind kind = 0; kind < FAILURE_KINDS; kind++) {
         json_object_set_new(
             known, failure_kind_name(kind),
-            json_pack("{s:I, s:I, s:I, s:s}", "over_ms", (json_int_t)kinds[kind].over_ms, "count",
-                      (json_int_t)kinds[kind].n, "at_ms", (json_int_t)kinds[kind].at_ms, "reason",
-                      kinds[kind].reason.text));
+            json_pack("{s:I, s:I, s:I, s:s, s:b}", "over_ms", (json_int_t)kinds[kind].over_ms,
+                      "count", (json_int_t)kinds[kind].n, "at_ms", (json_int_t)kinds[kind].at_ms,
+                      "reason", kinds[kind].reason.text, "stands", kinds[kind].is_standing));
     }
     json_object_set_new(data, provider, known);
 }
@@ -53,6 +54,7 @@ static void add_failure(const json_t *members, struct bytes provider, const char
 {
     const json_t *member, *last = NULL;
     int64_t over_ms = 0, at_ms = 0;
+    bool is_standing = false;
     uint64_t n = 0;
     size_t i;
 
@@ -62,6 +64,7 @@ static void add_failure(const json_t *members, struct bytes provider, const char
         const json_t *failure = json_object_get(known, kind);
 
         n += (uint64_t)json_member_int(failure, "count", 0);
+        is_standing |= json_is_true(json_object_get(failure, "stands"));
         if (json_member_int(failure, "over_ms", 0) > over_ms) {
             over_ms = json_member_int(failure, "over_ms", 0);
         }
@@ -76,7 +79,7 @@ static void add_failure(const json_t *members, struct bytes provider, const char
                                         json_of_text(provider), "kind", kind, "count",
                                         (json_int_t)n, "time", json_of_time((uint64_t)at_ms),
                                         "reason", json_of_text(json_member_bytes(last, "reason")),
-                                        "is_over", over_ms >= at_ms));
+                                        "is_over", !is_standing && over_ms >= at_ms));
     }
 }
 

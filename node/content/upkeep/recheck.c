@@ -16,10 +16,12 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/access/access.h"
 #include "node/access/directory/directories.h"
 #include "node/access/directory/settings.h"
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/refresh.h"
+#include "node/access/provider_failures.h"
 #include "node/content/upkeep/issuer_recheck.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
@@ -51,6 +53,7 @@ struct plan {
     uint64_t recheck_ms, next_ms;
     uint64_t good_ms; /* The end of the last complete pass; before that, the time when the plan was
                        * made. */
+    bool has_hidden;  /* It has reported people whose state cannot be read. */
 };
 
 struct recheck {
@@ -63,6 +66,9 @@ struct recheck {
     bool is_telling;          /* Its state is being stored. */
     struct plan *issuer_plan; /* Likewise of an issuer. */
     char last[ACTOR_MAX + 1]; /* The next batch starts after this user. */
+    /* People of this pass who keep their access: the directory shows their state, or hides it. */
+    size_t n_confirmed, n_hidden;
+    struct reason hidden; /* What cannot be read. */
     struct known_person people[RECHECK_PEOPLE];
     struct directory_lookup lookup;
     struct control_propose propose;
@@ -148,13 +154,40 @@ static void tell_state(struct recheck *recheck, const char *name, bool answers)
     }
 }
 
-static void end_and_tell(struct recheck *recheck, bool is_good)
+static void end_and_tell(struct recheck *recheck, bool is_good, bool answers)
 {
     char name[PROVIDER_NAME_MAX + 1];
 
     snprintf(name, sizeof name, "%s", recheck->plan->provider);
     pass_end(recheck, is_good);
-    tell_state(recheck, name, is_good);
+    tell_state(recheck, name, answers);
+}
+
+static void set_hidden(struct recheck *recheck, struct plan *plan, bool has_hidden)
+{
+    if (has_hidden || plan->has_hidden) {
+        provider_failure_stands(access_provider_failures(recheck->worker->access), plan->provider,
+                                has_hidden);
+    }
+    plan->has_hidden = has_hidden;
+}
+
+/* Everybody has been asked. A silent directory loses its groups in the end, so a few protected
+ * people must not make it count as one. */
+static void conclude(struct recheck *recheck)
+{
+    struct plan *plan = recheck->plan;
+    size_t n = recheck->n_hidden;
+
+    if (n > 0) {
+        provider_failed(access_provider_failures(recheck->worker->access), plan->provider,
+                        FAILURE_SETUP,
+                        "the directory %s does not show whether %zu of its people have left, so "
+                        "their keys go on working: %s",
+                        plan->provider, n, recheck->hidden.text);
+    }
+    set_hidden(recheck, plan, n > 0);
+    end_and_tell(recheck, n == 0, n <= recheck->n_confirmed);
 }
 
 /* --- a batch ---------------------------------------------------------------------------------- */
@@ -174,8 +207,9 @@ static void written_cb(struct control_propose *request, enum error error,
     }
 }
 
-/* Compare a person's record in the catalog with the directory's answer. */
-static bool is_changed(struct catalog_txn *txn, struct bytes provider,
+/* Compare a person's record in the catalog with the directory's answer, and count the person. What
+ * the directory hides stays as it was. */
+static bool is_changed(struct recheck *recheck, struct catalog_txn *txn, struct bytes provider,
                        const struct known_person *person, struct external_identity *out)
 {
     struct external_identity known;
@@ -185,6 +219,18 @@ static bool is_changed(struct catalog_txn *txn, struct bytes provider,
                                    .is_gone = !person->is_there || person_is_gone(person->state)};
     if (catalog_external_by_id(txn, provider, out->id, &known) != OK) {
         return false;
+    }
+    if (person->is_there && person->state == PERSON_HIDDEN) {
+        if (known.is_gone) {
+            return false;
+        }
+        recheck->n_hidden++;
+        recheck->hidden = recheck->lookup.hidden;
+        if (person->groups.is_hidden) {
+            return false;
+        }
+    } else if (!out->is_gone) {
+        recheck->n_confirmed++;
     }
     if (person->is_there) {
         out->groups =
@@ -212,12 +258,12 @@ static void answered_cb(struct directory_lookup *lookup)
     if (lookup->error != OK) {
         LOG_WARN("the people of the directory %s cannot be looked up again: %s", lookup->provider,
                  lookup->why.text);
-        end_and_tell(recheck, false);
+        end_and_tell(recheck, false, false);
         return;
     }
     catalog_read(recheck->worker->catalog, &txn);
     for (i = 0; i < lookup->n_people; i++) {
-        n += is_changed(&txn, provider, &recheck->people[i], &changed[n]);
+        n += is_changed(recheck, &txn, provider, &recheck->people[i], &changed[n]);
     }
     catalog_read_end(&txn);
     if (n == 0) {
@@ -268,7 +314,7 @@ static void ask(struct recheck *recheck)
         catalog_read_end(&txn);
     }
     if (lookup->n_people == 0) {
-        end_and_tell(recheck, true);
+        conclude(recheck);
         return;
     }
     if (lookup->n_people < RECHECK_PEOPLE) {
@@ -363,6 +409,7 @@ static void drop_plans(struct recheck *recheck, struct catalog_txn *txn)
         if (plan->provider[0] != '\0' && plan != recheck->plan && plan != recheck->issuer_plan &&
             (txn == NULL ||
              catalog_provider(txn, bytes_of_string(plan->provider), &provider) != OK)) {
+            set_hidden(recheck, plan, false);
             *plan = (struct plan){.next_ms = 0};
         }
     }
@@ -401,6 +448,7 @@ static void tick(struct periodic *job)
     if (directory != NULL) {
         recheck->plan = directory;
         recheck->last[0] = '\0';
+        recheck->n_confirmed = recheck->n_hidden = 0;
         ask(recheck);
     }
     if (issuer != NULL) {
