@@ -54,6 +54,7 @@ def company(running):
     cluster, server = running
     put_directory(cluster, "corp", server)
     map_team(cluster, "developers")
+    look_up(cluster, "alice")  # The last test may have restarted the server: this ends the node's pause.
     return running
 
 
@@ -121,6 +122,15 @@ def test_groups_that_cannot_work_are_named(company, run):
     for command in (("directory", "test", "corp", "alice"), ("doctor",)):
         done = run(*command, env=as_admin(cluster))
         assert done.returncode == 1 and "the mapped group cn=devs" in done.stdout, done
+
+
+def test_a_group_that_the_directory_spells_differently_is_named(company):
+    cluster, server = company
+    server.change(slapd.group("Ärzte", f"uid=alice,{slapd.PEOPLE}"))
+    map_team(cluster, "ärzte")
+    assert "the directory spells it" in look_up(cluster, "alice")["warnings"][-1]
+    map_team(cluster, "ÄRZTE")
+    assert not look_up(cluster, "alice").get("warnings")
 
 
 def test_the_test_refuses_whom_a_login_refuses(company):
@@ -200,6 +210,7 @@ def test_a_password_that_must_be_changed_does_not_log_in(company, name, rules, s
     assert done.returncode == 0, done
     server.hide("pwdReset")
     try:
+        look_up(cluster, name)  # After a recheck during the restart, logins would get 503 for three seconds.
         for _ in range(2):  # The second answer comes from the cache.
             refused = log_in(cluster, login)
             assert refused.status == 401 and "change it in your company's directory" in refused.error()[1], refused

@@ -138,6 +138,29 @@ static enum error check_odd_group(struct ldap_link *link, enum directory_kind ki
               "memberUid");
 }
 
+static void see_name(void *data, const struct ldap_entry *entry)
+{
+    (void)entry_name(entry, data, DN_MAX);
+}
+
+/* The server finds a group under more spellings than dn_normalize() knows, such as another case of
+ * a letter outside ASCII. Memberships are compared in the server's own spelling. */
+static enum error check_spelling(struct ldap_link *link, const char *dn, struct reason *why)
+{
+    static const char *const nothing[] = {"1.1", NULL};
+    const struct ldap_search search = {
+        .base = dn, .is_one = true, .filter = "(objectClass=*)", .attributes = nothing};
+    char stored[DN_MAX] = "";
+    enum error error = ldap_link_search(link, &search, see_name, stored, why);
+
+    if (error == OK && stored[0] != '\0' && !dn_is_within(dn, stored)) {
+        return fail(why, ERROR_INVALID,
+                    "it has no members here, because the directory spells it %.180s: map that name",
+                    stored);
+    }
+    return error;
+}
+
 static enum error check_group(struct ldap_link *link, const struct directory_traits *traits,
                               const char *dn, bool is_listed, struct reason *why)
 {
@@ -147,6 +170,9 @@ static enum error check_group(struct ldap_link *link, const struct directory_tra
 
     if (error == OK && !is_good) {
         error = check_odd_group(link, traits->kind, dn, why);
+    }
+    if (error == OK && traits->kind != DIRECTORY_AD) { /* Its groups are compared by SID. */
+        error = check_spelling(link, dn, why);
     }
     if (error == OK && !is_listed && !dn_is_within(dn, traits->group_base)) {
         error = fail(why, ERROR_INVALID,
