@@ -31,6 +31,7 @@ struct cli_column {
     const char *in;     /* The key belongs to this member of the object. */
     const char *absent; /* Shown if the value is missing or null. */
     const char *blank;  /* Shown instead of an empty cell. */
+    bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
     /* In place of heading and cell if cli_prints_as_released(); NULL: they have not changed. */
     const char *old_heading;
     void (*old_cell)(struct cli_table *table, const json_t *value);
