@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC1091,SC2034
 # For the steps of the manual: starts Garage with the bucket "registry", and a cluster whose nodes have a key for it.
+# The steps define the function `garage`, which runs the program with /tmp/garage.toml.
 key=GK0123456789ab0123456789ab secret=$(printf '5e%.0s' {1..32})
 cat >/tmp/garage.toml <<END
 metadata_dir = "/tmp/garage/meta"
@@ -12,7 +13,6 @@ rpc_public_addr = "127.0.0.1:3901"
 s3_region = "us-east-1"
 api_bind_addr = "127.0.0.1:3900"
 END
-garage() { "$GARAGE" -c /tmp/garage.toml "$@"; }
 garage server >/tmp/garage.log 2>&1 &
 until garage status >/dev/null 2>&1; do kill -0 $!; sleep 0.1; done
 garage layout assign -z z -c 1G "$(garage node id -q | cut -d@ -f1)"
