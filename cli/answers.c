@@ -220,7 +220,7 @@ enum error answer_check(const struct answer_form *form, const json_t *body, stru
     const json_t *member;
 
     if (!json_is_object(body)) {
-        return fail(why, ERROR_INVALID, "it is no JSON object");
+        return fail(why, ERROR_INVALID, "it is not a JSON object");
     }
     if (form->member == NULL) {
         return OK;

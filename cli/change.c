@@ -61,8 +61,8 @@ static int send_call(const struct cli_client *client, const struct cli_call *cal
         code = CLI_CONFLICT;
     } else if (code == CLI_OK && reply.why.code == REASON_ROUTE_UNKNOWN) {
         code = cli_fail(CLI_FAILED,
-                        "%s runs an earlier version than this command needs: upgrade it, or use "
-                        "the caisson of its version",
+                        "%s runs a version that is too old for this command: upgrade the server, "
+                        "or use a caisson program of the same version",
                         client->server);
     } else if (code == CLI_OK) {
         code = cli_reply_check(&reply);
@@ -146,7 +146,7 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
         print_difference(stdout, trial);
         cli_print_warnings(change->warnings);
         if (waits != NULL) {
-            cli_line("It would wait for the approval of the pipeline's people.");
+            cli_line("The change would wait until the pipeline's approvers approve it.");
         }
         cli_line("This was a dry run: nothing was changed.");
     }

@@ -56,8 +56,8 @@ static int ask_password(struct cli_client *client)
     client->password = password;
     return password != NULL ? CLI_OK
                             : cli_fail(CLI_USAGE,
-                                       "%s has a password: give it by --password-file FILE ('-': "
-                                       "standard input) or CAISSON_PASSWORD",
+                                       "a password is required for %s: use --password-file FILE "
+                                       "('-' for standard input) or set CAISSON_PASSWORD",
                                        client->user);
 }
 
@@ -149,10 +149,10 @@ static const char *advice(CURLcode code, const char *text)
     if (code == CURLE_PEER_FAILED_VERIFICATION && strstr(text, "subject name") != NULL) {
         return "; use a name from its certificate, or get a certificate for this name";
     }
-    return code == CURLE_PEER_FAILED_VERIFICATION ? "; name the CA to trust with --ca-file"
-           : code == CURLE_GOT_NOTHING            ? "; is that the port for clients?"
+    return code == CURLE_PEER_FAILED_VERIFICATION ? "; use --ca-file to specify the CA to trust"
+           : code == CURLE_GOT_NOTHING            ? "; check that this is the client port"
            : code == CURLE_SSL_CONNECT_ERROR && strstr(text, "wrong version number") != NULL
-               ? "; it speaks plain HTTP: use http://"
+               ? "; the server uses plain HTTP: use http://"
                : "";
 }
 
@@ -169,9 +169,10 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
     char proxy[CLI_PROXY_HINT_MAX];
 
     cli_proxy_hint(client->server, proxy);
-    (void)fail(why, ERROR_UNAVAILABLE, "%s does not answer: %s%s%s", client->server, text,
-               nobody && client->is_implied ? "; for another node or registry: caisson login HOST"
-                                            : advice(http->code, text),
+    (void)fail(why, ERROR_UNAVAILABLE, "%s does not respond: %s%s%s", client->server, text,
+               nobody && client->is_implied
+                   ? "; to use another node or registry, run: caisson login HOST"
+                   : advice(http->code, text),
                proxy);
     return report(call, nobody ? CLI_NO_QUORUM : CLI_FAILED, why);
 }
@@ -181,7 +182,7 @@ static int unreadable(const struct cli_client *client, const struct cli_call *ca
 {
     json_decref(reply->body);
     reply->body = NULL;
-    (void)fail(&reply->why, ERROR_INVALID, "the answer of %s to %s %.*s cannot be read: %s%s",
+    (void)fail(&reply->why, ERROR_INVALID, "the response from %s to %s %.*s cannot be read: %s%s",
                client->server, call->method, (int)strcspn(call->path, "?"), call->path, text,
                reply->proxy);
     return report(call, CLI_FAILED, &reply->why);
@@ -389,10 +390,11 @@ static const char *turn_page(const struct answer_form *form, const json_t *page,
     buffer_init(&next, CLI_URL_MAX - 1);
     if (answer_next(form, page, &next) && (next.size == 0 || buffer_status(&next) != OK ||
                                            bytes_equal_string(buffer_view(&next), after))) {
-        wrong = "it names no position for the next page";
+        wrong = "it has no cursor for the next page";
     } else if (after[0] != '\0' && strcmp(form->paging->parameter, "last") == 0 &&
                json_object_get(page, "last") == NULL) {
-        wrong = "a node of an earlier version began the list anew; ask one node, or try again";
+        wrong = "a node that runs an earlier version restarted the list; connect to a single node, "
+                "or try again";
     }
     snprintf(after, CLI_URL_MAX, "%s", buffer_string(&next));
     buffer_release(&next);
@@ -504,12 +506,13 @@ int cli_reply_check(const struct cli_reply *reply)
         return waits != NULL ? cli_fail(CLI_WAITING, "%s", waits) : CLI_OK;
     }
     if (json_array_size(errors) == 0) {
-        return cli_fail(
-            (enum cli_exit)exit_of_status(reply), "the server answered %ld%s%s", reply->status,
-            reply->status == 401   ? ": log in with --user and --password-file"
-            : reply->status == 407 ? ": the proxy wants a login, http://USER:PASSWORD@HOST:PORT"
-                                   : "",
-            reply->proxy);
+        return cli_fail((enum cli_exit)exit_of_status(reply),
+                        "the server responded with status %ld%s%s", reply->status,
+                        reply->status == 401   ? ": log in with --user and --password-file"
+                        : reply->status == 407 ? ": the proxy requires authentication: set its URL "
+                                                 "to http://USER:PASSWORD@HOST:PORT"
+                                               : "",
+                        reply->proxy);
     }
     json_array_foreach(errors, i, error)
     {
@@ -522,7 +525,9 @@ int cli_reply_check(const struct cli_reply *reply)
         cli_note(CLI_UNPROVEN, reply->wants_login_at);
     }
     if (reply->wants_login_at != NULL) {
-        cli_note("you have no valid login at this server: caisson login %s", reply->wants_login_at);
+        cli_note("you are not logged in to this server, or your login has expired; run: caisson "
+                 "login %s",
+                 reply->wants_login_at);
     }
     return exit_of_status(reply);
 }

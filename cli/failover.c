@@ -88,8 +88,8 @@ static enum member_state check(const char *url, const struct own_key *key, const
 static void tell_if_foreign(const char *url, enum member_state state, const struct own_key *key)
 {
     if (state == MEMBER_FOREIGN) {
-        cli_note("skipping %s: it belongs to another cluster than your login at %s. To work in "
-                 "that cluster: caisson login %s",
+        cli_note("skipping %s: it is not in the cluster that you logged in to at %s. To use its "
+                 "cluster, run: caisson login %s",
                  url, key->server, url);
     }
 }
@@ -244,8 +244,8 @@ static void go_to(const char *url, enum member_state why)
         cli_note("%s %s; using %s instead", route.target,
                  why == MEMBER_NOT_READY  ? "is not ready"
                  : why == MEMBER_FOREIGN  ? "belongs to another cluster"
-                 : why == MEMBER_UNPROVEN ? "does not prove that it is a member"
-                                          : "does not answer",
+                 : why == MEMBER_UNPROVEN ? "cannot prove that it belongs to the cluster"
+                                          : "does not respond",
                  url);
         snprintf(route.target, sizeof route.target, "%s", url);
     }

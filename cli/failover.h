@@ -29,7 +29,8 @@ void cli_failover_setup(struct cli_client *client, const char *typed, bool is_pi
 /* The URL for the next request with the stored key of server. Says on stderr when that changes.
  * False: the node no longer proves its membership, and no other may be used. */
 bool cli_failover_target(const char *server, char url[CLI_SERVER_MAX]);
-#define CLI_UNPROVEN "%s does not prove that it is still a member, so it does not get your login"
+#define CLI_UNPROVEN                                                                               \
+    "%s cannot prove that it is still in the cluster, so your key was not sent to it"
 /* A request got no answer or a 503: check the nodes again before the next one. */
 void cli_failover_doubt(void);
 /* Did the server lack a proof that it is still a member of a login's cluster? */

@@ -27,15 +27,15 @@ static struct {
 static const char *const usage =
     "Usage: caisson health [--config FILE | --server URL] [--ca-file FILE] [--safe]\n"
     "\n"
-    "  --config FILE     check the node on this machine that has this configuration\n"
-    "  --server URL      check this node; default: CAISSON_URL, or the last login's\n"
+    "  --config FILE     check the local node that uses this configuration file\n"
+    "  --server URL      the node to check; default: CAISSON_URL, or your last login\n"
     "  --ca-file FILE    the CA of the server's certificate; default: CAISSON_CA_FILE\n"
-    "  --wait DURATION   first wait up to this long for it to become ready\n"
-    "  --safe            ready only when it also has the content that it missed\n"
+    "  --wait DURATION   wait up to this long for the node to become ready\n"
+    "  --safe            also require that the node has fetched all content it missed\n"
     "\n"
-    "Reports in one line whether the node is ready to serve clients. Takes at most 3\n"
-    "seconds, and needs no login. Exit codes: 0 ready, 1 not ready, 5 no quorum, or\n"
-    "no answer.\n"
+    "Reports in one line whether the node is ready to serve clients. The check takes\n"
+    "at most 3 seconds and does not require a login. The exit code is 0 if the node\n"
+    "is ready, 1 if it is not ready, and 5 if it has no quorum or does not respond.\n"
     "\n"
     "Example:\n"
     "  caisson health --config /etc/caisson/caisson.yaml\n";
@@ -76,8 +76,9 @@ static int judge(const struct cli_client *client, const struct cli_reply *reply)
         return CLI_OK;
     }
     if (reply->status != 503) {
-        return cli_fail(CLI_FAILED, "%s answers %ld: is that the port for clients?", client->server,
-                        reply->status);
+        return cli_fail(CLI_FAILED,
+                        "%s responded with status %ld: check that this is the client port",
+                        client->server, reply->status);
     }
     return cli_fail(reason == REASON_NO_QUORUM ? CLI_NO_QUORUM : CLI_FAILED,
                     "%s is not ready: %.*s", client->server, (int)strcspn(reply->text, "\r\n"),
@@ -125,7 +126,7 @@ static int run_health(const struct cli_args *args)
 
     (void)args;
     if (given.config != NULL && client.server != NULL) {
-        return cli_fail(CLI_USAGE, "--config and --server both say which node: give one");
+        return cli_fail(CLI_USAGE, "--config and --server cannot be used together");
     }
     if (given.ca_file != NULL && cli_check_pem(given.ca_file) != CLI_OK) {
         return CLI_USAGE;

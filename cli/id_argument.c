@@ -56,7 +56,7 @@ int cli_id_check(const struct cli_id_kind *kind, const char *text, const json_t 
     if (n == 1) {
         return CLI_OK;
     }
-    cli_note("%s fits several %ss; name one of them:", text, kind->noun);
+    cli_note("%s matches several %ss; specify one of them:", text, kind->noun);
     for (size_t i = 0; i < n && i < CHOICES_MAX; i++) {
         print_choice(kind, json_array_get(matches, i));
     }

@@ -75,8 +75,8 @@ bool cli_image_parse(const char *text, struct cli_image *out)
 static int refuse(const char *text)
 {
     return cli_fail(CLI_USAGE,
-                    "'%.200s' names no image: write REPOSITORY:TAG, REPOSITORY@DIGEST, or at least "
-                    "%u digits of a digest",
+                    "'%.200s' is not a valid image reference: write REPOSITORY:TAG, "
+                    "REPOSITORY@DIGEST, or at least %u digits of a digest",
                     text, DIGITS_MIN);
 }
 
@@ -89,13 +89,14 @@ int cli_image_split(const struct cli_client *client, const char *text, struct cl
         return CLI_OK;
     }
     if (name[first] == '/' && memchr(name, ':', first) != NULL) {
-        return cli_fail(CLI_USAGE,
-                        "'%.200s' is not at %s: leave the host out, or name it by --server", text,
-                        client->server);
+        return cli_fail(
+            CLI_USAGE,
+            "'%.200s' is not at %s: omit the host, or select that registry with --server", text,
+            client->server);
     }
     return strpbrk(name, ":@") != NULL
                ? refuse(text)
-               : cli_fail(CLI_USAGE, "'%.200s' is not the name of a repository, such as dev/web",
+               : cli_fail(CLI_USAGE, "'%.200s' is not a valid repository name, such as dev/web",
                           text);
 }
 
@@ -140,7 +141,7 @@ static int take(const char *repository, const char *digest, struct cli_image *im
 {
     if (!is_whole(digest) ||
         (repository != NULL && !repository_name_is_valid(bytes_of_string(repository)))) {
-        return cli_fail(CLI_FAILED, "the server's answer names no image");
+        return cli_fail(CLI_FAILED, "the server's response does not contain an image");
     }
     if (repository != NULL) {
         snprintf(image->repository, sizeof image->repository, "%s", repository);
@@ -178,7 +179,7 @@ static int refuse_several(const struct cli_image *image, const json_t *answer)
     const json_t *match;
     size_t i;
 
-    cli_note("%s fits several images; name one of them:", CLI_IMAGE_TEXT(image));
+    cli_note("%s matches several images; specify one of them:", CLI_IMAGE_TEXT(image));
     json_array_foreach(json_object_get(answer, "images"), i, match)
     {
         cli_note("  %s@%.19s", cli_text(match, "repository"), cli_text(match, "digest"));
@@ -207,8 +208,8 @@ static int look_up_digits(const struct cli_client *client, enum wish wish, struc
     matches = json_object_get(answer, "images");
     first = json_array_get(matches, 0);
     if (first == NULL) {
-        code =
-            cli_fail(CLI_FAILED, "there is no image %s that you may pull", CLI_IMAGE_TEXT(image));
+        code = cli_fail(CLI_FAILED, "there is no image %s that you have permission to pull",
+                        CLI_IMAGE_TEXT(image));
     } else if (json_array_size(matches) == 1) {
         code = take(cli_text(first, "repository"), cli_text(first, "digest"), image);
     } else if (wish == WISH_DIGEST && json_member_int(answer, "digests", 0) == 1) {

@@ -50,7 +50,8 @@ static void note_odd_character(const char *path, struct bytes secret)
         odd_character_describe(secret, odd, &what);
         cli_note("%s, %s, unless it is part of the secret", path, what.text);
     } else if (bytes_trim(secret).size < secret.size) { /* As `echo secret > file` of cmd.exe. */
-        cli_note("%s has blanks around the secret, which count as part of it", path);
+        cli_note("%s has whitespace around the secret, which is treated as part of the secret",
+                 path);
     }
 }
 
@@ -78,7 +79,8 @@ char *cli_read_secret(const char *path)
     if (plain_text_line(&text, &why) != OK) {
         cli_fail(CLI_FAILED, "%s: %s", path, why.text);
     } else if (text.size == 0 || text.size > SECRET_MAX) {
-        cli_fail(CLI_FAILED, "%s must hold a secret of 1 to 12,288 bytes in its first line", path);
+        cli_fail(CLI_FAILED, "%s must contain a secret of 1 to 12,288 bytes in its first line",
+                 path);
     } else {
         note_odd_character(path, text);
         secret = bytes_to_string(text);
@@ -92,7 +94,8 @@ char *cli_read_new_password(const char *path)
     char *password = cli_read_secret(path);
 
     if (password != NULL && strlen(password) > PASSWORD_SIZE_MAX) {
-        cli_fail(CLI_FAILED, "%s must hold a password of 1 to 1,024 bytes in its first line", path);
+        cli_fail(CLI_FAILED, "%s must contain a password of 1 to 1,024 bytes in its first line",
+                 path);
         memory_wipe(password, strlen(password));
         free(password);
         return NULL;
@@ -168,7 +171,9 @@ bool cli_add_secret(json_t *body, const char *key, const char *path)
     }
     value = json_string(secret); /* NULL unless the secret is UTF-8. */
     if (value == NULL) {
-        cli_fail(CLI_USAGE, "%s is not UTF-8, as clients send passwords: save it as UTF-8", path);
+        cli_fail(CLI_USAGE,
+                 "%s is not valid UTF-8, which clients use for passwords: save the file as UTF-8",
+                 path);
     }
     memory_wipe(secret, strlen(secret));
     free(secret);

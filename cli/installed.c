@@ -52,7 +52,7 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
     }
     (void)split(node, directory);
     if (access(directory, W_OK) != 0) {
-        return fail(why, ERROR_DENIED, "this changes %s: run it as root", node->path);
+        return fail(why, ERROR_DENIED, "this command changes %s: run it as root", node->path);
     }
     config_init(&node->config);
     error = config_load(&node->config, node->path, why);
@@ -130,7 +130,8 @@ static enum error run_systemctl(const char *verb, const char *option, struct rea
     return WIFEXITED(status) && WEXITSTATUS(status) == 0
                ? OK
                : fail(why, ERROR_UNAVAILABLE,
-                      "systemctl %s " SERVICE " failed; journalctl -u caisson says why", verb);
+                      "systemctl %s " SERVICE " failed; run journalctl -u caisson to see why",
+                      verb);
 }
 
 enum error installed_peek(const struct installed *node, struct catalog_counts *out,
@@ -181,12 +182,11 @@ enum error installed_stop(struct installed *node, struct reason *why)
         }
     }
     error = check_lock(node, why);
-    return error != ERROR_BUSY
-               ? error
-               : fail(why, ERROR_BUSY,
-                      "the node in %s runs, and systemd does not run it: stop it, repeat this "
-                      "command, then start it again",
-                      node->config.data_dir);
+    return error != ERROR_BUSY ? error
+                               : fail(why, ERROR_BUSY,
+                                      "the node in %s is running, but not under systemd: stop it, "
+                                      "repeat this command, then start it again",
+                                      node->config.data_dir);
 }
 
 /* systemd restarts a failing node forever, so `systemctl start` might never return. */
@@ -197,7 +197,7 @@ static enum error wait_until_active(struct reason *why)
     while (run_systemctl("is-active", "--quiet", why) != OK) {
         if (clock_monotonic_ms() >= end_ms) {
             return fail(why, ERROR_UNAVAILABLE,
-                        "the node does not start; journalctl -u caisson says why");
+                        "the node failed to start; run journalctl -u caisson to see why");
         }
         usleep(100 * 1000);
     }

@@ -3,8 +3,10 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "base/nearest.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/duration_option.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "store/catalog/access/account_name.h"
@@ -51,7 +53,7 @@ static bool set_option(const struct cli_option *option, const char *value,
 
     if (option->kind == CLI_LIST) {
         if (list->n == CLI_LIST_MAX) {
-            cli_fail(CLI_USAGE, "%s may be given %d times at most", option->name, CLI_LIST_MAX);
+            cli_fail(CLI_USAGE, "%s can be given at most %d times", option->name, CLI_LIST_MAX);
             return false;
         }
         list->items[list->n++] = value;
@@ -73,9 +75,21 @@ static const char *attached_format(const char *argument)
 {
     const char *format = argument + (strncmp(argument, "-o=", 3) == 0 ? 3 : 2);
 
-    return argument[1] == 'o' && (strcmp(format, "json") == 0 || strcmp(format, "yaml") == 0)
+    return argument[1] == 'o' &&
+                   name_is_listed(format, (const char *const[]){"json", "yaml", "wide", NULL})
                ? format
                : NULL;
+}
+
+int cli_common_option_words(const char *argument)
+{
+    const struct cli_option *option =
+        cli_option_find(&(const struct cli_action){.changes = true}, argument);
+
+    if (option == NULL) {
+        return argument[0] == '-' && attached_format(argument) != NULL ? 1 : 0;
+    }
+    return option->kind == CLI_FLAG || strchr(argument, '=') != NULL ? 1 : 2;
 }
 
 /* Read the option at argv[*i]. Advances *i if the value is an argument of its own. */
@@ -88,8 +102,8 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
 
     if (option == NULL) {
         /* Without its value, which may be a secret: --password=... */
-        cli_fail(CLI_USAGE, "'%s' takes no option %.*s; its --help lists them", command->name,
-                 (int)strcspn(argv[*i], "="), argv[*i]);
+        cli_fail(CLI_USAGE, "'%s' has no option %.*s; use --help to list its options",
+                 command->name, (int)strcspn(argv[*i], "="), argv[*i]);
         return false;
     }
     if (format != NULL) {
@@ -97,21 +111,24 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
     }
     if (option->kind == CLI_FLAG) {
         if (equals != NULL) {
-            cli_fail(CLI_USAGE, "%s takes no value", option->name);
+            cli_fail(CLI_USAGE, "%s does not accept a value", option->name);
             return false;
         }
         *(bool *)option->target = true;
         return true;
     }
     if (equals != NULL && strncmp(argv[*i], "--", 2) == 0) {
-        return set_option(option, equals + 1, given);
+        return set_option(option, cli_duration_option(command, option->name, equals + 1), given);
+    }
+    if (cli_wait_is_bare(command, option->name, *i + 1 < argc ? argv[*i + 1] : NULL)) {
+        return set_option(option, CLI_WAIT_DEFAULT, given);
     }
     if (*i + 1 >= argc) {
         cli_fail(CLI_USAGE, "%s needs a value", option->name);
         return false;
     }
     *i += 1;
-    return set_option(option, argv[*i], given);
+    return set_option(option, cli_duration_option(command, option->name, argv[*i]), given);
 }
 
 /* Take the options out of argv, and leave the arguments in argv[1..]. Returns their number, or -1
@@ -179,7 +196,8 @@ static int check_arity(const struct cli_command *command, const struct cli_args 
         return CLI_OK;
     }
     if (arity->most == 0 && (arity->hint == NULL || arity->shows_first)) {
-        return cli_fail(CLI_USAGE, "%s takes no argument '%s'", command->name, args->items[0]);
+        return cli_fail(CLI_USAGE, "%s does not accept the argument '%s'", command->name,
+                        args->items[0]);
     }
     return arity->shows_first ? cli_fail(CLI_USAGE, "%s '%s'", arity->hint, args->items[0])
                               : cli_usage(args);
@@ -194,8 +212,9 @@ int cli_start(const struct cli_command *command, int argc, char **argv)
     client = (struct cli_client){.blames_input = command->spelling == CLI_NEW,
                                  .may_ask = command->spelling == CLI_NEW};
     started = (struct cli_args){.items = argv + 1,
-                                .hint = action->arity.hint != NULL ? action->arity.hint
-                                                                   : "see its --help",
+                                .hint = action->arity.hint != NULL
+                                            ? action->arity.hint
+                                            : "invalid usage; run the command with --help",
                                 .setting = action->setting,
                                 .spelling = command->spelling};
     n = take_options(argc, argv, command);

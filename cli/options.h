@@ -23,6 +23,9 @@ void cli_option_tables(const struct cli_action *action,
                        const struct cli_option *tables[CLI_TABLES_MAX]);
 /* The option of an action that "--name" or "--name=value" sets; NULL: none. */
 const struct cli_option *cli_option_find(const struct cli_action *action, const char *argument);
+/* If the argument is one of the common options, the number of arguments that it occupies with its
+ * value: 1 or 2. Otherwise 0. */
+int cli_common_option_words(const char *argument);
 
 /* Can the text stand in a path or a query without encoding? True for 1 to `most` letters, digits,
  * '.', '_', '-' and characters of `more`. */

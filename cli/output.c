@@ -31,7 +31,7 @@ static bool is_format(const char *format)
 int cli_output_take(const char *format, const char *own)
 {
     given.format = format;
-    if (format == NULL || is_format("table") || cli_wants_data()) {
+    if (format == NULL || is_format("table") || cli_wants_wide() || cli_wants_data()) {
         return CLI_OK;
     }
     for (const char *at = own; *at != '\0'; at += strspn(at, ", ")) {
@@ -42,8 +42,8 @@ int cli_output_take(const char *format, const char *own)
         }
         at += size;
     }
-    return cli_fail(CLI_USAGE, "the output is %s%stable, json or yaml, not '%s'", own,
-                    own[0] != '\0' ? ", " : "", format);
+    return cli_fail(CLI_USAGE, "the output format must be %s%stable, wide, json or yaml, not '%s'",
+                    own, own[0] != '\0' ? ", " : "", format);
 }
 
 int cli_output_ready(void)
@@ -59,6 +59,11 @@ bool cli_wants_data(void)
 bool cli_wants_yaml(void)
 {
     return is_format("yaml");
+}
+
+bool cli_wants_wide(void)
+{
+    return is_format("wide");
 }
 
 bool cli_is_quiet(void)

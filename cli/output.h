@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* The form of a command's results: -o table, json or yaml, and -q. Every command takes these. */
+/* The form of a command's results: -o table, wide, json or yaml, and -q. */
 
 extern const struct cli_option cli_output_options[];
 /* After the options are set. CLI_OK, or CLI_USAGE after a message. */
@@ -20,6 +20,8 @@ int cli_output_take(const char *format, const char *own) MUST_USE;
 /* -o json or -o yaml: stdout gets one call of cli_print_data(), and nothing else. */
 bool cli_wants_data(void);
 bool cli_wants_yaml(void);
+/* -o wide: tables show all columns, whatever the width of the terminal. */
+bool cli_wants_wide(void);
 /* -q: stdout gets only names or ids, one in each line. -o json and -o yaml win over it. */
 bool cli_is_quiet(void);
 

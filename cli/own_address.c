@@ -106,9 +106,9 @@ enum error own_address_only(char host[HOST_MAX], struct reason *why)
     }
     if (n_found != 1) {
         (void)fail(why, ERROR_INVALID,
-                   n_found == 0 ? "this machine has no address that others reach%s"
-                                : "this machine has several addresses: %s. Say with --address at "
-                                  "which one the others reach it",
+                   n_found == 0 ? "this machine has no address that other machines can reach%s"
+                                : "this machine has several addresses: %s. Use --address to select "
+                                  "the one that other nodes can reach",
                    buffer_string(&list));
     }
     buffer_release(&list);
@@ -135,7 +135,7 @@ enum error own_address_towards(const char *peer, char host[HOST_MAX], struct rea
                 there.ss_family == AF_INET ? sizeof(struct sockaddr_in)
                                            : sizeof(struct sockaddr_in6)) != 0 ||
         getsockname(fd, (struct sockaddr *)&here, &size) != 0) {
-        error = fail(why, ERROR_UNAVAILABLE, "this machine has no way to %s", peer);
+        error = fail(why, ERROR_UNAVAILABLE, "this machine has no network route to %s", peer);
     } else {
         format_host(&here, host);
     }

@@ -152,7 +152,7 @@ int own_key_put(const char *host, const struct own_key *key)
                                key->user, "password", key->password, "expires", key->expires,
                                "ca_file", key->ca_file);
     int code = object != NULL ? change(host, object)
-                              : cli_fail(CLI_FAILED, "the login at %s is not text", host);
+                              : cli_fail(CLI_FAILED, "the login for %s is not valid UTF-8", host);
 
     json_decref(object);
     return code;

@@ -59,7 +59,7 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     cluster_files_init(files);
     config_init(&config);
     if (place->data_dir == NULL || place->name == NULL) {
-        return fail(why, ERROR_INVALID, "--data-dir and --name are needed");
+        return fail(why, ERROR_INVALID, "--data-dir and --name are required");
     }
     snprintf(config.raft_listen, sizeof config.raft_listen, RAFT_DEFAULT);
     snprintf(config.data_listen, sizeof config.data_listen, DATA_DEFAULT);

@@ -72,12 +72,19 @@ enum error cli_size_parse(const char *text, uint64_t *bytes, struct reason *why)
 {
     enum error error = byte_size_parse(bytes_of_string(text), INT64_MAX, bytes, why);
     int n = (int)strspn(text, "0123456789"), letter = toupper((unsigned char)text[n]);
+    char whole[BYTE_SIZE_TEXT_MAX];
 
+    /* "10Gi", as in Kubernetes. The shared parser cannot accept it, because it reads pipelines. */
+    if (error == ERROR_INVALID && bytes_ends_with(bytes_of_string(text), BYTES_LITERAL("i")) &&
+        snprintf(whole, sizeof whole, "%sB", text) < (int)sizeof whole &&
+        byte_size_parse(bytes_of_string(whole), INT64_MAX, bytes, NULL) == OK) {
+        return OK;
+    }
     if (error != ERROR_INVALID || n == 0 || strspn(text + n, "kKmMgGtT") != 1 ||
         text[(size_t)n + 1 + strspn(text + n + 1, "iIbB")] != '\0') {
         return error;
     }
-    return fail(why, error, "\"%.40s\" is no amount of data: write %.*s%ciB or %.*s%cB", text, n,
+    return fail(why, error, "\"%.40s\" is not a valid size: write %.*s%ciB or %.*s%cB", text, n,
                 text, letter, n, text, letter == 'K' ? 'k' : letter);
 }
 

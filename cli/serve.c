@@ -23,9 +23,9 @@ static const char *const usage =
     "Usage: caisson serve [--config FILE] [OPTIONS]\n"
     "\n"
     "  --config FILE         YAML configuration; options override it\n"
-    "  --data-dir DIR        directory of all data (default ./caisson-data)\n"
+    "  --data-dir DIR        directory for all data (default ./caisson-data)\n"
     "  --name NAME           name of this node\n"
-    "  --address HOST        name or IP address at which others reach this machine\n"
+    "  --address HOST        host name or IP address that other machines connect to\n"
     "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000,\n"
     "                        or the --address of `cluster init` or `cluster join`)\n"
     "  --open                allow everything without a login\n"
@@ -35,10 +35,10 @@ static const char *const usage =
     "  --check               check the configuration, the data directory and the\n"
     "                        ports, and exit\n"
     "\n"
-    "Without --config and --data-dir, it creates a one-node registry in\n"
-    "./caisson-data and prints the admin's password once. No login is needed, because\n"
-    "only this machine can reach it. With a --listen that other machines can reach,\n"
-    "clients have to log in.\n"
+    "Without --config and --data-dir, this command creates a one-node registry in\n"
+    "./caisson-data and prints the admin password once. That registry requires no\n"
+    "login, because only this machine can reach it. If --listen is an address that\n"
+    "other machines can reach, clients must log in.\n"
     "\n"
     "Examples:\n"
     "  caisson serve\n"
@@ -145,7 +145,7 @@ static int check(const struct config *config)
         return cli_fail_with(error, &why);
     }
     config_warnings(config, print_warning, NULL);
-    printf("The configuration is good.\n");
+    printf("The configuration is valid.\n");
     if (error == ERROR_NOT_FOUND) {
         printf("But %s.\n", why.text);
     }
@@ -202,7 +202,7 @@ static int run_serve(const struct cli_args *args)
 }
 
 const struct cli_command cli_serve_commands[] = {
-    {"serve", CLI_KEPT, "run a node; without options, one on 127.0.0.1:5000", usage,
+    {"serve", CLI_KEPT, "run a registry node, by default on 127.0.0.1:5000", usage,
      CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true,
                 .has_no_results = true)},
     {0},

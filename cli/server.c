@@ -85,9 +85,9 @@ int cli_server_find(struct cli_client *client)
 
     if (!is_url && (strstr(typed, "://") != NULL || !host_read(bytes_of_string(host), &read))) {
         free(host);
-        return cli_fail(CLI_USAGE,
-                        "the server is a URL such as " DEFAULT_SERVER ", or HOST:PORT, not '%s'",
-                        typed);
+        return cli_fail(
+            CLI_USAGE,
+            "the server must be a URL such as " DEFAULT_SERVER ", or HOST:PORT, not '%s'", typed);
     }
     state = read_state();
     known = fact_of(state, host, "server");

@@ -54,6 +54,83 @@ static void release(struct cli_table *table)
     *table = (struct cli_table){0};
 }
 
+/* --- at a terminal ---------------------------------------------------------------------------- */
+
+/* Is the whole text a time as CLI_TIME() writes it for people? */
+static bool is_time(const char *text)
+{
+    for (const char *form = "0000-00-00 00:00"; *form != '\0'; form++, text++) {
+        if (*form == '0' ? !isdigit((unsigned char)*text) : *text != *form) {
+            return false;
+        }
+    }
+    return *text == '\0';
+}
+
+static void add_zone(char **cell, const char *zone)
+{
+    size_t size = strlen(*cell), more = strlen(zone) + 1;
+
+    if (strstr(*cell, "UTC") == NULL) {
+        *cell = memory_resize(*cell, size + more);
+        memcpy(*cell + size, zone, more);
+    }
+}
+
+static void mark_times(struct cli_table *table)
+{
+    for (size_t i = 0; i < table->n_cells; i++) {
+        if (is_time(table->cells[i])) {
+            add_zone(&table->cells[table->has_headings ? i % table->columns : i],
+                     table->has_headings ? " (UTC)" : " UTC");
+        }
+    }
+}
+
+/* Returns how many columns were removed. */
+static size_t remove_columns(struct cli_table *table, const bool *is_hidden)
+{
+    size_t n_cells = 0, n_hidden = 0;
+
+    for (size_t i = 0; i < table->n_cells; i++) {
+        if (is_hidden[i % table->columns]) {
+            n_hidden += i < table->columns;
+            free(table->cells[i]);
+        } else {
+            table->cells[n_cells++] = table->cells[i];
+        }
+    }
+    table->n_cells = n_cells;
+    table->columns -= n_hidden;
+    return n_hidden;
+}
+
+static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
+{
+    /* Of the last table with headings, for its further pages. */
+    static bool is_hidden[CLI_COLUMNS_MAX];
+    static size_t columns;
+    static bool has_noted;
+    bool is_next_page = !table->has_headings && table->columns == columns && columns > 2;
+    size_t n_hidden = 0;
+
+    if (!is_next_page) {
+        mark_times(table);
+    }
+    if (table->has_headings) {
+        columns = table->columns;
+        table_layout_choose(table->cells, rows, columns, width, table->is_minor, is_hidden);
+    }
+    if (!cli_wants_wide() && (table->has_headings || is_next_page)) {
+        n_hidden = remove_columns(table, is_hidden);
+    }
+    table_layout_print(stdout, table->cells, rows, table->columns, cli_wants_wide() ? 0 : width);
+    if (n_hidden > 0 && !has_noted) {
+        has_noted = true;
+        fputs("Some columns are hidden. Use -o wide to show all.\n", stderr);
+    }
+}
+
 void cli_table_print(struct cli_table *table)
 {
     size_t rows = table->n_cells / table->columns, first = table->has_headings ? 1 : 0;
@@ -65,8 +142,10 @@ void cli_table_print(struct cli_table *table)
         }
     } else if (width > 0 && table->has_headings && rows == 1) {
         fputs("Nothing to list.\n", stderr);
+    } else if (width > 0) {
+        print_at_terminal(table, rows, width);
     } else {
-        table_layout_print(stdout, table->cells, rows, table->columns, width);
+        table_layout_print(stdout, table->cells, rows, table->columns, 0);
     }
     release(table);
 }
@@ -86,6 +165,7 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
         bool is_old = columns[i].old_heading != NULL && cli_prints_as_released();
 
         cli_table_cell(table, "%s", is_old ? columns[i].old_heading : columns[i].heading);
+        table->is_minor[i] = columns[i].is_minor;
     }
 }
 

@@ -8,8 +8,9 @@
 /* Aligned columns on stdout. Other users write names and comments, so
  * bytes that could control a terminal are shown as '?'.
  *
- * At a terminal a table fits the width (cli/table_layout.h), and one without rows says so on
- * stderr. In a pipe each row is one whole line. -q prints the first column without its heading. */
+ * At a terminal a table hides columns to fit the width (cli/table_layout.h), marks times as UTC,
+ * and reports on stderr if it has no rows. In a pipe, and with -o wide, each row is one line with
+ * all columns. -q prints the first column without its heading. */
 
 #define CLI_COLUMNS_MAX 12
 
@@ -18,6 +19,7 @@ struct cli_table {
     char **cells;
     size_t n_cells, capacity, columns;
     bool has_headings;
+    bool is_minor[CLI_COLUMNS_MAX];
 };
 
 /* --- lists of JSON objects, by a description of the columns ----------------------------------- */
@@ -65,7 +67,8 @@ void cli_cell_minute(struct cli_table *table, const json_t *value);
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 
-/* headings: the names of all columns, for the first row; NULL: none. */
+/* headings: the names of all columns, for the first row; NULL: none. Without headings, a table with
+ * as many columns (more than two) as the previous one is its next page, and hides the same ones. */
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings);
 /* Add the next cell. */
 void cli_table_cell(struct cli_table *table, const char *format, ...)

@@ -6,6 +6,7 @@
 #include "cli/width.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 #define GAP    2
 #define INDENT 4
@@ -148,5 +149,65 @@ void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t colum
                 first = i + 1;
             }
         }
+    }
+}
+
+/* --- hidden columns --------------------------------------------------------------------------- */
+
+struct choice {
+    struct column columns[CLI_COLUMNS_MAX];
+    bool is_hidden[CLI_COLUMNS_MAX];
+    size_t n, width;
+};
+
+static bool fits(const struct choice *choice, bool may_wrap)
+{
+    size_t used = 0;
+
+    for (size_t i = 0; i < choice->n; i++) {
+        if (!choice->is_hidden[i]) {
+            used += GAP + (may_wrap ? choice->columns[i].least : choice->columns[i].most);
+        }
+    }
+    return used <= choice->width + GAP;
+}
+
+/* Hide the marked columns, and show each again, from left to right, if there is room for it. */
+static void hide_marked(struct choice *choice, const bool *is_marked, bool may_wrap)
+{
+    for (size_t i = 0; i < choice->n; i++) {
+        choice->is_hidden[i] = choice->is_hidden[i] || is_marked[i];
+    }
+    for (size_t i = 0; i < choice->n; i++) {
+        if (is_marked[i]) {
+            choice->is_hidden[i] = false;
+            choice->is_hidden[i] = !fits(choice, may_wrap);
+        }
+    }
+}
+
+void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t width,
+                         const bool *is_minor, bool *is_hidden)
+{
+    struct choice choice = {.n = columns, .width = width};
+    bool is_optional[CLI_COLUMNS_MAX] = {0};
+    size_t n_shown = 0;
+
+    PRE(columns > 0 && columns <= CLI_COLUMNS_MAX && width > 0);
+    for (size_t i = 0; i < rows * columns; i++) {
+        measure(&choice.columns[i % columns], bytes_of_string(cells[i]));
+    }
+    hide_marked(&choice, is_minor, false);
+    memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
+    for (size_t i = 0; i < columns; i++) {
+        /* A last column of sentences is usually the reason or the result, so it is kept. */
+        bool explains = i + 1 == columns && choice.columns[i].most > choice.columns[i].least;
+
+        is_optional[i] = !choice.is_hidden[i] && ++n_shown > 2 && !explains;
+    }
+    hide_marked(&choice, is_optional, true);
+    /* If the rows continue in a second line anyway, hiding more would only lose information. */
+    if (fits(&choice, true)) {
+        memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
     }
 }

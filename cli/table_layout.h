@@ -1,6 +1,7 @@
 #ifndef CLI_TABLE_LAYOUT_H
 #define CLI_TABLE_LAYOUT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -10,5 +11,11 @@
 
 /* cells: rows * columns texts without control characters. width 0: each row is one line. */
 void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t columns, size_t width);
+
+/* Choose the columns to leave out, so that a row need not continue in an indented line. Minor
+ * columns are hidden before any cell wraps. Others are hidden only if wrapping is not enough, from
+ * right to left, and never the first two. is_minor and is_hidden have one entry for each column. */
+void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t width,
+                         const bool *is_minor, bool *is_hidden);
 
 #endif

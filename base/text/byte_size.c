@@ -24,8 +24,8 @@ static const struct {
 static enum error refuse(struct bytes text, struct reason *why)
 {
     return fail(why, ERROR_INVALID,
-                "\"%.*s\" is no amount of data: write a number and one of B, kB, MB, GB, TB, "
-                "KiB, MiB, GiB, TiB, such as \"2GiB\"",
+                "\"%.*s\" is not a valid size: write a number and one of B, kB, MB, GB, TB, KiB, "
+                "MiB, GiB, TiB, such as \"2GiB\"",
                 BYTES_ARG(bytes_slice(text, 0, 40)));
 }
 

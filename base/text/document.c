@@ -44,8 +44,8 @@ enum error document_check_members(const json_t *object, const char *place,
         append_names(others, list, sizeof list);
         meant = nearest_name(key, allowed, others);
         (void)fail(why, ERROR_INVALID, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s", place,
-                   field_name(key), list, meant != NULL ? "; is it " : "",
-                   meant != NULL ? field_name(meant) : "", meant != NULL ? " that you mean?" : "");
+                   field_name(key), list, meant != NULL ? "; did you mean " : "",
+                   meant != NULL ? field_name(meant) : "", meant != NULL ? "?" : "");
         reason_set_code(why, REASON_FIELD_UNKNOWN);
         return ERROR_INVALID;
     }
@@ -66,7 +66,7 @@ enum error document_duration_as(const json_t *object, const char *place, const c
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text such as \"24h\"", place,
+        return fail(why, ERROR_INVALID, "%s: %s must be a duration such as \"24h\"", place,
                     field_name(key));
     }
     error = duration_parse_as(json_bytes(value), rules, ms, why);
@@ -122,7 +122,7 @@ enum error document_string(const json_t *object, const char *place, const char *
         return OK;
     }
     if (!json_is_string(member) || json_string_length(member) == 0) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text that is not empty", place,
+        return fail(why, ERROR_INVALID, "%s: %s must be a non-empty string", place,
                     field_name(key));
     }
     *value = json_string_value(member);
@@ -138,7 +138,8 @@ enum error document_text(const json_t *object, const char *place, const char *ke
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, "%s: %s must be text, in quotes", place, field_name(key));
+        return fail(why, ERROR_INVALID, "%s: %s must be a string: put it in quotes", place,
+                    field_name(key));
     }
     *out = json_bytes(value);
     return OK;
@@ -229,11 +230,11 @@ enum error document_names(const json_t *list, const char *place, const char *wha
         const char *name = json_string_value(json_array_get(list, i));
 
         if (name == NULL || name[0] == '\0') {
-            return fail(why, ERROR_INVALID, "%s must be a list of %s, as text", place, what);
+            return fail(why, ERROR_INVALID, "%s must be a list of %s, as strings", place, what);
         }
         for (j = 0; j < i; j++) {
             if (strcmp(name, json_string_value(json_array_get(list, j))) == 0) {
-                return fail(why, ERROR_INVALID, "%s names %.64s twice", place, name);
+                return fail(why, ERROR_INVALID, "%s lists %.64s twice", place, name);
             }
         }
     }

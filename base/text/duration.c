@@ -10,12 +10,13 @@
 static const struct unit {
     const char *name;
     uint64_t ms;
-} units[] = {{"w", 604800000}, {"d", 86400000}, {"h", 3600000},
-             {"m", 60000},     {"s", 1000},     {"ms", 1}};
+} units[] = {{"y", YEAR_MS}, {"w", 604800000}, {"d", 86400000}, {"h", 3600000},
+             {"m", 60000},   {"s", 1000},      {"ms", 1}};
 
 #define UNITS_N (sizeof units / sizeof units[0])
+#define WEEKS   1
 /* Texts that we write begin with days: some are replicated state, and old members read others. */
-#define DAYS 1
+#define DAYS 2
 
 static size_t digits(struct bytes text)
 {
@@ -39,17 +40,22 @@ static size_t letters(struct bytes text)
 
 static enum error refuse(struct bytes text, struct reason *why)
 {
-    return fail(why, ERROR_INVALID,
-                "\"" BYTES_FMT "\" is not a duration: write for example \"24h\", \"1h30m\", "
-                "\"90s\" or \"7d\"",
-                text.size > 40 ? 40 : (int)text.size, (const char *)text.data);
+    struct bytes unit = bytes_slice(text, digits(text), text.size);
+    bool is_calendar = bytes_starts_with(unit, BYTES_LITERAL("y")) ||
+                       bytes_starts_with(unit, BYTES_LITERAL("mo")) ||
+                       bytes_equal_string(unit, "M");
+
+    return fail(why, ERROR_INVALID, "\"" BYTES_FMT "\" is not a duration: %s",
+                text.size > 40 ? 40 : (int)text.size, (const char *)text.data,
+                is_calendar ? "write it in days, such as \"30d\" for a month or \"365d\" for a year"
+                            : "write for example \"24h\", \"1h30m\", \"90s\" or \"7d\"");
 }
 
 enum error duration_parse_as(struct bytes text, unsigned rules, uint64_t *ms, struct reason *why)
 {
     bool is_first = rules & DURATION_FIRST_FORMS, is_century = rules & DURATION_CENTURY;
     uint64_t total = 0, most = (is_century ? 100 : 10) * YEAR_MS, count;
-    size_t unit = is_first ? DAYS : 0;
+    size_t unit = is_first ? DAYS : (rules & DURATION_YEARS) ? 0 : WEEKS;
     struct bytes rest = text;
 
     if (bytes_to_uint(text, &count) == OK && count == 0) {
@@ -70,7 +76,7 @@ enum error duration_parse_as(struct bytes text, unsigned rules, uint64_t *ms, st
             return refuse(text, why);
         }
         if (count > (most - total) / units[unit].ms) {
-            return fail(why, ERROR_RANGE, "a duration is at most %s",
+            return fail(why, ERROR_RANGE, "a duration can be at most %s",
                         is_century ? "a hundred years (36500d)" : "ten years (3650d)");
         }
         total += count * units[unit].ms;

@@ -15,6 +15,8 @@ enum duration_rule {
     DURATION_CENTURY = 1 << 1, /* Up to a hundred years. */
     /* No weeks, and at most nine digits: all that released versions take in a pipeline. */
     DURATION_FIRST_FORMS = 1 << 2,
+    /* Also "1y", for 365 days. Never for a text that is stored: older nodes cannot read it. */
+    DURATION_YEARS = 1 << 3,
 };
 
 /* ERROR_INVALID with a sentence that names the accepted forms; ERROR_RANGE if it is too long. *ms

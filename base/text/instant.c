@@ -43,10 +43,9 @@ enum error instant_parse(struct bytes text, uint64_t now_ms, uint64_t *wall_ms, 
     }
     error = duration_parse_as(text, DURATION_OR_ZERO | DURATION_CENTURY, &ago_ms, why);
     if (error == ERROR_INVALID) {
-        return fail(
-            why, error,
-            "\"%.*s\" is not a time such as 2026-11-23T18:00:00Z, nor a duration such as 2h",
-            BYTES_ARG(bytes_slice(text, 0, 40)));
+        return fail(why, error,
+                    "\"%.*s\" is not a time such as 2026-11-23T18:00:00Z or a duration such as 2h",
+                    BYTES_ARG(bytes_slice(text, 0, 40)));
     }
     if (error == OK) {
         *wall_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;

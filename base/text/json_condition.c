@@ -66,7 +66,7 @@ enum error json_condition_parse(const json_t *object, const char *place, struct 
         break;
     }
     if (!fits) {
-        return fail(why, ERROR_INVALID, "%s: value does not fit the operator %s", place,
+        return fail(why, ERROR_INVALID, "%s: value is not valid for the operator %s", place,
                     operators[operator]);
     }
     return OK;

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#define RETYPE "type an ordinary one"
+#define RETYPE "replace it with the plain ASCII character"
 #define REMOVE "remove it"
 
 static const struct known {

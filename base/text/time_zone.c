@@ -114,9 +114,10 @@ enum error time_zone_parse(const char *rule, struct time_zone *out, struct reaso
 {
     *out = (struct time_zone){0};
     if (strlen(rule) > TIME_ZONE_RULE_MAX || !read_rule(rule, out)) {
-        return fail(why, ERROR_INVALID,
-                    "\"%.40s\" is no rule of a time zone such as \"CET-1CEST,M3.5.0,M10.5.0/3\"",
-                    rule);
+        return fail(
+            why, ERROR_INVALID,
+            "\"%.40s\" is not a valid time zone rule, such as \"CET-1CEST,M3.5.0,M10.5.0/3\"",
+            rule);
     }
     return OK;
 }

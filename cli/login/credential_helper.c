@@ -61,7 +61,8 @@ static int answer(const char *host, const struct own_key *key)
     json_t *body;
 
     if (own_key_has_ended(key)) {
-        printf("the login at %s ended on %s: run `caisson login %s`\n", host, key->expires, host);
+        printf("the login for %s expired on %s: run `caisson login %s`\n", host, key->expires,
+               host);
         return CLI_FAILED;
     }
     body = json_pack("{s:s, s:s, s:s}", "ServerURL", host, "Username", key->user, "Secret",
@@ -104,7 +105,7 @@ static int run_store(void)
     char *host;
 
     if (url == NULL || user == NULL || secret == NULL) {
-        printf("store takes {\"ServerURL\", \"Username\", \"Secret\"}\n");
+        printf("store expects {\"ServerURL\", \"Username\", \"Secret\"}\n");
     } else {
         host = own_key_host(url);
         key.user = memory_string(user);
@@ -154,7 +155,8 @@ int credential_helper_run(int argc, char **argv)
             return words[i].run();
         }
     }
-    fprintf(stderr, "Usage: docker-credential-caisson get | store | erase | list\n"
-                    "Clients run it; `caisson login HOST` is for people.\n");
+    fprintf(stderr,
+            "Usage: docker-credential-caisson get | store | erase | list\n"
+            "Docker and other clients run this program. To log in, use `caisson login HOST`.\n");
     return CLI_USAGE;
 }

@@ -15,16 +15,16 @@
 static const char *const usage =
     "Usage: caisson credential-provider [--server URL] [--ca-file FILE]\n"
     "\n"
-    "For the kubelet, which runs it to pull images with the rights of a pod's service\n"
-    "account. It reads a CredentialProviderRequest on standard input, shows the token\n"
-    "in it to the registry that the image names, and prints a login as\n"
-    "CredentialProviderResponse. The registry needs the cluster as an issuer, and a\n"
-    "trust rule for the service account. Machines without this program's libraries\n"
-    "use caisson-credential-provider instead, which needs none, and returns the token\n"
-    "itself as the password.\n"
+    "The kubelet runs this command to pull images with the permissions of a pod's\n"
+    "service account. It reads a CredentialProviderRequest from standard input, sends\n"
+    "the request's token to the image's registry, and prints the resulting login as a\n"
+    "CredentialProviderResponse. The registry must have the Kubernetes cluster as an\n"
+    "issuer, and a trust rule for the service account. On machines that lack this\n"
+    "program's libraries, use caisson-credential-provider instead. It needs no\n"
+    "libraries, and returns the token itself as the password.\n"
     "\n"
-    "  --server URL          the registry's address, unless it is https:// and the\n"
-    "                        name in the image\n"
+    "  --server URL          the registry's address; default: https:// and the host\n"
+    "                        in the image name\n"
     "\n"
     "Example:\n"
     "  caisson credential-provider <request.json\n";
@@ -79,7 +79,8 @@ static int run(const struct cli_args *args)
 
 const struct cli_command cli_provider_commands[] = {
     {"credential-provider", CLI_KEPT, "log the kubelet in with a pod's token", usage,
-     CLI_ACTION(run, {0, 0, "the request is on standard input: there are no arguments"}, options,
-                .is_standalone = true, .has_no_results = true, .is_hidden = true)},
+     CLI_ACTION(
+         run, {0, 0, "this command accepts no arguments: it reads the request from standard input"},
+         options, .is_standalone = true, .has_no_results = true, .is_hidden = true)},
     {0},
 };

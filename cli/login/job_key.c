@@ -49,7 +49,7 @@ static int read_file(const char *path, struct buffer *out)
     if (fd >= 0) {
         close(fd);
     }
-    return is_read ? CLI_OK : cli_fail(CLI_FAILED, "%s does not contain the token of a job", path);
+    return is_read ? CLI_OK : cli_fail(CLI_FAILED, "%s does not contain a job token", path);
 }
 
 /* --- the platforms ---------------------------------------------------------------------------- */
@@ -66,8 +66,9 @@ static int ask_github(const char *url, const char *audience, struct buffer *out)
     int code;
 
     if (path == NULL || secret == NULL) {
-        return cli_fail(CLI_FAILED, "ACTIONS_ID_TOKEN_REQUEST_URL and _TOKEN are no address and "
-                                    "token: does the job have \"permissions: id-token: write\"?");
+        return cli_fail(CLI_FAILED,
+                        "ACTIONS_ID_TOKEN_REQUEST_URL and _TOKEN do not contain a valid URL and "
+                        "token: does the job have \"permissions: id-token: write\"?");
     }
     buffer_init(&server, 4096);
     buffer_init(&target, 8192);
@@ -163,16 +164,16 @@ static int find_token(const char *audience, struct buffer *out)
     if (cli_variable("GITHUB_ACTIONS") != NULL) {
         return cli_fail(
             CLI_FAILED,
-            "GitHub gives this job no token: it needs \"permissions: id-token: write\"");
+            "GitHub did not give this job a token: the job needs \"permissions: id-token: write\"");
     }
     if (cli_variable("GITLAB_CI") != NULL) {
         return cli_fail(CLI_FAILED,
-                        "GitLab gives this job no token: it needs \"id_tokens: CAISSON_ID_TOKEN: "
-                        "aud: %s\"",
+                        "GitLab did not give this job a token: the job needs \"id_tokens: "
+                        "CAISSON_ID_TOKEN: aud: %s\"",
                         audience);
     }
-    return cli_fail(CLI_FAILED, "this job has no token: CAISSON_ID_TOKEN and "
-                                "CAISSON_ID_TOKEN_FILE can supply one");
+    return cli_fail(CLI_FAILED,
+                    "this job has no token: set CAISSON_ID_TOKEN or CAISSON_ID_TOKEN_FILE");
 }
 
 /* --- the exchange ----------------------------------------------------------------------------- */
@@ -194,7 +195,8 @@ int cli_job_key(const struct cli_client *client, const char *audience, json_t **
 
     *out = NULL;
     if (audience[0] == '\0' || audience[strspn(audience, AUDIENCE_OK ":/")] != '\0') {
-        return cli_fail(CLI_USAGE, "an audience has letters, digits and '-._~:/', not '%s'",
+        return cli_fail(CLI_USAGE,
+                        "an audience can contain only letters, digits and '-._~:/', not '%s'",
                         audience);
     }
     buffer_init(&token, JWT_MAX);

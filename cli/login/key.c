@@ -24,8 +24,8 @@
  * changed, so that a copy of it never gains time or rights. */
 
 #define KEYS       "/api/v1/access/keys"
-#define ONE_PLACE  {1, 1, "name the place of one key, such as 'laptop'"}
-#define NAME_A_KEY "name one key as `caisson key list` shows it: alice@laptop"
+#define ONE_PLACE  {1, 1, "specify where the key will be used, such as 'laptop'"}
+#define NAME_A_KEY "specify one key as `caisson key list` shows it: alice@laptop"
 
 static struct {
     const char *life, *provider;
@@ -119,13 +119,14 @@ static const char create_usage[] =
     "Usage: caisson key create PLACE [OPTIONS]\n"
     "\n"
     "  --for DURATION           how long it is valid: 12h by default, 30d at most\n"
-    "  --limit ACTIONS:PATTERN  allow no more than that; for images and charts only\n"
-    "  --source PROVIDER        log in for it at this provider of single sign-on\n"
-    "  --device                 the same, with the browser on another device\n"
+    "  --limit ACTIONS:PATTERN  limit the key to this access to images and charts\n"
+    "  --source PROVIDER        authenticate with this single sign-on provider\n"
+    "  --device                 use single sign-on with a browser on another device\n"
     "\n"
-    "Prints a key: a password for your programs that expires. PLACE says where it\n"
-    "is used; a place has one valid key. The key of `caisson login` cannot create\n"
-    "another one, so give --user and your password, or --source.\n"
+    "Prints a key, which is an expiring password for your programs. PLACE is a name\n"
+    "for where you use the key, and each place can have one valid key. The key from\n"
+    "`caisson login` cannot create other keys, so authenticate with --user and your\n"
+    "password, or with --source.\n"
     "\n"
     "Example:\n"
     "  caisson key create build --for 7d --limit 'pull:dev/**'\n";
@@ -151,11 +152,11 @@ static int check_before_sign_on(const struct cli_args *args)
     uint64_t life_ms;
 
     if (args->is_dry_run) {
-        return cli_fail(CLI_USAGE, "a login at a provider has no dry run: leave out --dry-run");
+        return cli_fail(CLI_USAGE, "--dry-run cannot be used with single sign-on");
     }
     if (given.life != NULL && (duration_parse(bytes_of_string(given.life), &life_ms, &why) != OK ||
                                life_ms > KEY_LIFE_MAX)) {
-        return cli_fail(CLI_USAGE, "--for takes a duration of at most %llud, such as 12h or 7d",
+        return cli_fail(CLI_USAGE, "--for must be a duration of at most %llud, such as 12h or 7d",
                         KEY_LIFE_MAX / (24 * 3600 * 1000));
     }
     return CLI_OK;
@@ -212,10 +213,10 @@ static int run_create(const struct cli_args *args)
     int code = fetch_keys(args->client, args->items[0], &keys, &key);
 
     if (code == CLI_OK && json_is_true(json_object_get(key, "valid"))) {
-        code = cli_fail(
-            CLI_CONFLICT,
-            "the key %s exists already: end it with `caisson key delete`, or name another place",
-            cli_text(key, "name"));
+        code = cli_fail(CLI_CONFLICT,
+                        "the key %s already exists: revoke it with `caisson key delete`, or choose "
+                        "another name",
+                        cli_text(key, "name"));
     }
     json_decref(keys);
     return code != CLI_OK ? code : run_put(args);
@@ -253,7 +254,7 @@ static int run_delete(const struct cli_args *args)
     } else if (code == CLI_OK) {
         code = is_key_name(cli_text(key, "name"))
                    ? delete_key(args, cli_text(key, "name"))
-                   : cli_fail(CLI_FAILED, "the answer has an invalid name of a key");
+                   : cli_fail(CLI_FAILED, "the response contains an invalid key name");
     }
     json_decref(keys);
     return code;
@@ -265,19 +266,19 @@ static int run_remove(const struct cli_args *args)
 }
 
 const struct cli_command cli_key_commands[] = {
-    {"key list", CLI_KEPT, "list your keys; for administrators, all",
+    {"key list", CLI_KEPT, "list your keys (administrators see all keys)",
      "Usage: caisson key list\n"
      "\n"
-     "The keys of robots are in `caisson robot list`.\n"
+     "To see the keys of robots, use `caisson robot list`.\n"
      "\n"
      "Example:\n"
      "  caisson key list\n",
      CLI_ACTION(run_list)},
-    {"key show", CLI_NEW, "show the end and the limits of a key",
+    {"key show", CLI_NEW, "show when a key expires, and its limits",
      "Usage: caisson key show KEY\n"
      "\n"
-     "KEY is as `caisson key list` shows it, a unique beginning of that, or the place\n"
-     "of one of your own.\n"
+     "KEY is a name from `caisson key list`, or a unique prefix of that name. For your\n"
+     "own keys, the place (such as laptop) is enough.\n"
      "\n"
      "Example:\n"
      "  caisson key show alice@laptop\n",
@@ -287,8 +288,9 @@ const struct cli_command cli_key_commands[] = {
     {"key delete", CLI_NEW, "revoke a key",
      "Usage: caisson key delete KEY\n"
      "\n"
-     "Ends a key at once, on all nodes. KEY is its whole name, or the place of one of\n"
-     "your own. Administrators may end any key.\n"
+     "Revokes a key immediately on all nodes. KEY is the full name of the key. For\n"
+     "your own keys, the place (such as laptop) is enough. Administrators can revoke\n"
+     "any key.\n"
      "\n"
      "Example:\n"
      "  caisson key delete alice@laptop\n",

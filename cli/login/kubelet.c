@@ -47,7 +47,8 @@ static int read_document(json_t **out)
     memory_wipe(text, size);
     free(text);
     return error == OK ? CLI_OK
-                       : cli_fail(CLI_FAILED, "standard input has no CredentialProviderRequest: %s",
+                       : cli_fail(CLI_FAILED,
+                                  "standard input does not contain a CredentialProviderRequest: %s",
                                   why.text);
 }
 
@@ -61,22 +62,24 @@ int kubelet_read(struct kubelet_request *out)
     }
     version = json_member_string(out->document, "apiVersion");
     if (version == NULL || strcmp(version, KUBELET_API) != 0) {
-        return cli_fail(CLI_FAILED, "this is not a request of " KUBELET_API ", but of '%.100s'",
+        return cli_fail(CLI_FAILED,
+                        "the request's apiVersion must be " KUBELET_API ", not '%.100s'",
                         version != NULL ? version : "");
     }
     image = json_member_string(out->document, "image");
     out->registry = image != NULL ? kubelet_registry(image) : NULL;
     if (out->registry == NULL) {
-        return cli_fail(CLI_FAILED, "the image '%.200s' names no registry",
+        return cli_fail(CLI_FAILED, "the image '%.200s' does not include a registry host",
                         image != NULL ? image : "");
     }
     out->token = json_member_string(out->document, "serviceAccountToken");
     return out->token != NULL && out->token[0] != '\0'
                ? CLI_OK
-               : cli_fail(CLI_FAILED,
-                          "the kubelet sent no serviceAccountToken for %.200s: its configuration "
-                          "needs tokenAttributes for this provider, and the pod a service account",
-                          image);
+               : cli_fail(
+                     CLI_FAILED,
+                     "the kubelet sent no serviceAccountToken for %.200s: its configuration needs "
+                     "tokenAttributes for this provider, and the pod needs a service account",
+                     image);
 }
 
 void kubelet_release(struct kubelet_request *request)
@@ -101,5 +104,5 @@ int kubelet_answer(const struct kubelet_request *request, const char *user, cons
     is_written = json_dumpf(answer, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF &&
                  fflush(stdout) == 0;
     json_decref(answer);
-    return is_written ? CLI_OK : cli_fail(CLI_FAILED, "cannot write the answer: %m");
+    return is_written ? CLI_OK : cli_fail(CLI_FAILED, "cannot write the response: %m");
 }

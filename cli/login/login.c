@@ -46,29 +46,30 @@ static bool helper_is_installed(void)
 static const char *const login_usage =
     "Usage: caisson login [HOST] [OPTIONS]\n"
     "\n"
-    "Gets a key for this machine, and makes its registry the default for all commands\n"
-    "of caisson. HOST is a host as in image names, or a URL. docker, podman, skopeo,\n"
-    "helm, oras and crane use the key, too: they ask docker-credential-caisson, which\n"
-    "is this program under another name. If that is not in PATH, the key is written\n"
-    "into docker's config.json.\n"
+    "Logs in to a registry, stores a key for this machine, and makes the registry the\n"
+    "default for all caisson commands. HOST is the host in image names, or a URL.\n"
+    "docker, podman, skopeo, helm, oras and crane get the same key from the\n"
+    "credential helper docker-credential-caisson, which is a link to this program.\n"
+    "If the helper is not in PATH, the key is written to docker's config.json.\n"
     "\n"
-    "  --server URL          the same as HOST; default: CAISSON_URL, else the server\n"
-    "                        of your last login, else 127.0.0.1:5000\n"
-    "  --source PROVIDER     log in at this provider of single sign-on, in a browser;\n"
-    "                        the default, if there is one and no user is given\n"
-    "  --device              the browser is on another device\n"
-    "  --user NAME           log in with a password; default: CAISSON_USER, else\n"
-    "                        caisson asks for the name\n"
-    "  --password-stdin      the password is on standard input\n"
-    "  --password-file FILE  the password; default: CAISSON_PASSWORD, else it asks\n"
-    "  --for DURATION        until the key expires: 12h by default, 30d at most\n"
-    "  --name PLACE          the key's name in lists; default: this machine's name.\n"
-    "                        It replaces the key of the same name\n"
-    "  --store               write the key into docker's config.json in any case\n"
-    "  --ci                  log a job in with the token of its platform: GitHub\n"
+    "  --server URL          the same as HOST; default: CAISSON_URL, then the server\n"
+    "                        of your last login, then 127.0.0.1:5000\n"
+    "  --source PROVIDER     log in with this single sign-on provider in a browser;\n"
+    "                        the default if a provider exists and no user is given\n"
+    "  --device              use single sign-on with a browser on another device\n"
+    "  -u, --user NAME       log in with a password; default: CAISSON_USER, or a\n"
+    "                        prompt for the name\n"
+    "  --password-stdin      read the password from standard input\n"
+    "  --password-file FILE  read the password from this file; default:\n"
+    "                        CAISSON_PASSWORD, or a prompt\n"
+    "  --for DURATION        how long the key is valid: 12h by default, 30d at most\n"
+    "  --name PLACE          the name of the key; default: this machine's name.\n"
+    "                        An existing key with the same name is replaced\n"
+    "  --store               always write the key to docker's config.json\n"
+    "  --ci                  log in with the token of a CI job; supports GitHub\n"
     "                        Actions, GitLab CI, Buildkite, CircleCI, Kubernetes, or\n"
-    "                        that in CAISSON_ID_TOKEN or CAISSON_ID_TOKEN_FILE\n"
-    "  --audience A          the audience of that token; default: HOST\n"
+    "                        a token in CAISSON_ID_TOKEN or CAISSON_ID_TOKEN_FILE\n"
+    "  --audience A          the audience of the job's token; default: HOST\n"
     "\n"
     "Examples:\n"
     "  caisson login registry.example.com\n"
@@ -99,6 +100,7 @@ static void login_release(struct login *login)
 static const struct cli_option login_options[] = {
     CLI_OPTION("--server", given.server),
     CLI_OPTION("--user", given.user),
+    CLI_OPTION("-u", given.user),
     CLI_OPTION("--password-stdin", given.reads_input),
     CLI_OPTION("--password-file", given.password_file),
     CLI_OPTION("--ca-file", given.ca_file),
@@ -122,7 +124,7 @@ static int find_server(const struct cli_args *args, struct login *login)
         return cli_usage(args);
     }
     if (given.reads_input && client->password_file != NULL) {
-        return cli_fail(CLI_USAGE, "--password-stdin and --password-file exclude each other");
+        return cli_fail(CLI_USAGE, "--password-stdin and --password-file cannot be used together");
     }
     client->server = cli_server_named(args->n > 0 ? args->items[0] : given.server);
     client->ca_file = given.ca_file != NULL ? given.ca_file : cli_variable("CAISSON_CA_FILE");
@@ -147,7 +149,7 @@ static int ask_person(struct login *login)
         client->user = login->user = cli_ask("User: ", false);
     }
     if (client->user == NULL) {
-        return cli_fail(CLI_USAGE, "there is no terminal to ask for a name: give --user");
+        return cli_fail(CLI_USAGE, "cannot prompt for a user name without a terminal: use --user");
     }
     if (given.reads_input || client->password_file != NULL) {
         login->password = cli_read_secret(given.reads_input ? "-" : client->password_file);
@@ -161,7 +163,8 @@ static int ask_person(struct login *login)
     client->password = login->password = cli_ask("Password: ", true);
     return client->password != NULL
                ? CLI_OK
-               : cli_fail(CLI_USAGE, "no password was given: --password-stdin reads one");
+               : cli_fail(CLI_USAGE,
+                          "no password was given: use --password-stdin or --password-file");
 }
 
 /* This machine's name, with characters that are invalid in key names replaced. */
@@ -251,9 +254,9 @@ static void print_login(const char *host, const struct own_key *key, const json_
     } else if (cli_is_quiet()) {
         cli_line("%s", key->user);
     } else {
-        cli_line("logged in at %s as %s until %s (key %s)", host, key->user,
+        cli_line("logged in at %s as %s until %s%s (key %s)", host, key->user,
                  CLI_TIME(cli_time_of(json_object_get(made, "expires"))),
-                 name != NULL ? name : "?");
+                 cli_prints_as_released() ? "" : " UTC", name != NULL ? name : "?");
     }
 }
 
@@ -281,7 +284,7 @@ static int hand_out(const char *host, const struct own_key *key)
                  "config.json");
     }
     if (strcmp(preferred, host) != 0) {
-        cli_note("CAISSON_URL is set, so commands still go to %s", preferred);
+        cli_note("CAISSON_URL is set, so commands still connect to %s", preferred);
     }
     free(preferred);
     return code;
@@ -339,8 +342,8 @@ static int run_login(const struct cli_args *args)
 }
 
 const struct cli_command cli_login_commands[] = {
-    {"login", CLI_KEPT, "log in, also for docker and podman", login_usage,
-     CLI_ACTION(run_login, {0, 1, "name one registry: caisson login registry.example.com"},
+    {"login", CLI_KEPT, "log in to a registry, for caisson, docker and podman", login_usage,
+     CLI_ACTION(run_login, {0, 1, "specify one registry: caisson login registry.example.com"},
                 login_options, .is_standalone = true)},
     {0},
 };

@@ -139,7 +139,7 @@ static void answer(int client, const struct visit *visit, bool is_ours)
 
     if (is_ours && visit->code[0] != '\0') {
         status = "200 OK";
-        text = "You are logged in. This page can be closed.";
+        text = "You are logged in. You can close this page.";
     }
     n = snprintf(whole, sizeof whole,
                  "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %zu\r\n"
@@ -169,8 +169,8 @@ static int wait_for_code(struct visit *visit)
     }
     memory_wipe(head, sizeof head);
     if (!is_ours) {
-        return cli_fail(CLI_FAILED, "nobody logged in within five minutes: if the browser shows "
-                                    "an error of the provider, tell an administrator");
+        return cli_fail(CLI_FAILED, "the login timed out after five minutes: if the browser shows "
+                                    "an error from the provider, contact an administrator");
     }
     return visit->code[0] != '\0' ? CLI_OK : cli_fail(CLI_FAILED, "%s", visit->refusal.text);
 }
@@ -204,7 +204,10 @@ static void send_person(const struct cli_client *client, const char *provider, s
     snprintf(url, sizeof url,
              "%.*s/api/v1/access/start?source=%s&errors=1&port=%u&challenge=%s&state=%s", (int)size,
              client->server, provider, visit->port, challenge, visit->state);
-    fprintf(stderr, "Log in in your browser. If it shows nothing, open\n  %s\n", url);
+    fprintf(stderr,
+            "Continue in your browser. If no page appears, open\n"
+            "  %s\n",
+            url);
     browser_open(url);
 }
 

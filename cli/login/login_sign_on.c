@@ -147,7 +147,8 @@ static int login_by_device(const struct cli_client *client, const char *provider
         code = ask(client, codes, key_request, &interval_s, made);
     } while (code == CLI_WAITING && clock_monotonic_ms() < end_ms);
     json_decref(codes);
-    return code == CLI_WAITING ? cli_fail(CLI_FAILED, "nobody entered the code in time") : code;
+    return code == CLI_WAITING ? cli_fail(CLI_FAILED, "the code expired before it was entered")
+                               : code;
 }
 
 /* --- either way ------------------------------------------------------------------------------- */

@@ -39,8 +39,8 @@ static void end_key(const char *host, const struct own_key *key)
     /* 401: the key has ended already. 404: it is a job's, or the registry has no keys. */
     if (cli_request(&client, &call, &reply) != CLI_OK ||
         (reply.status >= 300 && reply.status != 401 && reply.status != 404)) {
-        cli_note("%s does not answer: the key expires %s%s", host,
-                 key->expires[0] != '\0' ? "on " : "by itself", key->expires);
+        cli_note("the key could not be revoked at %s: it expires %s%s", host,
+                 key->expires[0] != '\0' ? "on " : "automatically", key->expires);
     }
     cli_reply_release(&reply);
 }
@@ -98,7 +98,7 @@ static int log_out(const char *typed, const char *host, bool *had_key)
 static void print_result(const char *host, bool had_key)
 {
     if (docker_config_has(host)) {
-        cli_note("a login at %s that another program made stays; that program can log out", host);
+        cli_note("another program is still logged in at %s; use that program to log out", host);
     }
     if (cli_wants_data()) {
         json_t *result = json_pack("{s:b}", "logged_out", had_key);
@@ -137,18 +137,18 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_logout_commands[] = {
-    {"logout", CLI_KEPT, "end that login",
+    {"logout", CLI_KEPT, "log out and revoke the key of your login",
      "Usage: caisson logout [HOST]\n"
      "\n"
-     "  --server URL   the same as HOST; default: CAISSON_URL, else your last login's\n"
+     "  --server URL   the same as HOST; default: CAISSON_URL, or your last login\n"
      "\n"
-     "Ends the key that `caisson login` got, at the registry and for all of your\n"
-     "clients, and forgets the server. Logins that other programs made stay.\n"
+     "Revokes the key from `caisson login`, removes it from all of your clients, and\n"
+     "forgets the server. Logins that other programs created are kept.\n"
      "\n"
      "Examples:\n"
      "  caisson logout\n"
      "  caisson logout registry.example.com\n",
-     CLI_ACTION(run_logout, {0, 1, "name one registry: caisson logout registry.example.com"},
+     CLI_ACTION(run_logout, {0, 1, "specify one registry: caisson logout registry.example.com"},
                 options, .is_standalone = true)},
     {0},
 };

@@ -60,8 +60,8 @@ static void print_person(const json_t *person)
     }
     if (json_array_size(grants) == 0) {
         printf("\n%s\n", json_is_true(json_object_get(person, "administrator"))
-                             ? "This registry is open: everybody may do everything but approve."
-                             : "You have no rights yet; an administrator can grant them.");
+                             ? "This registry is open: anyone can do everything except approve."
+                             : "You have no permissions yet; an administrator can grant them.");
         return;
     }
     printf("\n");
@@ -121,11 +121,11 @@ static int run_whoami(const struct cli_args *args)
 }
 
 const struct cli_command cli_whoami_commands[] = {
-    {"whoami", CLI_NEW, "show your server, your user and your rights",
+    {"whoami", CLI_NEW, "show your server, your user and your permissions",
      "Usage: caisson whoami\n"
      "\n"
-     "Shows the server that commands go to, who you are there, when your login ends,\n"
-     "and your groups and rights. If a login is missing, the exit code is 1.\n"
+     "Shows the server that commands connect to, your user, when your login expires,\n"
+     "and your groups and permissions. Exits with 1 if you need to log in.\n"
      "\n"
      "Example:\n"
      "  caisson whoami\n",

@@ -333,5 +333,5 @@ int cli_completion_print(const struct cli_command *commands, const char *shell)
         }
         return CLI_OK;
     }
-    return cli_fail(CLI_USAGE, "completion is for bash, zsh or fish, not '%s'", shell);
+    return cli_fail(CLI_USAGE, "the shell must be bash, zsh or fish, not '%s'", shell);
 }

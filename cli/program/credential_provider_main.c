@@ -14,10 +14,10 @@
 static const char usage[] =
     "Usage: caisson-credential-provider [--help | --version]\n"
     "\n"
-    "For the kubelet, which runs it to pull images with the rights of a pod's service\n"
-    "account. It reads a CredentialProviderRequest on standard input, and prints the token in\n"
-    "it as the password for the registry that the image names. In the kubelet's configuration,\n"
-    "it needs \"cacheType: Token\", and no \"args\".\n";
+    "The kubelet runs this program to pull images with the permissions of a pod's\n"
+    "service account. It reads a CredentialProviderRequest from standard input, and\n"
+    "returns the request's token as the password for the image's registry. In the\n"
+    "kubelet's configuration, set \"cacheType: Token\" and do not set \"args\".\n";
 
 int main(int argc, char **argv)
 {

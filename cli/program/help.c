@@ -1,53 +1,56 @@
 #include "cli/program/help.h"
 
 #include "cli/cli.h"
+#include "cli/duration_option.h"
 #include "cli/options.h"
 #include "cli/program/grammar.h"
 #include "cli/program/takes.h"
+#include "cli/program/topics.h"
 
 #include <string.h>
 
 #define COLUMNS 80
 
 const char cli_common_usage[] =
-    "  --dry-run             show what would change, and change nothing\n"
-    "  -y, --yes             do not ask\n"
-    "  -o, --output FORMAT   table (the default), json or yaml\n"
+    "  --dry-run             show what would change, without changing anything\n"
+    "  -y, --yes             do not ask for confirmation\n"
+    "  -o, --output FORMAT   table (the default), wide (all columns), json or yaml\n"
     "  -q, --quiet           print only names or ids\n"
-    "  --server URL          any node; default: CAISSON_URL, else your last login's\n"
-    "  --user NAME           the user; default: CAISSON_USER, else your login's\n"
-    "  --password-file FILE  the password; default: CAISSON_PASSWORD\n"
-    "  --ca-file FILE        the CA of the server; default: CAISSON_CA_FILE\n";
+    "  --server URL          any node; default: CAISSON_URL, or your last login\n"
+    "  --user NAME           the user; default: CAISSON_USER, or the logged-in user\n"
+    "  --password-file FILE  a file with the password; default: CAISSON_PASSWORD\n"
+    "  --ca-file FILE        the server's CA certificate; default: CAISSON_CA_FILE\n";
 
 const char cli_exit_usage[] =
-    "  0    done\n"
-    "  1    any other failure; also \"no\" to a question, or a check that found faults\n"
-    "  2    refused by a gate, a rule or a missing right\n"
+    "  0    success\n"
+    "  1    any other failure, including a declined confirmation or a failed check\n"
+    "  2    denied by a gate or a rule, or a permission is missing\n"
     "  3    accepted, but not finished yet\n"
-    "  4    changed meanwhile, or exists already\n"
-    "  5    the cluster has no majority, or no node answered\n"
+    "  4    conflict: the object was changed by someone else, or already exists\n"
+    "  5    the cluster has no quorum, or no node responded\n"
     "  6    a drill found a lost write or a stale read\n"
-    "  64   the command line, or a file that it names, is wrong\n"
+    "  64   the command line, or a file that it refers to, is invalid\n"
     "\n"
-    "Where a command differs from this table, its --help says so.\n";
+    "If a command uses different exit codes, its --help lists them.\n";
 
 const struct cli_variable_help cli_variables_help[] = {
     {"CAISSON_URL", "The server (--server): a node or a load balancer."},
     {"CAISSON_USER", "The user (--user)."},
-    {"CAISSON_PASSWORD", "The password or key; or name a file with --password-file."},
+    {"CAISSON_PASSWORD", "The password or key. --password-file reads it from a file instead."},
     {"CAISSON_CA_FILE", "The CA of the server's certificate (--ca-file)."},
     {"CAISSON_ID_TOKEN, CAISSON_ID_TOKEN_FILE",
-     "The token with which a CI job logs in, or its file."},
-    {"CAISSON_CHECK_PODS", "Only for the Helm chart: runs its check in place of any command."},
+     "The token that a CI job logs in with, or a file that contains it."},
+    {"CAISSON_CHECK_PODS",
+     "Used by the Helm chart to run `cluster check-pods` instead of the given command."},
     {"HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY",
      "Proxies, as for curl. Connections to this machine never use one."},
     {"SSL_CERT_FILE, SSL_CERT_DIR",
-     "Replace the system's bundle of CAs, and its directory of CAs, as for OpenSSL."},
+     "Override the system's CA bundle and CA directory, as in OpenSSL."},
     {"BROWSER", "The program that opens the page for single sign-on."},
     {"DOCKER_CONFIG, REGISTRY_AUTH_FILE", "Where docker and podman keep their logins."},
-    {"XDG_STATE_HOME", "Holds the server of the last login; default: ~/.local/state."},
-    {"XDG_RUNTIME_DIR", "Holds the keys of logins; without it, they are in XDG_STATE_HOME."},
-    {"TMPDIR", "For the temporary files of backups and transfers; default: /var/tmp."},
+    {"XDG_STATE_HOME", "Where the server of the last login is stored; default: ~/.local/state."},
+    {"XDG_RUNTIME_DIR", "Where login keys are stored; default: XDG_STATE_HOME."},
+    {"TMPDIR", "Where backups and transfers write temporary files; default: /var/tmp."},
     {0},
 };
 
@@ -77,6 +80,15 @@ static void print_single_words(const struct cli_command *commands, int width)
     }
 }
 
+static void print_topic_names(void)
+{
+    printf("Help topics   ");
+    for (const struct cli_topic *topic = cli_topics; topic->name != NULL; topic++) {
+        printf("  %s", topic->name);
+    }
+    printf(";  see: caisson help TOPIC\n");
+}
+
 void cli_help_overview(const struct cli_command *commands)
 {
     const char *section = NULL;
@@ -93,13 +105,14 @@ void cli_help_overview(const struct cli_command *commands)
         }
     }
     printf("\n\n"
-           "Verbs           list  show  create  update  delete;  more: caisson help NOUN\n"
-           "\n"
+           "Verbs           list  show  create  update  delete;  more: caisson help NOUN\n");
+    print_topic_names();
+    printf("\n"
            "Options\n"
-           "  --server URL  default: CAISSON_URL, else the server of your last login\n"
-           "  -o FORMAT     table, json or yaml; -q prints only names\n"
+           "  --server URL  default: CAISSON_URL, or the server of your last login\n"
+           "  -o FORMAT     table, wide (all columns), json or yaml; -q prints only names\n"
            "  --dry-run     show what would change\n"
-           "  --yes         do not ask\n"
+           "  --yes         do not ask for confirmation\n"
            "\n"
            "caisson help COMMAND    caisson help --all    caisson completion SHELL\n");
 }
@@ -120,9 +133,14 @@ void cli_help_all(const struct cli_command *commands)
             printf("  %-20s  %s\n", command->name, command->summary);
         }
     }
-    printf("\nCommon options\n%s\n"
+    printf("\n");
+    print_topic_names();
+    printf("\n"
+           "Common options\n"
+           "%s\n"
            "Nouns may be plural; repo, ls and rm stand for repository, list and delete.\n"
-           "More: caisson help COMMAND, caisson help exit-codes, caisson --version\n"
+           "Common options can come before or after the command.\n"
+           "More: caisson help COMMAND, caisson --version\n"
            "The manual page: caisson help --man | man -l -\n",
            cli_common_usage);
 }
@@ -168,8 +186,12 @@ static void print_option_names(const struct cli_action *action, const char *star
  * is_brief: only their names, in one line. */
 static void print_common_options(const struct cli_command *command, bool is_brief)
 {
+    const struct cli_option *wait = cli_option_find(command->action, "--wait");
     bool is_first = true;
 
+    if (wait != NULL && wait->kind == CLI_TEXT) {
+        printf("\n--wait without a duration means --wait " CLI_WAIT_DEFAULT ".\n");
+    }
     for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
         const char *start = strstr(row, "--");
         const struct cli_option *option;
@@ -196,9 +218,10 @@ void cli_help_command(const struct cli_command *command)
     const struct cli_word *single = cli_word_find(cli_single_words, command->name);
 
     if (command->spelling == CLI_OLD) {
-        printf(
-            "Usage: caisson %s ...\n\nThis older spelling still works. See `caisson %s --help`.\n",
-            command->name, command->summary);
+        printf("Usage: caisson %s ...\n"
+               "\n"
+               "This older command name still works. See `caisson %s --help`.\n",
+               command->name, command->summary);
         print_option_names(command->action, "Its options:", false);
         printf("%s%s", command->usage[0] != '\0' ? "\n" : "", command->usage);
         print_common_options(command, false);

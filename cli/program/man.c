@@ -62,9 +62,9 @@ void cli_man_print(const struct cli_command *commands)
     printf(".SH SYNOPSIS\n.B caisson\n.I COMMAND\n[\\fIOPTIONS\\fR]\n");
     printf(".br\n.B caisson\n.I NOUN VERB\n[\\fINAME\\fR] [\\fIOPTIONS\\fR]\n");
     printf(".SH DESCRIPTION\n");
-    print_text("One program: the server (serve), and the commands that talk to one over its API.\n"
-               "Three servers make a cluster that survives the loss of any of them; images move\n"
-               "between stages by promotion, through gates that the replicated state decides.");
+    print_text("caisson is both the registry server (caisson serve) and the client for its API.\n"
+               "Three nodes form a cluster that survives the loss of any one node. Images are\n"
+               "promoted between stages, and every node enforces the gates of each stage.");
     printf(".SH COMMON OPTIONS\n");
     print_verbatim(cli_common_usage);
     printf(".SH COMMANDS\n");

@@ -2,6 +2,7 @@
 #include "cli/program/grammar.h"
 #include "cli/program/help.h"
 #include "cli/program/program.h"
+#include "cli/program/topics.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +12,8 @@
 static const char introduction[] =
     "# Commands\n"
     "\n"
-    "Every command of `caisson` with its options, and the environment variables and exit codes.\n"
-    "This page is the output of `caisson help --markdown`; `caisson help COMMAND` and\n"
+    "This page lists every `caisson` command with its options, the environment variables and the\n"
+    "exit codes. It is the output of `caisson help --markdown`. `caisson help COMMAND` and\n"
     "`man caisson` show the same texts.\n"
     "\n"
     "## Grammar\n"
@@ -23,12 +24,16 @@ static const char introduction[] =
     "```\n"
     "\n"
     "- `list`, `show`, `create`, `update` and `delete` mean the same for every noun. `create`\n"
-    "  refuses a name that exists, and `update` changes only what you name.\n"
+    "  fails if the name already exists, and `update` changes only the settings that you specify.\n"
     "- Nouns may be plural; `repo`, `ls` and `rm` stand for `repository`, `list` and `delete`.\n"
     "- Results go to standard output and errors to standard error. In scripts, use `-o json`\n"
     "  or `-q`.\n"
-    "- Sizes, durations and times have [one form](configuration.md#sizes-durations-and-times)\n"
-    "  everywhere.\n"
+    "- [Common options](#common-options) can come before or after the command.\n"
+    "- At a terminal, tables hide the columns that do not fit, and `-o wide` shows all columns.\n"
+    "  Times are in UTC.\n"
+    "- Sizes, durations and times use [the same "
+    "formats](configuration.md#sizes-durations-and-times)\n"
+    "  everywhere. Options also accept `1y` for 365 days and `10Gi` for `10GiB`.\n"
     "\n"
     "| for | nouns |\n"
     "|---|---|";
@@ -46,19 +51,30 @@ static void print_contents(void)
         }
         printf("%s [%s](#caisson-%s)", is_new_section(noun) ? "" : ",", noun->name, noun->name);
     }
-    printf(" |\n\nThe most frequent commands have [one word](#commands-of-one-word).\n");
+    printf(" |\n"
+           "\n"
+           "The most common commands are [a single word](#commands-of-one-word).\n");
 }
 
 static void print_conventions(void)
 {
-    printf("\n## Common options\n\nEach command below names those that it takes.\n\n"
-           "```text\n%s```\n",
+    printf("\n"
+           "## Common options\n"
+           "\n"
+           "Each command below lists the common options that it accepts.\n"
+           "\n"
+           "```text\n"
+           "%s```\n",
            cli_common_usage);
     printf("\n## Environment\n\n| variable | meaning |\n|---|---|\n");
     for (const struct cli_variable_help *row = cli_variables_help; row->names != NULL; row++) {
         printf("| `%s` | %s |\n", row->names, row->meaning);
     }
     printf("\n## Exit codes\n\n```text\n%s```\n", cli_exit_usage);
+    printf("\n## Help topics\n\n| command | shows |\n|---|---|\n");
+    for (const struct cli_topic *topic = cli_topics; topic->name != NULL; topic++) {
+        printf("| `caisson help %s` | %s |\n", topic->name, topic->summary);
+    }
 }
 
 static void print_link(const char *name)
@@ -112,10 +128,15 @@ static void print_commands(const struct cli_command *commands)
 
 static void print_old_spellings(const struct cli_command *commands)
 {
-    printf("\n## Old spellings\n\n"
-           "These still work, with their own options and exit codes, which their `--help` lists.\n"
-           "They never ask a question. See [Compatibility](compatibility.md).\n\n"
-           "| old | today |\n|---|---|\n");
+    printf(
+        "\n"
+        "## Old spellings\n"
+        "\n"
+        "These older command names still work. Their `--help` lists their options and exit codes.\n"
+        "They never ask for confirmation. See [Compatibility](compatibility.md).\n"
+        "\n"
+        "| old | today |\n"
+        "|---|---|\n");
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         if (command->spelling == CLI_OLD) {
             printf("| `%s` | ", command->name);

@@ -6,6 +6,7 @@
 #include "cli/output.h"
 #include "cli/program/grammar.h"
 #include "cli/program/help.h"
+#include "cli/program/topics.h"
 #include "cli/proxy.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
@@ -29,19 +30,19 @@ static int run_completion(const struct cli_args *args)
 }
 
 const struct cli_command cli_program_commands[] = {
-    {"completion", CLI_NEW, "print the script that completes commands in a shell",
+    {"completion", CLI_NEW, "print a shell completion script",
      "Usage: caisson completion SHELL\n"
      "\n"
      "  bash   for the current shell: source <(caisson completion bash)\n"
      "  zsh    for the current shell: source <(caisson completion zsh)\n"
      "  fish   for the current shell: caisson completion fish | source\n"
      "\n"
-     "An installation puts these scripts where the shells find them.\n"
+     "Installing Caisson also installs these scripts for each shell.\n"
      "\n"
      "Example:\n"
      "  caisson completion bash > ~/.local/share/bash-completion/completions/caisson\n",
-     CLI_ACTION(run_completion, {1, 1, "name the shell: bash, zsh or fish"}, .is_standalone = true,
-                .has_no_results = true)},
+     CLI_ACTION(run_completion, {1, 1, "specify the shell: bash, zsh or fish"},
+                .is_standalone = true, .has_no_results = true)},
     {0},
 };
 
@@ -83,13 +84,13 @@ static int run_help(int argc, char **argv)
         cli_man_print(commands);
     } else if (strcmp(argv[0], "--markdown") == 0) {
         cli_markdown_print(commands);
-    } else if (strcmp(argv[0], "exit-codes") == 0) {
-        printf("Exit codes:\n%s", cli_exit_usage);
+    } else if (cli_topic_named(argv[0]) != NULL) {
+        cli_topic_named(argv[0])->print();
     } else if (strcmp(argv[0], "--completion") == 0) {
         return cli_completion_print(commands, argc == 2 ? argv[1] : "");
     } else if (argv[0][0] == '-') {
         return cli_fail(CLI_USAGE,
-                        "'help' takes a command, a noun, exit-codes, --all, --man or --markdown");
+                        "'help' accepts a command, a noun, a topic, --all, --man or --markdown");
     } else {
         return print_help_of(argv[0], word_at(argc, argv, 1));
     }
@@ -106,15 +107,60 @@ static bool wants_help(int argc, char **argv)
     return false;
 }
 
-static int run_command(int argc, char **argv)
+/* The number of arguments, from argv[1] on, that are common options or their values. Before the
+ * command, --url stands for --server, like the variable CAISSON_URL: *url is its index, or 0. */
+static int count_leading_options(int argc, char **argv, int *url)
 {
+    int i = 1;
+
+    *url = 0;
+    while (i < argc) {
+        bool is_url = strcmp(argv[i], "--url") == 0;
+        int words = is_url ? 2 : cli_common_option_words(argv[i]);
+
+        if (words == 0 || i + words > argc) {
+            break;
+        }
+        *url = is_url ? i : *url;
+        i += words;
+    }
+    return i - 1;
+}
+
+/* argv: the program, n_leading options, the words of the command, and the rest. */
+static int start(const struct cli_command *command, int argc, char **argv, int n_leading, int url)
+{
+    static char server[] = "--server";
+    int words = strchr(command->name, ' ') != NULL ? 2 : 1;
+    char *last_word = argv[n_leading + words];
+
+    if (url > 0) {
+        /* A wrong guess would send the password to the address of a webhook or a bucket. */
+        if (cli_option_find(command->action, "--url") != NULL) {
+            return cli_fail(CLI_USAGE,
+                            "'%s' has its own --url, which must come after the command; use "
+                            "--server for the address of the registry",
+                            command->name);
+        }
+        argv[url] = server;
+    }
+    memmove(argv + 1 + words, argv + 1, (size_t)n_leading * sizeof *argv);
+    argv[words] = last_word;
+    cli_environment_clean();
+    cli_output_begin(command->spelling);
+    return cli_start(command, argc - words, argv + words);
+}
+
+static int run_command(int n_all, char **all)
+{
+    int url, n_leading = count_leading_options(n_all, all, &url), argc = n_all - n_leading;
+    char **argv = all + n_leading; /* argv[1] is the first word of the command. */
     const char *second = word_at(argc, argv, 2);
     const struct cli_command *command;
     const struct cli_word *noun;
-    int words;
 
-    if (argc > 0 && credential_helper_is_meant(argv[0])) {
-        return credential_helper_run(argc, argv);
+    if (n_all > 0 && credential_helper_is_meant(all[0])) {
+        return credential_helper_run(n_all, all);
     }
     if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
         cli_help_overview(commands);
@@ -134,10 +180,7 @@ static int run_command(int argc, char **argv)
     }
     command = cli_command_meant(commands, argv[1], second);
     if (command != NULL) {
-        words = strchr(command->name, ' ') != NULL ? 2 : 1;
-        cli_environment_clean();
-        cli_output_begin(command->spelling);
-        return cli_start(command, argc - words, argv + words);
+        return start(command, n_all, all, n_leading, url);
     }
     noun = cli_noun_meant(commands, argv[1]);
     if (noun == NULL || second != NULL) {
@@ -183,7 +226,7 @@ int cli_main(const struct cli_command *const *tables, int argc, char **argv)
     /* Output to a file on a full disk must not leave half a list and succeed. A reader that
      * has seen enough is no failure of commands that outlive it, such as a drill. */
     if (code == CLI_OK && out.errnum != 0 && out.errnum != EPIPE) {
-        return cli_fail(CLI_FAILED, "the output is incomplete: it could not be written: %s",
+        return cli_fail(CLI_FAILED, "the output is incomplete because it could not be written: %s",
                         strerror(out.errnum));
     }
     return code;

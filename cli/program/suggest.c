@@ -115,7 +115,10 @@ int cli_unknown_command(const struct cli_command *commands, const char *first, c
     size_t n = 0;
 
     if (first[0] == '-') {
-        return cli_fail(CLI_USAGE, "options such as %s come after the command", first);
+        return cli_fail(CLI_USAGE,
+                        "%.*s must come after the command; only common options such as --server "
+                        "URL and -o FORMAT can come before it",
+                        (int)strcspn(first, "="), first);
     }
     cli_note("there is no command '%s%s%s'.", first, second != NULL ? " " : "",
              second != NULL ? second : "");
@@ -136,7 +139,7 @@ int cli_unknown_command(const struct cli_command *commands, const char *first, c
         }
     }
     if (n == 0 && cli_command_named(commands, "user", translate(first)) != NULL) {
-        fprintf(stderr, "A noun comes first: caisson NOUN %s\n", translate(first));
+        fprintf(stderr, "Commands start with a noun: caisson NOUN %s\n", translate(first));
     }
     fprintf(stderr, "`caisson --help` lists the commands and nouns.\n");
     return CLI_USAGE;

@@ -1,5 +1,6 @@
 #include "node/s3/keys.h"
 
+#include "base/bytes_trim.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "node/s3/s3.h"
@@ -46,15 +47,6 @@ static bool is_whole(const struct s3_keys *keys)
     return keys->keys.id[0] != '\0' && keys->keys.secret[0] != '\0';
 }
 
-static bool take_pair(struct bytes text, struct s3_keys *out)
-{
-    ptrdiff_t colon = bytes_find(text, ':');
-
-    return colon > 0 && take_field(out, "AccessKeyId", bytes_slice(text, 0, (size_t)colon)) &&
-           take_field(out, "SecretAccessKey", bytes_slice(text, (size_t)colon + 1, text.size)) &&
-           is_whole(out);
-}
-
 /* Return the text before the separator, and leave in rest what follows it. */
 static struct bytes cut(struct bytes *rest, char separator)
 {
@@ -70,6 +62,51 @@ static struct bytes without_end(struct bytes text, const char *end)
     return bytes_ends_with(text, bytes_of_string(end))
                ? bytes_slice(text, 0, text.size - strlen(end))
                : text;
+}
+
+/* A line "KEY:SECRET" or "KEY:SECRET ENDPOINT". */
+struct line {
+    struct bytes id, secret, scope;
+};
+
+static struct line line_split(struct bytes text)
+{
+    struct line line = {.id = bytes_trim(cut(&text, ':'))};
+    size_t size = 0;
+
+    text = bytes_trim(text);
+    while (size < text.size && text.data[size] != ' ' && text.data[size] != '\t') {
+        size++;
+    }
+    line.secret = bytes_slice(text, 0, size);
+    line.scope = bytes_trim(bytes_slice(text, size, text.size));
+    return line;
+}
+
+static bool take_pair(const struct line *line, struct s3_keys *out)
+{
+    return take_field(out, "AccessKeyId", line->id) &&
+           take_field(out, "SecretAccessKey", line->secret) && is_whole(out);
+}
+
+static enum error take_line(const struct line *line, struct s3_keys *out, struct reason *why)
+{
+    uint8_t first = line->id.size > 0 ? line->id.data[0] : 0;
+
+    if (first == '{') {
+        return fail(why, ERROR_INVALID,
+                    "it contains JSON: write the key as one line KEY:SECRET instead");
+    }
+    if (first == '"' || first == '\'') {
+        return fail(why, ERROR_INVALID, "the key is in quotes: write KEY:SECRET without quotes");
+    }
+    if (!take_pair(line, out) ||
+        (line->scope.size > 0 && !bytes_starts_with(line->scope, BYTES_LITERAL("http")))) {
+        return fail(why, ERROR_INVALID,
+                    "it must hold one line KEY:SECRET, or lines KEY:SECRET ENDPOINT, or be an "
+                    "executable program (a script needs a #! line)");
+    }
+    return OK;
 }
 
 enum fit { FITS_NOT, FITS_ALL, FITS_ENDPOINT, FITS_BUCKET };
@@ -92,26 +129,27 @@ static enum fit fit_of(struct bytes scope, const struct s3_place *place)
 enum error s3_keys_of_lines(struct bytes text, const struct s3_place *place, struct s3_keys *out,
                             struct reason *why)
 {
-    struct bytes pairs[FITS_BUCKET + 1] = {0};
+    struct line lines[FITS_BUCKET + 1] = {0};
 
     *out = (struct s3_keys){0};
     while (text.size > 0) {
-        struct bytes scope = without_end(cut(&text, '\n'), "\r"), pair = cut(&scope, ' ');
-        enum fit fit = fit_of(scope, place);
+        struct bytes trimmed = bytes_trim(without_end(cut(&text, '\n'), "\r"));
+        struct line line = line_split(trimmed);
+        enum fit fit = fit_of(line.scope, place);
 
-        if (!take_pair(pair, out) ||
-            (scope.size > 0 && !bytes_starts_with(scope, BYTES_LITERAL("http")))) {
-            return fail(why, ERROR_INVALID,
-                        "it must hold one line KEY:SECRET, or lines KEY:SECRET ENDPOINT, or be an "
-                        "executable program, a script with its #! line");
+        if (trimmed.size == 0) {
+            continue;
         }
-        if (fit != FITS_NOT && pairs[fit].size > 0) {
+        if (take_line(&line, out, why) != OK) {
+            return ERROR_INVALID;
+        }
+        if (fit != FITS_NOT && lines[fit].id.size > 0) {
             return fail(why, ERROR_INVALID, "it has two keys for %s: remove one", place->endpoint);
         }
-        pairs[fit] = pair;
+        lines[fit] = line;
     }
     for (enum fit fit = FITS_BUCKET; fit != FITS_NOT; fit--) {
-        if (take_pair(pairs[fit], out)) {
+        if (take_pair(&lines[fit], out)) {
             return OK;
         }
     }
@@ -136,7 +174,7 @@ enum error s3_keys_of_json(struct bytes text, struct s3_keys *out, struct reason
     return is_good && is_whole(out)
                ? OK
                : fail(why, ERROR_INVALID,
-                      "it must give JSON with AccessKeyId and SecretAccessKey, and perhaps "
+                      "it must return JSON with AccessKeyId and SecretAccessKey, and optionally "
                       "SessionToken and Expiration");
 }
 
@@ -165,6 +203,7 @@ enum error s3_keys_of_xml(struct bytes text, struct s3_keys *out, struct reason 
     if (xml_read(text, visit, &reading) == OK && is_whole(out)) {
         return OK;
     }
-    return reading.code[0] != '\0' ? fail(why, ERROR_INVALID, "it refuses with %s", reading.code)
-                                   : fail(why, ERROR_INVALID, "its answer has no credentials");
+    return reading.code[0] != '\0'
+               ? fail(why, ERROR_INVALID, "it rejected the request with %s", reading.code)
+               : fail(why, ERROR_INVALID, "its response has no credentials");
 }

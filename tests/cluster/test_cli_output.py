@@ -61,8 +61,12 @@ def test_a_table_fits_a_terminal_and_is_whole_in_a_pipe(run, tmp_path):
         narrow = terminal.wait()
     with Terminal("backup", "list", tmp_path, columns=200) as terminal:
         wide = terminal.wait()
-    assert len(piped.splitlines()) == 2 and max(map(len, narrow.splitlines())) <= 40
-    assert sorted(narrow.split()) == sorted(wide.split())
+    *table, note = narrow.splitlines()
+    assert len(piped.splitlines()) == len(table) == 2 and max(map(len, table)) <= 40 and "-o wide" in note
+    with Terminal("backup", "list", tmp_path, "-o", "wide", columns=40) as terminal:
+        assert terminal.wait() == wide
+    assert len(wide.splitlines()) == 2 and "(UTC)" in wide and "UTC" not in piped
+    assert run("backup", "list", tmp_path, "-o", "wide").stdout == piped
     assert run("backup", "list", tmp_path, "-q").stdout == "20261224T180099000Z\n"
     assert run("backup", "list", tmp_path, "-o", "yaml").stdout.startswith(
         "- kind: complete\n  version: 1\n  bytes: 1073741824\n")

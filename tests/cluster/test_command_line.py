@@ -78,16 +78,17 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
 
 
 @pytest.mark.parametrize("arguments, words", [
-    (["--server", "x", "user", "list"], "come after the command"),
-    (["users", "ls", "-f"], "'user list' takes no option -f"),
-    (["login", "--password=secret"], "takes no option --password; its"),
-    (["serve", "-o", "json"], "takes no option -o"),
+    (["--config", "x", "serve"], "come after the command"),
+    (["--url", "http://127.0.0.1:1", "webhook", "create", "x"], "has its own --url"),
+    (["users", "ls", "-f"], "'user list' has no option -f"),
+    (["login", "--password=secret"], "has no option --password; use"),
+    (["serve", "-o", "json"], "has no option -o"),
     (["cluster"], "  cluster init   "),
-    (["serve", "--nonsense"], "takes no option --nonsense"),
+    (["serve", "--nonsense"], "has no option --nonsense"),
     (["serve", "--config"], "needs a value"),
-    (["serve", "extra"], "no argument 'extra'"),
-    (["cluster", "status", "-o", "xml"], "table, json or yaml"),
-    (["cluster", "status", "--server", "ftp://localhost"], "is a URL"),
+    (["serve", "extra"], "the argument 'extra'"),
+    (["cluster", "status", "-o", "xml"], "table, wide, json or yaml"),
+    (["cluster", "status", "--server", "ftp://localhost"], "must be a URL"),
     (["cluster", "join", "--data-dir", "x", "--name", "y", "--token", "t"], "--peer is needed"),
     (["user", "add", "a b"], "name one user"),
     (["group", "remove", ""], "name one group"),
@@ -105,7 +106,7 @@ def test_a_wrong_command_line_says_what_is_wrong(run, tmp_path, arguments, words
 def test_nobody_there_is_exit_code_5(run):
     done = run("cluster", "status", "--server", "http://127.0.0.1:1")
     assert done.returncode == 5
-    assert "does not answer" in done.stderr
+    assert "does not respond" in done.stderr
 
 
 @pytest.mark.parametrize("text, words", [

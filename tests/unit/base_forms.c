@@ -126,6 +126,9 @@ static void test_duration__rules_change_only_the_limits(void **state)
                  {"36500d", DURATION_CENTURY, OK},
                  {"36501d", DURATION_CENTURY, ERROR_RANGE},
                  {"18446744073709551615w", 0, ERROR_RANGE},
+                 {"1y", 0, ERROR_INVALID},
+                 {"1y2w", DURATION_YEARS, OK},
+                 {"11y", DURATION_YEARS, ERROR_RANGE},
                  {"1000000000ms", 0, OK},
                  {"1000000000ms", DURATION_FIRST_FORMS, ERROR_INVALID}};
     uint64_t ms;

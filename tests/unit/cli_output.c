@@ -95,6 +95,40 @@ static void test_table__fits_and_keeps_every_word(void **state)
     }
 }
 
+/* One character for each column of holds: '-' if it is hidden. minor: 'm' marks a column. */
+static const char *shown_at(size_t width, const char *minor)
+{
+    static char shown[5];
+    bool is_minor[4], is_hidden[4];
+
+    for (size_t i = 0; i < 4; i++) {
+        is_minor[i] = minor[i] == 'm';
+    }
+    table_layout_choose((char *const *)(uintptr_t)holds, 2, 4, width, is_minor, is_hidden);
+    for (size_t i = 0; i < 4; i++) {
+        shown[i] = is_hidden[i] ? '-' : 'x';
+    }
+    return shown;
+}
+
+static void test_table__hides_minor_columns_before_it_wraps(void **state)
+{
+    (void)state;
+    assert_string_equal(shown_at(75, ".m.m"), "xxxx");
+    assert_string_equal(shown_at(74, ".m.m"), "xxx-");
+    assert_string_equal(shown_at(60, ".m.m"), "x-xx");
+    assert_string_equal(shown_at(40, ".m.m"), "x-x-");
+}
+
+static void test_table__hides_other_columns_only_to_avoid_a_second_line(void **state)
+{
+    (void)state;
+    assert_string_equal(shown_at(52, "...."), "xxxx");
+    assert_string_equal(shown_at(50, "...."), "xxx-");
+    assert_string_equal(shown_at(40, "...."), "xx-x");
+    assert_string_equal(shown_at(20, "...."), "xxxx");
+}
+
 static void test_table__counts_columns_not_bytes(void **state)
 {
     static const char *const cells[] = {"J\u00fcrgen", "a", "\u674e\u660e", "b", "Zoe\u0308", "c"};
@@ -159,6 +193,8 @@ int main(void)
         cmocka_unit_test(test_table__wraps_the_widest_column),
         cmocka_unit_test(test_table__continues_below_if_it_must),
         cmocka_unit_test(test_table__fits_and_keeps_every_word),
+        cmocka_unit_test(test_table__hides_minor_columns_before_it_wraps),
+        cmocka_unit_test(test_table__hides_other_columns_only_to_avoid_a_second_line),
         cmocka_unit_test(test_table__counts_columns_not_bytes),
         cmocka_unit_test(test_age__has_one_unit),
         cmocka_unit_test(test_progress__tells_total_rate_and_time_left),

@@ -249,6 +249,18 @@ static void test_keys__of_a_file_are_chosen_by_the_place(void **state)
     assert_string_equal(secret_in("a:old\na:new new"), "");
 }
 
+static void test_keys__may_have_stray_spaces_but_no_quotes(void **state)
+{
+    (void)state;
+    assert_string_equal(secret_in(" \n\n a: b \t\r\n  \n"), "b");
+    assert_string_equal(secret_in("a:old \na:new \t https://new "), "new");
+    assert_string_equal(secret_in(" \n"), "");
+    assert_string_equal(secret_in("\"a:b\""), "");
+    assert_non_null(strstr(why.text, "in quotes"));
+    assert_string_equal(secret_in("{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"b\"}"), "");
+    assert_non_null(strstr(why.text, "JSON"));
+}
+
 static void test_keys__are_whole_and_fit_into_headers(void **state)
 {
     struct s3_keys keys;
@@ -282,6 +294,7 @@ int main(void)
         cmocka_unit_test(test_answer__has_only_the_uploads_of_the_exact_key),
         cmocka_unit_test(test_answer__tells_of_rules_that_take_objects_away),
         cmocka_unit_test(test_keys__of_a_file_are_chosen_by_the_place),
+        cmocka_unit_test(test_keys__may_have_stray_spaces_but_no_quotes),
         cmocka_unit_test(test_keys__are_whole_and_fit_into_headers),
     };
 

@@ -1,0 +1,85 @@
+#include "cli/duration_option.h"
+
+#include "base/bytes.h"
+#include "base/nearest.h"
+#include "base/text/duration.h"
+#include "cli/cli.h"
+#include "cli/report.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ANY_LENGTH    (DURATION_OR_ZERO | DURATION_CENTURY)
+#define MONTHS_MAX    24
+#define REWRITTEN_MAX 16 /* More than any command has options for durations. */
+
+bool cli_wait_is_bare(const struct cli_command *command, const char *name, const char *next)
+{
+    uint64_t ms;
+
+    if (strcmp(name, "--wait") != 0) {
+        return false;
+    }
+    if (next == NULL || next[0] == '-') {
+        return true;
+    }
+    /* A mistyped duration, such as "90" or "5min", must get the message about durations. Names and
+     * digests that start with a digit are longer, or contain a separator. */
+    if (isdigit((unsigned char)next[0]) && strlen(next) <= 6 && strpbrk(next, "/:@") == NULL) {
+        return false;
+    }
+    return command->action->arity.most > 0 &&
+           duration_parse_as(bytes_of_string(next), ANY_LENGTH, &ms, NULL) != OK;
+}
+
+static bool takes_duration(const struct cli_command *command, const char *name)
+{
+    static const char *const placeholders[] = {"DURATION", "TIME", "AGE"};
+
+    for (size_t i = 0; i < sizeof placeholders / sizeof placeholders[0]; i++) {
+        char row[64];
+
+        snprintf(row, sizeof row, "%.40s %s", name, placeholders[i]);
+        if (strstr(command->usage, row) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Is the option about how long something is kept, which is usually weeks or more? */
+static bool is_long_term(const struct cli_command *command, const char *name)
+{
+    static const char *const names[] = {
+        "--audit", "--lapse", "--promotions", "--tag-history", "--undo", "--untagged", NULL};
+
+    return strncmp(name, "--keep-", strlen("--keep-")) == 0 || name_is_listed(name, names) ||
+           (strcmp(name, "--for") == 0 && strncmp(command->name, "robot ", strlen("robot ")) == 0);
+}
+
+const char *cli_duration_option(const struct cli_command *command, const char *name,
+                                const char *value)
+{
+    static char rewritten[REWRITTEN_MAX][DURATION_TEXT_MAX];
+    static size_t n_rewritten;
+    size_t n = strspn(value, "0123456789");
+    unsigned long count = n > 0 && n <= 3 ? strtoul(value, NULL, 10) : 0;
+    uint64_t ms;
+
+    if (!takes_duration(command, name)) {
+        return value;
+    }
+    if (count > 0 && count <= MONTHS_MAX && strcmp(value + n, "m") == 0 &&
+        is_long_term(command, name)) {
+        cli_note("%s %s means %lu minute%s; for %lu month%s, write %lud", name, value, count,
+                 cli_plural((int64_t)count), count, cli_plural((int64_t)count), count * 30);
+    }
+    if (value[n] != 'y' || n_rewritten == REWRITTEN_MAX ||
+        duration_parse_as(bytes_of_string(value), ANY_LENGTH | DURATION_YEARS, &ms, NULL) != OK) {
+        return value;
+    }
+    duration_format_exact(ms, rewritten[n_rewritten]);
+    return rewritten[n_rewritten++];
+}

@@ -1,0 +1,23 @@
+#ifndef CLI_DURATION_OPTION_H
+#define CLI_DURATION_OPTION_H
+
+#include <stdbool.h>
+
+/* What the command line accepts for durations, beyond the forms of base/text/duration.h. Those
+ * forms cannot grow without a feature level, because pipelines and some settings store their text.
+ * `name` is the name of an option, such as "--wait". */
+
+struct cli_command;
+
+#define CLI_WAIT_DEFAULT "10m"
+
+/* Is this a --wait without a duration? next: the argument that follows it, or NULL. */
+bool cli_wait_is_bare(const struct cli_command *command, const char *name, const char *next);
+
+/* The value to use for an option. If the command's help describes it as a duration, years become
+ * days ("1y" gives "365d"), and minutes that were probably meant as months get a note on stderr.
+ * The result is valid until the process exits. */
+const char *cli_duration_option(const struct cli_command *command, const char *name,
+                                const char *value);
+
+#endif
