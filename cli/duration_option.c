@@ -42,7 +42,7 @@ static bool takes_duration(const struct cli_command *command, const char *name)
         char row[64];
 
         snprintf(row, sizeof row, "%.40s %s", name, placeholders[i]);
-        if (strstr(command->usage, row) != NULL) {
+        if (command->usage != NULL && strstr(command->usage, row) != NULL) {
             return true;
         }
     }

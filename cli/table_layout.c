@@ -191,7 +191,7 @@ void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t
 {
     struct choice choice = {.n = columns, .width = width};
     bool is_optional[CLI_COLUMNS_MAX] = {0};
-    size_t n_shown = 0;
+    size_t n_shown = 0, last = columns - 1;
 
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX && width > 0);
     for (size_t i = 0; i < rows * columns; i++) {
@@ -200,12 +200,17 @@ void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t
     hide_marked(&choice, is_minor, false);
     memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
     for (size_t i = 0; i < columns; i++) {
-        /* A last column of sentences is usually the reason or the result, so it is kept. */
-        bool explains = i + 1 == columns && choice.columns[i].most > choice.columns[i].least;
-
-        is_optional[i] = !choice.is_hidden[i] && ++n_shown > 2 && !explains;
+        is_optional[i] = !choice.is_hidden[i] && ++n_shown > 2;
     }
-    hide_marked(&choice, is_optional, true);
+    /* A last column of sentences is usually the reason or the result, so it gets room first. */
+    if (is_optional[last] && choice.columns[last].most > choice.columns[last].least) {
+        is_optional[last] = false;
+        hide_marked(&choice, is_optional, true);
+        is_optional[last] = true;
+    }
+    if (!fits(&choice, true)) {
+        hide_marked(&choice, is_optional, true);
+    }
     /* If the rows continue in a second line anyway, hiding more would only lose information. */
     if (fits(&choice, true)) {
         memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);

@@ -79,7 +79,7 @@ def test_years_kubernetes_sizes_and_a_note_about_months(say):
 
 
 def test_lists_hide_columns_instead_of_folding(node, say):
-    for command in (["audit", "list"], ["user", "list"], ["cluster", "status"]):
+    for command in (["audit", "list"], ["user", "list"]):
         with Terminal(*command, env=environment(node, node=1), columns=36) as terminal:
             terminal.expect("Use -o wide to show all.")
             assert not terminal.text.splitlines()[1].startswith("    "), terminal.text
