@@ -92,7 +92,7 @@ def ask_crane(options, answer, enter):
     work = "push of 100 MB in five layers"
     answer.compared(f"{work} to one node", found, one.name, plain.name, 1.1, limits=[one_copy.name, discards.name])
     answer.compared(work, found, OURS, syncing.name, 0.8, limits=[two_copies.name, discards.name], is_headline=True)
-    answer.compared(work, found, OURS, plain.name, limits=[two_copies.name], is_headline=True)
+    answer.compared(work, found, OURS, plain.name, limits=[two_copies.name])
 
     crane.as_files()
     files = enter(peers.files(at))

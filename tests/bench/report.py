@@ -14,7 +14,7 @@ import questions
 
 PAGE = "docs/reference/benchmarks.md"
 COMPARED = ["work", "Caisson", "beside", "its figure", "ratio", "aim", "CPU ratio", "limits"]
-HEADLINE = 5  # The README has so many of these columns.
+HEADLINE = ["benchmark", "Caisson", "compared with", "its result", "ratio"]  # The README has only the first columns.
 RATE = "a second"
 
 
@@ -142,7 +142,7 @@ class Report:
         files = {
             PAGE: page,
             "README.md": replace_table((caisson.ROOT / "README.md").read_text(), "\n## Figures\n",
-                                       self._table(COMPARED[:HEADLINE], headlines, bool(headlines))),
+                                       self._table(HEADLINE, headlines, bool(headlines))),
             "docs/reference/benchmarks-ratios.svg": plots.ratios([
                 (f"{row['cells'][0]} · {row['cells'][2].replace('`', '')}", row["ratio"], row["aim"])
                 for row in rows if "ratio" in row]),
