@@ -87,8 +87,7 @@ static void mark_times(struct cli_table *table)
     }
 }
 
-/* Returns how many columns were removed. */
-static size_t remove_columns(struct cli_table *table, const bool *is_hidden)
+static void remove_columns(struct cli_table *table, const bool *is_hidden)
 {
     size_t n_cells = 0, n_hidden = 0;
 
@@ -102,7 +101,6 @@ static size_t remove_columns(struct cli_table *table, const bool *is_hidden)
     }
     table->n_cells = n_cells;
     table->columns -= n_hidden;
-    return n_hidden;
 }
 
 static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
@@ -112,7 +110,7 @@ static void print_at_terminal(struct cli_table *table, size_t rows, size_t width
     static size_t columns;
     static bool has_noted;
     bool is_next_page = !table->has_headings && table->columns == columns && columns > 2;
-    size_t n_hidden = 0;
+    bool needs_note = false;
 
     if (!is_next_page) {
         mark_times(table);
@@ -120,12 +118,15 @@ static void print_at_terminal(struct cli_table *table, size_t rows, size_t width
     if (table->has_headings) {
         columns = table->columns;
         table_layout_choose(table->cells, rows, columns, width, table->is_minor, is_hidden);
+        for (size_t i = 0; i < columns; i++) { /* Minor columns are not worth a note each time. */
+            needs_note |= is_hidden[i] && !table->is_minor[i] && !cli_wants_wide();
+        }
     }
     if (!cli_wants_wide() && (table->has_headings || is_next_page)) {
-        n_hidden = remove_columns(table, is_hidden);
+        remove_columns(table, is_hidden);
     }
     table_layout_print(stdout, table->cells, rows, table->columns, cli_wants_wide() ? 0 : width);
-    if (n_hidden > 0 && !has_noted) {
+    if (needs_note && !has_noted) {
         has_noted = true;
         fputs("Some columns are hidden. Use -o wide to show all.\n", stderr);
     }
