@@ -26,18 +26,19 @@ enum error address_parse(const char *text, struct sockaddr_storage *out, struct 
 
     memset(out, 0, sizeof *out);
     if (colon == NULL || bytes_to_uint(bytes_of_string(colon + 1), &port) != OK || port > 65535) {
-        return fail(why, ERROR_INVALID, "\"%.60s\" is no address: host:port is wanted", text);
+        return fail(why, ERROR_INVALID, "\"%.60s\" is not a valid address: use host:port", text);
     }
     size = (size_t)(colon - text);
     if (is_v6) {
         if (size < 2 || text[size - 1] != ']') {
-            return fail(why, ERROR_INVALID, "\"%.60s\" is no address: a ] is missing", text);
+            return fail(why, ERROR_INVALID,
+                        "\"%.60s\" is not a valid address: the closing ] is missing", text);
         }
         text++;
         size -= 2;
     }
     if (size == 0 || size >= sizeof host) {
-        return fail(why, ERROR_INVALID, "\"%.60s\" is no address: host:port is wanted", text);
+        return fail(why, ERROR_INVALID, "\"%.60s\" is not a valid address: use host:port", text);
     }
     memcpy(host, text, size);
     host[size] = '\0';
@@ -45,7 +46,8 @@ enum error address_parse(const char *text, struct sockaddr_storage *out, struct 
                : uv_ip4_addr(host, (int)port, (struct sockaddr_in *)out);
     if (rv != 0) {
         return fail(why, ERROR_INVALID,
-                    "\"%s\" is no IP address (names are not looked up; IPv6 goes in brackets)",
+                    "\"%s\" is not an IP address (host names are not accepted here; put an IPv6 "
+                    "address in brackets)",
                     host);
     }
     return OK;
@@ -85,11 +87,10 @@ enum error address_check(const char *text, struct reason *why)
     }
     if (colon == NULL || !is_host_name(text, (size_t)(colon - text)) ||
         bytes_to_uint(bytes_of_string(colon + 1), &port) != OK || port == 0 || port > 65535) {
-        return fail(
-            why, ERROR_INVALID,
-            "\"%.60s\" is no address: host:port is wanted, with a name or an IP address (IPv6 "
-            "in brackets)",
-            text);
+        return fail(why, ERROR_INVALID,
+                    "\"%.60s\" is not a valid address: use host:port, with a host name or an IP "
+                    "address (IPv6 in brackets)",
+                    text);
     }
     return OK;
 }
@@ -149,7 +150,7 @@ static enum error open_socket(const char *address, struct sockaddr_storage *pars
     }
     *fd = socket(parsed->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (*fd < 0) {
-        return fail_errno(why, errno, "cannot make a socket to listen on %s", address);
+        return fail_errno(why, errno, "cannot create a socket to listen on %s", address);
     }
     return OK;
 }
@@ -158,8 +159,8 @@ static enum error cannot_listen(const char *address, int rv, struct reason *why)
 {
     if (rv == EADDRINUSE) {
         return fail(why, ERROR_BUSY,
-                    "cannot listen on %s: another process does already; stop it, or configure "
-                    "another port",
+                    "cannot listen on %s: the address is already in use; stop the other process, "
+                    "or configure another port",
                     address);
     }
     return fail_errno(why, rv, "cannot listen on %s", address);

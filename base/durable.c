@@ -98,7 +98,7 @@ static enum error write_synced(const char *path, mode_t mode, const struct stat 
     }
     if (like != NULL &&
         (fchown(fd, like->st_uid, like->st_gid) != 0 || fchmod(fd, like->st_mode & 07777) != 0)) {
-        error = fail_errno(why, errno, "give %s its owner", path);
+        error = fail_errno(why, errno, "set the owner of %s", path);
     }
     error = error == OK ? durable_write_at(fd, content, 0, why) : error;
     FAILPOINT("durable.before_sync");
@@ -223,7 +223,7 @@ enum error durable_make_directory(const char *path, struct reason *why)
         return error;
     }
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        return fail_errno(why, errno, "make directory %s", path);
+        return fail_errno(why, errno, "create directory %s", path);
     }
     FAILPOINT("directory.after_make");
     return durable_sync_directory(parent, why);
@@ -350,7 +350,7 @@ enum error durable_lock(const char *directory, int *descriptor, struct reason *w
     *descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (*descriptor < 0 && errno == EROFS) {
         return fail(why, ERROR_IO,
-                    "%s is read-only: mount it writable, or, for a service of systemd, add "
+                    "%s is read-only: mount it writable, or, for a systemd service, add "
                     "ReadWritePaths=%s to its unit",
                     directory, directory);
     }
@@ -360,7 +360,7 @@ enum error durable_lock(const char *directory, int *descriptor, struct reason *w
     if (flock(*descriptor, LOCK_EX | LOCK_NB) != 0) {
         enum error error =
             errno == EWOULDBLOCK
-                ? fail(why, ERROR_BUSY, "another process runs on %s; stop it first", directory)
+                ? fail(why, ERROR_BUSY, "another process is using %s; stop it first", directory)
                 : fail_errno(why, errno, "lock %s", path);
 
         close(*descriptor);

@@ -8,7 +8,7 @@
 static void *checked(void *memory, size_t size)
 {
     if (memory == NULL) {
-        fail_stop("out of memory asking for %zu bytes", size);
+        fail_stop("out of memory while allocating %zu bytes", size);
     }
     return memory;
 }

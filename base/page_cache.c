@@ -60,8 +60,7 @@ enum error page_cache_load(int fd, uint64_t offset, size_t size, struct reason *
             offset += (size_t)n;
             size -= (size_t)n;
         } else if (n == 0) {
-            error =
-                fail(why, ERROR_CORRUPT, "the file ends at %" PRIu64 ", before it should", offset);
+            error = fail(why, ERROR_CORRUPT, "the file ends unexpectedly at byte %" PRIu64, offset);
         } else if (errno != EINTR) {
             error = fail_errno(why, errno, "cannot read the file at %" PRIu64, offset);
         }

@@ -158,7 +158,8 @@ enum error plain_text(struct bytes *text, struct reason *why)
     /* Without a mark, UTF-16 shows by the zeros of its ASCII letters. */
     if (bytes_starts_with(*text, BYTES_LITERAL("\xff\xfe")) ||
         bytes_starts_with(*text, BYTES_LITERAL("\xfe\xff")) || bytes_find(*text, '\0') >= 0) {
-        return fail(why, ERROR_INVALID, "this is UTF-16 or no text: save it as UTF-8");
+        return fail(why, ERROR_INVALID,
+                    "this is not UTF-8 text (it may be UTF-16): save it as UTF-8");
     }
     return OK;
 }

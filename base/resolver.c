@@ -237,7 +237,7 @@ enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reas
     if (name == NULL) {
         error = fail(
             why, ERROR_UNAVAILABLE,
-            "the name %s cannot be looked up: the resolver of this machine does not answer", host);
+            "the name %s cannot be looked up: the resolver of this machine does not respond", host);
     } else if (name->n_found > 0) {
         print_found(&name->found[name->chosen], port, out);
     } else if (!name->is_answered) {
@@ -260,11 +260,11 @@ enum error resolver_wait(const char *address, uint64_t limit_ms, char out[RESOLV
         usleep(WAIT_STEP_US);
         error = resolver_get(address, out, why);
     }
-    return error != ERROR_BUSY ? error
-                               : fail(why, ERROR_TIMEOUT,
-                                      "%s cannot be looked up: the resolver of this machine does "
-                                      "not answer",
-                                      address);
+    return error != ERROR_BUSY
+               ? error
+               : fail(why, ERROR_TIMEOUT,
+                      "%s cannot be looked up: the resolver of this machine does not respond",
+                      address);
 }
 
 void resolver_expire(const char *address)

@@ -168,7 +168,7 @@ static bool is_expected(struct stream *stream)
         return true;
     }
     stream_fail(stream,
-                fail(&why, ERROR_FOREIGN, "the certificate is that of node %016llx, not of %016llx",
+                fail(&why, ERROR_FOREIGN, "the certificate belongs to node %016llx, not to %016llx",
                      (unsigned long long)node, (unsigned long long)stream->expect),
                 why.text);
     return false;
@@ -181,7 +181,7 @@ static enum error limit_tls_answers(struct stream *stream, size_t size, struct r
     stream->tls_answers = stream->queued > 0 ? stream->tls_answers + size : 0;
     return stream->tls_answers <= TLS_ANSWERS_MAX
                ? OK
-               : fail(why, ERROR_TOO_LARGE, "the other side does not read what TLS answers");
+               : fail(why, ERROR_TOO_LARGE, "the other side is not reading the TLS responses");
 }
 
 /* One step of TLS: take the received bytes, send the answer, deliver the decrypted data. */
@@ -248,7 +248,7 @@ static void take(struct stream *stream, struct bytes bytes)
 
 static void end_refused(struct stream *stream)
 {
-    stream_fail(stream, ERROR_INVALID, "plain bytes came where TLS is spoken");
+    stream_fail(stream, ERROR_INVALID, "received unencrypted data on a TLS connection");
 }
 
 static void take_end(struct stream *stream)
@@ -262,8 +262,8 @@ static void take_end(struct stream *stream)
     if (stream->tls != NULL) {
         stream_fail(stream, ERROR_PEER,
                     stream->state == STREAM_HANDSHAKE
-                        ? "the other side hung up during the TLS handshake"
-                        : "the connection was cut: it ended without a TLS goodbye");
+                        ? "the other side closed the connection during the TLS handshake"
+                        : "the connection was closed without a TLS close_notify");
         return;
     }
     stream->ended = true;

@@ -37,7 +37,7 @@ static enum error read_piece(int fd, uint64_t offset, uint8_t *data, size_t size
         return fail_errno(why, errno, "cannot read the file at %" PRIu64, offset);
     }
     if (n == 0) {
-        return fail(why, ERROR_CORRUPT, "the file ends at %" PRIu64 ", before it should", offset);
+        return fail(why, ERROR_CORRUPT, "the file ends unexpectedly at byte %" PRIu64, offset);
     }
     *got = (size_t)n;
     return OK;
@@ -76,7 +76,7 @@ static enum error send_plain(struct stream *stream, int fd, uint64_t offset, siz
         if (n > 0) {
             *taken += (size_t)n;
         } else if (n == 0) {
-            return fail(why, ERROR_CORRUPT, "the file ends at %" PRIu64 ", before it should",
+            return fail(why, ERROR_CORRUPT, "the file ends unexpectedly at byte %" PRIu64,
                         offset + *taken);
         } else if (errno == EAGAIN) {
             return queue_piece(stream, fd, offset + *taken, size - *taken, taken, why);

@@ -129,8 +129,7 @@ void stream_write_parts(struct stream *stream, const struct bytes *parts, size_t
     if (size > STREAM_QUEUE_MAX -
                    (stream->queued < STREAM_QUEUE_MAX ? stream->queued : STREAM_QUEUE_MAX)) {
         stream_fail(stream, ERROR_TOO_LARGE,
-                    "too much waits to be sent: the other side reads too "
-                    "slowly");
+                    "the send buffer is full: the other side reads too slowly");
         return;
     }
     if (stream->tls != NULL) {
@@ -164,7 +163,7 @@ static void on_shutdown(uv_shutdown_t *request, int status)
     struct stream *stream = container_of(request, struct stream, shutdown);
 
     if (status != 0 && !stream_is_closing(stream)) {
-        stream_fail_uv(stream, status, "cannot end the sending side");
+        stream_fail_uv(stream, status, "cannot shut down the sending side");
     }
 }
 
@@ -192,7 +191,7 @@ void stream_shutdown(struct stream *stream)
     }
     rv = uv_shutdown(&stream->shutdown, (uv_stream_t *)&stream->tcp, on_shutdown);
     if (rv != 0) {
-        stream_fail_uv(stream, rv, "cannot end the sending side");
+        stream_fail_uv(stream, rv, "cannot shut down the sending side");
     }
 }
 

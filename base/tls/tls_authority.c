@@ -165,7 +165,7 @@ enum error tls_make_ca(const char *cluster, struct buffer *certificate, struct b
     enum error error;
 
     if (!tls_cluster_is_valid(cluster)) {
-        return fail(why, ERROR_INVALID, "\"%.40s\" is no cluster id", cluster);
+        return fail(why, ERROR_INVALID, "\"%.40s\" is not a valid cluster id", cluster);
     }
     pair = EVP_EC_gen("P-256");
     CHECK(pair != NULL);
@@ -237,7 +237,7 @@ enum error tls_make_next_ca(struct bytes ca_certificate, struct bytes ca_key,
     if (before_key != NULL) {
         error = X509_check_private_key(before, before_key) == 1
                     ? write_next(before, before_key, certificate, key, bridge, why)
-                    : fail(why, ERROR_INVALID, "the CA's key is not that of its certificate");
+                    : fail(why, ERROR_INVALID, "the CA's key does not match its certificate");
     }
     EVP_PKEY_free(before_key);
     X509_free(before);
@@ -279,9 +279,9 @@ static EVP_PKEY *requested_key(struct bytes request, struct reason *why)
 
     BIO_free(bio);
     if (key == NULL) {
-        (void)fail(why, ERROR_INVALID, "the request is no PEM certificate request");
+        (void)fail(why, ERROR_INVALID, "the request is not a PEM certificate request");
     } else if (X509_REQ_verify(read, key) != 1) {
-        (void)fail(why, ERROR_INVALID, "the request is not signed by the key that it names");
+        (void)fail(why, ERROR_INVALID, "the request is not signed by its own key");
         EVP_PKEY_free(key);
         key = NULL;
     } else if (!EVP_PKEY_is_a(key, "EC") || EVP_PKEY_get_bits(key) != 256) {
@@ -328,7 +328,7 @@ static enum error sign_with(X509 *ca, EVP_PKEY *ca_key, struct bytes request, co
 
     if (X509_check_private_key(ca, ca_key) != 1) {
         ERR_clear_error();
-        return fail(why, ERROR_INVALID, "the CA's key is not that of its certificate");
+        return fail(why, ERROR_INVALID, "the CA's key does not match its certificate");
     }
     node_key = requested_key(request, why);
     if (node_key == NULL) {
@@ -351,7 +351,7 @@ enum error tls_sign_request(struct bytes ca_certificate, struct bytes ca_key, st
 
     PRE(node != 0);
     if (!tls_cluster_is_valid(cluster)) {
-        return fail(why, ERROR_INVALID, "\"%.40s\" is no cluster id", cluster);
+        return fail(why, ERROR_INVALID, "\"%.40s\" is not a valid cluster id", cluster);
     }
     if (request.size == 0 || request.size > 16384) {
         return fail(why, ERROR_INVALID, "the request is empty or over 16 KiB");
@@ -381,10 +381,10 @@ static enum error check_identity(X509 *leaf, EVP_PKEY *key, STACK_OF(X509) * cas
         is_signed = X509_verify(leaf, X509_get0_pubkey(sk_X509_value(cas, i))) == 1;
     }
     if (!is_signed) {
-        return fail(why, ERROR_INVALID, "the certificate is not as the CA signed it");
+        return fail(why, ERROR_INVALID, "the CA's signature on the certificate is not valid");
     }
     if (X509_check_private_key(leaf, key) != 1) {
-        return fail(why, ERROR_INVALID, "the private key is not that of the certificate");
+        return fail(why, ERROR_INVALID, "the private key does not match the certificate");
     }
     return OK;
 }

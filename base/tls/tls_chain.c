@@ -63,7 +63,7 @@ STACK_OF(X509) * tls_read_cas(struct bytes pem, struct reason *why)
     X509_free(first);
     all = tls_read_all(pem, &is_whole);
     if (!is_whole) {
-        (void)fail(why, ERROR_INVALID, "CA certificate: there are several, and one is damaged");
+        (void)fail(why, ERROR_INVALID, "CA certificate: one of the certificates is damaged");
         sk_X509_pop_free(all, X509_free);
         all = NULL;
     }
@@ -98,14 +98,13 @@ enum error tls_authorities_check(struct bytes authorities, size_t *n, struct rea
     sk_X509_pop_free(all, X509_free);
     ERR_clear_error();
     if (*n == 0 || !is_whole) {
-        return fail(why, ERROR_INVALID, "there must be 1 to %u whole certificates in PEM",
+        return fail(why, ERROR_INVALID, "expected 1 to %u complete certificates in PEM format",
                     TLS_AUTHORITIES_MAX);
     }
-    return are_authorities
-               ? OK
-               : fail(why, ERROR_INVALID,
-                      "one of the certificates is not that of an authority (CA:TRUE): whoever has "
-                      "it could not vouch for anybody");
+    return are_authorities ? OK
+                           : fail(why, ERROR_INVALID,
+                                  "one of the certificates is not a CA certificate (CA:TRUE), so "
+                                  "it cannot sign other certificates");
 }
 
 /* --- a client's certificate ------------------------------------------------------------------- */
@@ -120,9 +119,10 @@ static enum error explain(int code, struct reason *why)
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
     case X509_V_ERR_CERT_UNTRUSTED:
-        return fail(why, ERROR_FOREIGN, "no authority that is known here vouches for it");
+        return fail(why, ERROR_FOREIGN, "it is not signed by a trusted CA");
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        return fail(why, ERROR_DENIED, "it has expired, or an authority's above it");
+        return fail(why, ERROR_DENIED,
+                    "it has expired, or a CA certificate in its chain has expired");
     case X509_V_ERR_CERT_NOT_YET_VALID:
         return fail(why, ERROR_DENIED, "it is not valid yet (is a clock wrong?)");
     case X509_V_ERR_INVALID_PURPOSE:
@@ -213,7 +213,7 @@ enum error tls_chain_uri(struct bytes chain, struct bytes authorities, uint64_t 
     STACK_OF(X509) *trusted = tls_read_all(authorities, &is_whole);
     enum error error = sk_X509_num(shown) > 0
                            ? verify(shown, trusted, now_s, why)
-                           : fail(why, ERROR_DENIED, "there is no certificate in PEM");
+                           : fail(why, ERROR_DENIED, "no certificate in PEM format was found");
 
     if (error == OK) {
         error = read_uri(sk_X509_value(shown, 0), uri, why);

@@ -38,7 +38,8 @@ static bool check_names(struct tls_session *session, X509 *leaf)
     if (strcmp(cluster, wanted) != 0) {
         session->node = 0;
         (void)fail(&session->refusal, ERROR_FOREIGN,
-                   "the certificate is of cluster %s, this is cluster %s", cluster, wanted);
+                   "the certificate belongs to cluster %s, but this is cluster %s", cluster,
+                   wanted);
         return false;
     }
     return true;
@@ -48,19 +49,19 @@ const char *tls_chain_text(long code)
 {
     switch (code) {
     case X509_V_ERR_CERT_UNTRUSTED:
-        return "the CA of the other side is not the one that the token names";
+        return "the CA of the other side does not match the CA in the token";
     case X509_V_ERR_HOSTNAME_MISMATCH:
-        return "the certificate is of another node or cluster";
+        return "the certificate belongs to another node or cluster";
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return "the certificate is expired (is a clock wrong?)";
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-        return "the certificate is self-signed, not of the cluster's CA";
+        return "the certificate is self-signed, not signed by the cluster's CA";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        return "the certificate is of another CA, not of the cluster's";
+        return "the certificate is signed by another CA, not by the cluster's CA";
     case X509_V_ERR_INVALID_PURPOSE:
         return "the certificate is not meant for this use";
     default:
@@ -161,7 +162,7 @@ static enum error use_identity(SSL_CTX *ssl, const struct tls_options *options, 
     EVP_PKEY_free(key);
     ERR_clear_error();
     if (!used) {
-        return fail(why, ERROR_INVALID, "the private key is not that of the certificate");
+        return fail(why, ERROR_INVALID, "the private key does not match the certificate");
     }
     return OK;
 }
@@ -281,7 +282,7 @@ enum error tls_context_open(const struct tls_options *options, struct tls_contex
 
     *out = NULL;
     if ((options->role != TLS_CLIENTS || cluster[0] != '\0') && !tls_cluster_is_valid(cluster)) {
-        return fail(why, ERROR_INVALID, "\"%.40s\" is no cluster id", cluster);
+        return fail(why, ERROR_INVALID, "\"%.40s\" is not a valid cluster id", cluster);
     }
     context = memory_zero(sizeof *context);
     atomic_init(&context->references, 1);

@@ -44,9 +44,9 @@ static const char *reason_words(unsigned long code)
     case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
         return "the two sides share no cipher, or a certificate is missing";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-        return REASON_REFUSED ": it is of another CA";
+        return REASON_REFUSED ": it is signed by another CA";
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-        return REASON_REFUSED ": it demands one and we showed none";
+        return REASON_REFUSED ": it requires a certificate, and we sent none";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
         return REASON_REFUSED ": it is expired";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -126,7 +126,7 @@ enum error tls_certificate_names(X509 *certificate, char cluster[TLS_CLUSTER_MAX
     ERR_clear_error();
     if (found != 1 || !valid) {
         return fail(why, ERROR_INVALID,
-                    "the certificate is not that of a node: it needs one SAN URI of the form "
+                    "this is not a node certificate: it needs one SAN URI of the form "
                     "caisson://<cluster>/node/<16 hex digits>");
     }
     return OK;
@@ -172,7 +172,7 @@ X509 *tls_read_certificate(struct bytes pem, const char *what, struct reason *wh
     certificate = PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL);
     BIO_free(bio);
     if (certificate == NULL) {
-        (void)fail(why, ERROR_INVALID, "%s: there is no PEM certificate in it", what);
+        (void)fail(why, ERROR_INVALID, "%s: it contains no PEM certificate", what);
     }
     ERR_clear_error();
     return certificate;
@@ -190,7 +190,7 @@ EVP_PKEY *tls_read_key(struct bytes pem, const char *what, struct reason *why)
     BIO_free(bio);
     if (key == NULL) {
         (void)fail(why, ERROR_INVALID,
-                   "%s: there is no PEM private key in it, or it has a pass phrase", what);
+                   "%s: it contains no PEM private key, or the key has a passphrase", what);
     }
     ERR_clear_error();
     return key;

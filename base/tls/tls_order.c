@@ -54,7 +54,7 @@ static EVP_PKEY *read_key(struct bytes pem, struct reason *why)
     EVP_PKEY *key = tls_read_key(pem, "private key", why);
 
     if (key != NULL && (!EVP_PKEY_is_a(key, "EC") || EVP_PKEY_get_bits(key) != 256)) {
-        (void)fail(why, ERROR_INVALID, "the private key is no P-256 key");
+        (void)fail(why, ERROR_INVALID, "the private key is not a P-256 key");
         EVP_PKEY_free(key);
         key = NULL;
     }
@@ -206,7 +206,8 @@ enum error tls_request_names(const char *names, struct buffer *key, struct buffe
     buffer_init(&list, NAMES_MAX);
     if (!write_names(names, &list)) {
         buffer_release(&list);
-        return fail(why, ERROR_INVALID, "'%.200s' cannot be the names in a certificate", names);
+        return fail(why, ERROR_INVALID, "'%.200s' cannot be used as the names in a certificate",
+                    names);
     }
     pair = EVP_EC_gen("P-256");
     CHECK(pair != NULL);

@@ -59,16 +59,15 @@ static enum error read_actions(const json_t *list, unsigned *actions, struct rea
         unsigned action = text == NULL ? 0 : action_of_name(bytes_of_string(text));
 
         if (action == 0) {
-            return fail(
-                why, ERROR_INVALID,
-                "an action is pull, push, approve, admin, add, retag, delete, attach, "
-                "promote, audit or lease, or a role: reader, developer, approver or auditor; not "
-                "'%.32s'",
-                text == NULL ? "(not a text)" : text);
+            return fail(why, ERROR_INVALID,
+                        "the action must be pull, push, approve, admin, add, retag, delete, "
+                        "attach, promote, audit or lease, or one of the roles reader, developer, "
+                        "approver and auditor, not '%.32s'",
+                        text == NULL ? "(not a string)" : text);
         }
         *actions |= action;
     }
-    return *actions != 0 ? OK : fail(why, ERROR_INVALID, "a binding needs a list of actions");
+    return *actions != 0 ? OK : fail(why, ERROR_INVALID, "a grant needs a list of actions");
 }
 
 enum error grants_read(const json_t *body, const char *member, unsigned mark,
@@ -84,7 +83,8 @@ enum error grants_read(const json_t *body, const char *member, unsigned mark,
     }
     if (!json_is_array(list) || out->n + json_array_size(list) > 2 * BINDINGS_MAX ||
         json_array_size(list) > BINDINGS_MAX) {
-        return fail(why, ERROR_INVALID, "%s is a list of at most %d", member, BINDINGS_MAX);
+        return fail(why, ERROR_INVALID, "%s must be a list of at most %d entries", member,
+                    BINDINGS_MAX);
     }
     json_array_foreach(list, i, item)
     {
@@ -189,8 +189,8 @@ enum error grants_add(struct grant_list *list, const struct grant_list *more, st
             k++;
         }
         if (k == list->n && list->n == 2 * BINDINGS_MAX) {
-            return fail(why, ERROR_INVALID, "a subject has at most %d grants: use wider patterns",
-                        BINDINGS_MAX);
+            return fail(why, ERROR_INVALID,
+                        "a subject can have at most %d grants: use wider patterns", BINDINGS_MAX);
         }
         if (k == list->n) {
             list->items[list->n++].glob = glob;
@@ -210,7 +210,7 @@ enum error grants_take(struct grant_list *list, const struct grant_list *less, s
         if (!remove_actions(list, glob, actions, 0) &&
             !remove_actions(list, glob, actions, GRANT_DENIES)) {
             return fail(why, ERROR_NOT_FOUND,
-                        "there is no such grant of exactly the pattern " BYTES_FMT
+                        "there is no such grant with exactly the pattern " BYTES_FMT
                         ": see caisson access list",
                         BYTES_ARG(glob));
         }

@@ -317,8 +317,9 @@ enum error access_check_action(struct worker *worker, const struct identity *ide
         return OK;
     }
     if (step == STEP_SCOPE && scope_covers(identity->scope, action, repository)) {
-        return fail(why, ERROR_DENIED, "%s may %s %.*s, but this key was made for less",
-                    identity->name, verb, BYTES_ARG(repository));
+        return fail(why, ERROR_DENIED,
+                    "%s may %s %.*s, but this key is limited to fewer permissions", identity->name,
+                    verb, BYTES_ARG(repository));
     }
     if (step == STEP_SCOPE) {
         return fail(why, ERROR_UNAUTHORIZED, "this token may not %s %.*s: get one with that scope",
@@ -337,8 +338,8 @@ static enum error check_account(struct worker *worker, const struct identity *id
     }
     if (decide(worker, identity, ACTIONS_ALL, BYTES_NONE, STEP_ACCOUNT) != DECISION_STEPS) {
         return fail(why, ERROR_DENIED,
-                    "%s was removed here, or is disabled or gone in the directory or at the issuer "
-                    "that this account is linked to",
+                    "%s was deleted from this registry, or is disabled or deleted in the directory "
+                    "or at the issuer that this account is linked to",
                     identity->name);
     }
     return OK;
@@ -350,8 +351,8 @@ enum error access_decide(struct worker *worker, const struct identity *identity,
     if (identity->is_offline &&
         (access == ACCESS_APPROVE || access == ACCESS_ADMIN || access == ACCESS_AUDIT)) {
         return fail(why, ERROR_UNAVAILABLE,
-                    "the directory that knows you does not answer: until it does, you can push and "
-                    "pull, but not approve or administer");
+                    "your directory is not responding: until it responds, you can push and pull, "
+                    "but you cannot approve or administer");
     }
     switch (access) {
     case ACCESS_PUBLIC:

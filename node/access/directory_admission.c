@@ -19,8 +19,8 @@ static enum admission admit_newcomer(struct catalog_txn *txn, const struct direc
 
     if (is_free && lookup->groups.n_mapped == 0) {
         (void)fail(why, ERROR_DENIED,
-                   "the directory %s knows you, but none of your groups there counts here: "
-                   "an administrator maps one with \"caisson group create\"",
+                   "you have an account in the directory %s, but none of your groups is mapped to "
+                   "this registry: ask an administrator to map one with \"caisson group create\"",
                    lookup->provider);
         return ADMISSION_NO_GROUP;
     }
@@ -32,8 +32,8 @@ static enum admission admit_newcomer(struct catalog_txn *txn, const struct direc
         return ADMISSION_CHANGED;
     }
     (void)fail(why, ERROR_CONFLICT,
-               "the name %s belongs to somebody else here: if it is the same person, link them "
-               "with \"caisson user link\"",
+               "the name %s belongs to another account in this registry: if both are the same "
+               "person, link them with \"caisson user link\"",
                user);
     return ADMISSION_TAKEN;
 }

@@ -22,10 +22,11 @@ void directory_failures_report(void *data, const struct directory_lookup *lookup
     }
     if (!has_answered) {
         provider_failed(failures, lookup->provider, is_silent ? FAILURE_SILENT : FAILURE_SETUP,
-                        "the directory %s cannot be asked: %s", lookup->provider, lookup->why.text);
+                        "the directory %s cannot be queried: %s", lookup->provider,
+                        lookup->why.text);
     } else if (lookup->kind == LOOKUP_PERSON) { /* Once for a login; the recheck reports its own. */
         provider_failed(failures, lookup->provider, FAILURE_SETUP,
-                        "people of the directory %s cannot log in: %s", lookup->provider,
+                        "users of the directory %s cannot log in: %s", lookup->provider,
                         lookup->hidden.text);
     }
 }

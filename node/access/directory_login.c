@@ -211,7 +211,7 @@ static void refuse_person(struct login *login, const char *reason)
     const struct directory_lookup *lookup = &login->lookup;
 
     provider_failed(access_provider_failures(login->check->worker->access), lookup->provider,
-                    FAILURE_PERSON, "a login as %s was refused: the directory %s says: %s",
+                    FAILURE_PERSON, "a login as %s was refused: the directory %s reports: %s",
                     lookup->person.user, lookup->provider, reason);
     count(login, RESULT_WRONG);
     refuse(login);
@@ -241,7 +241,7 @@ static void give_up(struct login *login)
 static void note_outage(struct login *login)
 {
     if (!login->has_outage) {
-        (void)fail(&login->outage, ERROR_UNAVAILABLE, "the directory %s cannot be asked: %.380s",
+        (void)fail(&login->outage, ERROR_UNAVAILABLE, "the directory %s cannot be queried: %.380s",
                    login->lookup.provider, login->lookup.why.text);
     }
     login->has_outage = true;

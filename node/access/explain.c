@@ -126,7 +126,8 @@ static void explain_stage(const struct decision *decision, struct buffer *becaus
         return;
     }
     if (rule.mode == WRITE_REMOTE) {
-        buffer_print(because, BYTES_FMT " only has images that a remote gets from another registry",
+        buffer_print(because,
+                     BYTES_FMT " contains only images that a remote fetches from another registry",
                      BYTES_ARG(decision->repository));
         buffer_print(way_out, "push to a repository of your own");
         return;
@@ -206,11 +207,13 @@ static void explain_account(const struct decision *decision, struct buffer *beca
 
     if (catalog_user(decision->view->txn, bytes_of(identity->name, identity->size), &user) == OK) {
         buffer_print(because,
-                     "%s is disabled or gone in the directory or at the issuer that this account "
-                     "is linked to",
+                     "%s is disabled or deleted in the directory or at the issuer that this "
+                     "account is linked to",
                      identity->name);
-        buffer_print(way_out, "enable them there, or caisson user unlink %s --directory DIRECTORY",
-                     identity->name);
+        buffer_print(
+            way_out,
+            "enable the account there, or run caisson user unlink %s --directory DIRECTORY",
+            identity->name);
         return;
     }
     buffer_print(because, "there is no user %s", identity->name);
@@ -227,7 +230,7 @@ static void explain_step(const struct decision *decision, enum decision_step ste
 
     switch (step) {
     case STEP_CALLER:
-        buffer_print(because, "%s on " BYTES_FMT " takes a login", verb, BYTES_ARG(repository));
+        buffer_print(because, "%s on " BYTES_FMT " requires a login", verb, BYTES_ARG(repository));
         buffer_print(way_out, "log in");
         break;
     case STEP_ACCOUNT:
@@ -241,7 +244,7 @@ static void explain_step(const struct decision *decision, enum decision_step ste
         buffer_print(because, "%s is refused by %s", verb,
                      search->refusing.size > 0 ? (const char *)search->refusing.data
                                                : "a narrower action");
-        buffer_print(way_out, "ask an administrator: caisson access revoke takes a refusal back");
+        buffer_print(way_out, "ask an administrator: caisson access revoke removes a deny rule");
         break;
     case STEP_GRANTS:
         buffer_print(because, "no grant of %s allows %s on " BYTES_FMT, name, verb,
@@ -285,7 +288,7 @@ static bool explain_missing(const struct decision *decision, enum decision_step 
     buffer_clear(because);
     buffer_print(because, BYTES_FMT " has no " BYTES_FMT, BYTES_ARG(decision->repository),
                  BYTES_ARG(decision->missing));
-    buffer_print(way_out, "push it first, or name one that is there");
+    buffer_print(way_out, "push it first, or specify one that exists");
     return true;
 }
 

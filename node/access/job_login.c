@@ -59,7 +59,7 @@ static enum error choose_rule(struct job_login *login)
     error = rule_find(&txn, bytes_of_string(check->provider), check->claims, login->wanted, &rule,
                       &login->why);
     if (error == OK && catalog_user(&txn, rule.name, &user) != OK) {
-        error = fail(&login->why, ERROR_UNAUTHORIZED, "the trust rule has no user any more");
+        error = fail(&login->why, ERROR_UNAUTHORIZED, "the trust rule's user no longer exists");
     }
     if (error == OK) {
         snprintf(login->user, sizeof login->user, BYTES_FMT, BYTES_ARG(rule.name));

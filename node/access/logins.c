@@ -486,15 +486,15 @@ static enum error judge_key(struct login_check *check, struct catalog_txn *txn,
     char ended[CLOCK_TEXT_MAX], state[CLOCK_TEXT_MAX + 16];
 
     if (!is_owner(check->credentials.user, key)) {
-        return refuse_key(check, key, "belongs to somebody else",
-                          "log in with the user name that it was made for");
+        return refuse_key(check, key, "belongs to another user",
+                          "log in with the user name that it was created for");
     }
     if (key->ends_ms > agreed_time_ms(check->worker)) {
         credentials_become(&check->credentials, key->owner);
         return OK;
     }
     clock_format(key->ends_ms, ended);
-    snprintf(state, sizeof state, "ended on %s", ended);
+    snprintf(state, sizeof state, "expired on %s", ended);
     return refuse_key(check, key, state,
                       catalog_is_robot(txn, key->owner)
                           ? "it has expired or was replaced. Use the robot's newest key, or ask an "
@@ -516,13 +516,13 @@ static enum error check_key(struct login_check *check)
         check->is_limited = key.limits.size > 0;
     } else if (catalog_key(&txn, hash, &key) == OK) {
         error = refuse_key(check, &key, "belongs to a disabled account",
-                           "the company's directory or sign-on no longer confirms it. If you "
-                           "still have an account there, run \"caisson login\"");
+                           "the directory or single sign-on provider no longer confirms the "
+                           "account. If you still have an account there, run \"caisson login\"");
     } else {
         error = fail(&check->why, ERROR_UNAUTHORIZED,
-                     "this key is not known here: it has expired, was revoked or replaced, or is "
-                     "of another registry. People get a new one with \"caisson login\", robots "
-                     "from an administrator");
+                     "this key is unknown: it has expired, was revoked or replaced, or belongs to "
+                     "another registry. Get a new one with \"caisson login\", or for a robot, from "
+                     "an administrator");
     }
     catalog_read_end(&txn);
     return error;

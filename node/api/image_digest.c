@@ -73,18 +73,18 @@ static enum error refuse(const struct search *search, struct reason *why)
     }
     if (image.n == 0) {
         return fail(why, ERROR_MANIFEST_UNKNOWN,
-                    "%s: name the digest of the manifest, which the push prints", problem);
+                    "%s: specify the digest of the manifest, which the push prints", problem);
     }
     which = image.n == 1 ? "the image" : "the newest image with it";
     digest_format(&image.digest, image_text);
     index = find_naming(search, &image.digest);
     if (index.n == 0) {
-        return fail(why, ERROR_MANIFEST_UNKNOWN, "%s: name %s, %s in " BYTES_FMT, problem, which,
+        return fail(why, ERROR_MANIFEST_UNKNOWN, "%s: specify %s, %s in " BYTES_FMT, problem, which,
                     image_text, BYTES_ARG(search->pullable));
     }
     digest_format(&index.digest, index_text);
     return fail(why, ERROR_MANIFEST_UNKNOWN,
-                "%s: name the index %s, or for one platform %s, %s in " BYTES_FMT, problem,
+                "%s: specify the index %s, or for one platform %s, %s in " BYTES_FMT, problem,
                 index_text, which, image_text, BYTES_ARG(search->pullable));
 }
 

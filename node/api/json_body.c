@@ -41,7 +41,8 @@ enum error json_body_check_name(const json_t *body, const char *place, struct by
     return error != OK || bytes_equal(given, name)
                ? error
                : fail(why, ERROR_INVALID,
-                      "%s: name is not that of the address, " BYTES_FMT ": names do not change",
+                      "%s: name does not match the name in the URL, " BYTES_FMT
+                      ": names cannot be changed",
                       place, BYTES_ARG(name));
 }
 
@@ -64,9 +65,9 @@ enum error json_body_check_force(struct api_call *call, const char *place,
         return error;
     }
     if (call->exchange == NULL) {
-        return fail(call->why, ERROR_INVALID, "%.400s; if that is meant: caisson %s --force",
+        return fail(call->why, ERROR_INVALID, "%.400s; to do it anyway, run caisson %s --force",
                     warning->text, command);
     }
-    return fail(call->why, ERROR_INVALID,
-                "%.400s. Say that you mean it with --force (\"force\": true)", warning->text);
+    return fail(call->why, ERROR_INVALID, "%.400s. To do it anyway, use --force (\"force\": true)",
+                warning->text);
 }

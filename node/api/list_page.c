@@ -72,7 +72,7 @@ enum error list_page_begin(struct api_call *call, uint64_t n_default, size_t nam
 
 enum error list_page_invalid(struct api_call *call)
 {
-    return fail(call->why, ERROR_INVALID, "last must be that of the page before");
+    return fail(call->why, ERROR_INVALID, "last must be the value from the previous page");
 }
 
 void list_page_end(struct api_call *call, struct list_page *page, json_t *document_taken)

@@ -143,9 +143,9 @@ json_t *api_waiting_json(const struct policy_result *result, struct bytes pipeli
         "{s:s, s:s%, s:s, s:I, s:I, s:o}", "state", "waiting", "pipeline", pipeline.data,
         pipeline.size, "revision", revision, "agreed", (json_int_t)result->given, "wanted",
         (json_int_t)result->wanted, "message",
-        json_sprintf("not in force yet: it waits for the people of pipeline " BYTES_FMT
-                     " (%llu of %llu agreed); ask them to run: caisson pipeline approve " BYTES_FMT
-                     " --revision %s",
+        json_sprintf("not in effect yet: the change needs approval in pipeline " BYTES_FMT
+                     " (%llu of %llu approved); ask the approvers to run: caisson pipeline "
+                     "approve " BYTES_FMT " --revision %s",
                      BYTES_ARG(pipeline), (unsigned long long)result->given,
                      (unsigned long long)result->wanted, BYTES_ARG(pipeline), revision));
 }

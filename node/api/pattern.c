@@ -29,8 +29,9 @@ struct bytes repositories_named(const struct api_call *call)
 enum error repositories_required(struct api_call *call, struct bytes *out)
 {
     *out = repositories_named(call);
-    return out->size > 0 ? repositories_check(*out, call->why)
-                         : fail(call->why, ERROR_INVALID, "name the pattern: ?repositories=dev/**");
+    return out->size > 0
+               ? repositories_check(*out, call->why)
+               : fail(call->why, ERROR_INVALID, "specify the pattern: ?repositories=dev/**");
 }
 
 json_t *repositories_entry(struct bytes glob)

@@ -58,8 +58,8 @@ static json_t *scalar(struct conversion *in, const struct yaml_node *node, enum 
         value = strlen(node->text) == node->size ? json_stringn(node->text, node->size) : NULL;
     }
     return value != NULL                  ? value
-           : node->kind == YAML_KIND_TEXT ? refuse(in, node, "a text must not hold a NUL byte")
-                                          : refuse(in, node, "JSON has no such number");
+           : node->kind == YAML_KIND_TEXT ? refuse(in, node, "a string must not contain a NUL byte")
+                                          : refuse(in, node, "JSON cannot represent this number");
 }
 
 static enum scalars scalars_of(enum scalars outer, const char *name, enum yaml_kind kind)
@@ -107,11 +107,11 @@ static bool add_pair(struct conversion *in, const struct yaml_item *item, enum s
     json_t *value;
 
     if (key->kind > YAML_KIND_TEXT || strlen(key->text) != key->size) {
-        (void)refuse(in, key, "a key must be plain text");
+        (void)refuse(in, key, "a key must be a plain string");
         return false;
     }
     if (json_object_get(object, key->text) != NULL) {
-        in->error = fail(in->why, ERROR_INVALID, "line %zu: the key \"%.64s\" is there twice",
+        in->error = fail(in->why, ERROR_INVALID, "line %zu: the key \"%.64s\" appears twice",
                          key->line, key->text);
         return false;
     }
@@ -141,7 +141,7 @@ static json_t *value_of(struct conversion *in, const struct yaml_node *node, enu
         return scalar(in, node, scalars);
     }
     if (++in->depth > JSON_DEPTH_MAX) {
-        return refuse(in, node, "nested too deep");
+        return refuse(in, node, "nested too deeply");
     }
     value = node->kind == YAML_KIND_MAP ? map(in, node, scalars) : list(in, node, scalars);
     in->depth--;

@@ -179,7 +179,7 @@ struct reason bucket_public_reason(const struct s3_request *request, const struc
 void bucket_note_answer(struct bucket *bucket)
 {
     if (bucket->failures >= FAILURES_DOWN) {
-        LOG_INFO("the bucket answers again");
+        LOG_INFO("the bucket is responding again");
     }
     bucket->failures = 0;
 }
@@ -231,7 +231,7 @@ void setback_note(struct bucket *bucket, struct setback *setback, const char *wh
     if (!setback_is_over(bucket, setback)) {
         return; /* Requests that ran side by side count once. */
     }
-    LOG_WARN("%s the bucket failed, and is tried again: %s", what, why->text);
+    LOG_WARN("%s the bucket failed, and will be retried: %s", what, why->text);
     setback->wait_ms = setback->wait_ms == 0 ? bucket_time_ms(SETBACK_MIN_MS)
                                              : setback->wait_ms * 2;
     setback->wait_ms = setback->wait_ms < most_ms ? setback->wait_ms : most_ms;
@@ -256,13 +256,14 @@ static enum error check_owned(struct bucket *bucket, struct reason *why)
     }
     if (bytes_equal_string(record->owner, BUCKET_NO_OWNER)) {
         return fail(why, ERROR_FOREIGN,
-                    "a take-over has not finished: unless it still runs, run `caisson bucket "
+                    "a takeover has not finished: if it is no longer running, run `caisson bucket "
                     "take-over` again");
     }
     if (!bytes_equal_string(record->owner, bucket->home->self->cluster)) {
         return fail(why, ERROR_FOREIGN,
-                    "the bucket belongs to cluster " BYTES_FMT ", from which this one was restored "
-                    "or recovered: if that one is gone, run `caisson bucket take-over`",
+                    "the bucket belongs to cluster " BYTES_FMT
+                    ", from which this cluster was restored or recovered: if that cluster no "
+                    "longer exists, run `caisson bucket take-over`",
                     BYTES_ARG(record->owner));
     }
     return bucket->watch.owner == BUCKET_OWNER_SELF
@@ -287,7 +288,7 @@ static enum error check_writable(struct bucket *bucket, struct reason *why)
     }
     if (error == OK &&
         uv_now(&bucket->home->loop) - bucket->watch.known_ms > bucket_time_ms(OWNER_TRUST_MS)) {
-        return fail(why, ERROR_UNAVAILABLE, OWNER_FILE " could not be read lately");
+        return fail(why, ERROR_UNAVAILABLE, OWNER_FILE " could not be read recently");
     }
     return error;
 }

@@ -131,10 +131,10 @@ static void explain_shortage(struct worker *home)
         if (bucket_may_write(home->bucket, &why)) {
             why = status.write_failure;
         }
-        snprintf(note, sizeof note, "%s wait to be written to the bucket: %.200s", waiting,
+        snprintf(note, sizeof note, "%s are waiting to be written to the bucket: %.200s", waiting,
                  why.text[0] != '\0' ? why.text : "try again later");
     } else if (count.cold.blobs > 0 && !can_evict(home, &why)) {
-        snprintf(note, sizeof note, "nothing moves to the bucket: %.200s", why.text);
+        snprintf(note, sizeof note, "no content is being moved to the bucket: %.200s", why.text);
     }
     uploads_set_note(home->content->uploads, note);
 }

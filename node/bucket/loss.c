@@ -110,7 +110,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
             LOG_ERROR("the bucket's object of %s is unreadable: %s", digest,
                       loss->streak.last.text);
         } else {
-            LOG_ERROR("the bucket's object of %s %s, and counts as lost", digest,
+            LOG_ERROR("the bucket's object of %s %s, and is considered lost", digest,
                       loss->kind == LOSS_MISSING ? "is missing" : "had wrong content twice");
         }
     }

@@ -56,7 +56,7 @@ static void refuse_size(struct object_get *get)
 {
     loss_note_wrong(get->reads, &get->name);
     get_over(get, ERROR_UNAVAILABLE,
-             &(struct reason){"the bucket's object for this blob has another size"});
+             &(struct reason){"the bucket's object for this blob has the wrong size"});
 }
 
 static void get_begin(struct s3_request *request)
@@ -204,7 +204,7 @@ static void noted_cb(struct control_propose *propose, enum error error,
     if (error == OK) {
         note->cb(note->download, result->error, &result->why);
     } else {
-        note->cb(note->download, error, &(struct reason){"the log takes no entries"});
+        note->cb(note->download, error, &(struct reason){"the Raft log is not accepting entries"});
     }
     free(note);
 }

@@ -67,12 +67,13 @@ static enum bucket_owner judge(const struct bucket *bucket, struct reason *why)
     }
     if (owner_parse(buffer_view(&watch->file), cluster) != OK) {
         fail(why, ERROR_FOREIGN,
-             "the bucket's " OWNER_FILE " names no cluster: `caisson bucket take-over` writes it "
-             "anew");
+             "the bucket's " OWNER_FILE
+             " specifies no cluster: `caisson bucket take-over` rewrites it");
         return BUCKET_OWNER_OTHER;
     }
     if (strcmp(cluster, bucket->home->self->cluster) != 0) {
-        fail(why, ERROR_FOREIGN, "the bucket's " OWNER_FILE " names another cluster, %s", cluster);
+        fail(why, ERROR_FOREIGN, "the bucket's " OWNER_FILE " specifies another cluster, %s",
+             cluster);
         return BUCKET_OWNER_OTHER;
     }
     return BUCKET_OWNER_SELF;
@@ -86,7 +87,7 @@ static void learn(struct bucket *bucket)
     if (owner != watch->owner && owner != BUCKET_OWNER_SELF) {
         LOG_WARN("this node does not write, delete or evict: %s", watch->why.text);
     } else if (owner != watch->owner && watch->owner != BUCKET_OWNER_UNKNOWN) {
-        LOG_INFO("the bucket's " OWNER_FILE " names this cluster now");
+        LOG_INFO("the bucket's " OWNER_FILE " now specifies this cluster");
     }
     watch->owner = owner;
     watch->known_ms = watch->asked_ms;

@@ -195,7 +195,8 @@ static void head_answered(struct put *put, const struct s3_request *request, enu
         end(put, error, put->why.text[0] != '\0' ? &put->why : why);
     } else if (request->size != put->options.size) {
         end(put,
-            fail(&wrong, ERROR_PEER, "the bucket made an object of %" PRIu64 " bytes from %" PRIu64,
+            fail(&wrong, ERROR_PEER,
+                 "the bucket stored an object of %" PRIu64 " bytes, but %" PRIu64 " were sent",
                  request->size, put->options.size),
             &wrong);
     } else {

@@ -127,7 +127,7 @@ static void get_done(struct s3_request *request, enum error error, const struct 
         read_run(&read->task);
         return;
     } else if (!read->has_sums || !window_is_right(read)) {
-        read->error = fail(&read->why, ERROR_CORRUPT, "the object and its sums disagree");
+        read->error = fail(&read->why, ERROR_CORRUPT, "the object does not match its checksums");
     }
     hand_over(read, answer->worker, write_run);
 }
@@ -184,7 +184,9 @@ static void read_over(struct range_read *read)
 static void read_fail(struct range_read *read)
 {
     if (read->has_begun) {
-        LOG_WARN("a range of a blob of the bucket broke off: client cut: %s", read->why.text);
+        LOG_WARN(
+            "reading a range of a blob from the bucket failed, so the client was disconnected: %s",
+            read->why.text);
         exchange_abort(read->answer.exchange);
     } else if (read->error == ERROR_CORRUPT) {
         reads_follow(read->reads, &read->answer);

@@ -22,7 +22,7 @@ struct worker;
 #define READS_PEER_PATH "/internal/v1/bucket/blobs/"
 #define SUSPECTS_MAX    64u
 /* The refusal for a key that hangs. Members recognize it by this text, and then ask no other. */
-#define READS_HANGING "the bucket does not give this blob: requests for its object get no answer"
+#define READS_HANGING "the bucket did not return this blob: requests for its object get no response"
 
 struct reads {
     struct cold cold;

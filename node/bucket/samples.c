@@ -178,7 +178,7 @@ static void refuse(struct object_read *read, const struct reason *why)
 
 static void refuse_size(struct object_read *read)
 {
-    refuse(read, &(struct reason){"the answer has another size than the blob"});
+    refuse(read, &(struct reason){"the size of the response does not match the blob"});
 }
 
 /* All bytes that were asked for have come. */
@@ -189,7 +189,7 @@ static void read_complete(struct object_read *read)
     if (read->offset == 0) {
         hasher_peek(&read->whole, &found);
         if (!digest_equal(&found, &read->name.digest)) {
-            refuse(read, &(struct reason){"the answer has another digest than the blob"});
+            refuse(read, &(struct reason){"the digest of the response does not match the blob"});
             return;
         }
         if (read->size > COLD_SAMPLE_SIZE) {

@@ -46,6 +46,6 @@ struct survey *survey_start(struct worker *home, const struct bucket_record *rec
 void survey_stop(struct survey *survey)
 {
     if (!periodic_is_closing(&survey->job)) {
-        survey_give_up(survey, "go on", "the node stops");
+        survey_give_up(survey, "go on", "the node is stopping");
     }
 }

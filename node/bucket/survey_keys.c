@@ -52,7 +52,7 @@ static void deleted_cb(struct s3_request *request, enum error error, const struc
         survey_give_up(survey, "delete", why->text);
         return;
     }
-    LOG_INFO("deleted the %s %s", survey->is_at_uploads ? "forgotten upload of" : "unknown object",
+    LOG_INFO("deleted the %s %s", survey->is_at_uploads ? "abandoned upload of" : "unknown object",
              survey->key);
     survey_note(survey, SURVEY_DELETED, survey->key, survey->size);
     settle_strays(survey);
@@ -138,7 +138,7 @@ static void caught_up_cb(struct control_read *request, enum error error)
         return;
     }
     if (error != OK) {
-        survey_give_up(survey, "read the catalog", error_text(error));
+        survey_give_up(survey, "read the metadata database", error_text(error));
     } else if (survey->options.prunes) {
         survey_read_owner(survey, settle_strays);
     } else {

@@ -124,15 +124,15 @@ static void owner_done_cb(struct s3_request *request, enum error error, const st
     char cluster[OWNER_ID_SIZE];
 
     if (error != OK && request->result == S3_NO_KEY && survey->options.is_of_copy) {
-        survey_give_up(survey, "use the new place",
-                       "it has no " OWNER_FILE ", so it is empty or no complete copy: copy the "
-                       "whole prefix there first");
+        survey_give_up(survey, "use the new location",
+                       "it has no " OWNER_FILE
+                       ", so it is empty or an incomplete copy: copy the whole prefix there first");
     } else if (error != OK) {
         survey_give_up(survey, "read " OWNER_FILE, why->text);
     } else if (owner_parse(buffer_view(&survey->owner_file), cluster) != OK) {
-        survey_give_up(survey, "read " OWNER_FILE, "it names no cluster");
+        survey_give_up(survey, "read " OWNER_FILE, "it specifies no cluster");
     } else if (survey->options.prunes && strcmp(cluster, survey->home->self->cluster) != 0) {
-        survey_give_up(survey, "delete", OWNER_FILE " names another cluster");
+        survey_give_up(survey, "delete", OWNER_FILE " specifies another cluster");
     } else {
         survey->after_owner(survey);
     }

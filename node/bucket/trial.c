@@ -90,22 +90,22 @@ static const struct {
     [STEP_FIRST_PART] = {S3_PART, KEY_PARTED, "upload a large part"},
     [STEP_LAST_PART] = {S3_PART, KEY_PARTED, "upload a last part"},
     [STEP_COMPLETE] = {S3_COMPLETE, KEY_PARTED, "complete a multipart upload"},
-    [STEP_HEAD] = {S3_HEAD, KEY_PARTED, "ask for the size of an object"},
+    [STEP_HEAD] = {S3_HEAD, KEY_PARTED, "get the size of an object"},
     [STEP_RANGE] = {S3_GET, KEY_PARTED, "read a range of an object"},
     [STEP_BEGIN_AGAIN] = {S3_BEGIN, KEY_PARTED, "begin a multipart upload"},
     [STEP_UPLOADS] = {S3_UPLOADS, KEY_PARTED, "list multipart uploads"},
     [STEP_ABORT] = {S3_ABORT, KEY_PARTED, "abort a multipart upload"},
     [STEP_DELETE_PARTED] = {S3_DELETE, KEY_PARTED, "delete an object"},
     [STEP_DELETE] = {S3_DELETE, KEY_WHOLE, "delete an object"},
-    [STEP_GET_DELETED] = {S3_GET, KEY_WHOLE, "see that a deleted object is gone"},
+    [STEP_GET_DELETED] = {S3_GET, KEY_WHOLE, "confirm that an object was deleted"},
     [STEP_LIST_LAYERS] = {S3_LIST, KEY_LAYERS, "list objects"},
     [STEP_READ_LAYER] = {S3_GET, KEY_LISTED, "read a layer"},
     [STEP_LIST_ADOPTED] = {S3_LIST, KEY_ADOPTED_LAYERS, "list objects below --adopt-prefix"},
     [STEP_READ_ADOPTED] = {S3_GET, KEY_LISTED, "read a layer below --adopt-prefix"},
     [STEP_DELETE_ADOPTED] = {S3_DELETE, KEY_ADOPTED_TEST, "delete below --adopt-prefix"},
-    [STEP_VERSIONING] = {S3_VERSIONING, KEY_PREFIX, "ask about versions"},
-    [STEP_LIFECYCLE] = {S3_LIFECYCLE, KEY_PREFIX, "ask about lifecycle rules"},
-    [STEP_LIFECYCLE_ADOPTED] = {S3_LIFECYCLE, KEY_ADOPTED_LAYERS, "ask about lifecycle rules"},
+    [STEP_VERSIONING] = {S3_VERSIONING, KEY_PREFIX, "get the versioning status"},
+    [STEP_LIFECYCLE] = {S3_LIFECYCLE, KEY_PREFIX, "get the lifecycle rules"},
+    [STEP_LIFECYCLE_ADOPTED] = {S3_LIFECYCLE, KEY_ADOPTED_LAYERS, "get the lifecycle rules"},
 };
 
 struct trial {
@@ -141,7 +141,7 @@ static const char *hint_of(const struct trial *trial, const char *why)
     enum s3_operation operation = steps[trial->step].operation;
 
     if (request->status == 413) {
-        return "; a proxy before the bucket must allow requests of 64 MiB";
+        return "; a proxy in front of the bucket must allow requests of 64 MiB";
     }
     /* Servers differ in the status and the code, such as KMS.NotFoundException or kms:KeyNotFound.
      */
@@ -152,7 +152,7 @@ static const char *hint_of(const struct trial *trial, const char *why)
     if (request->status == 403 && request->result == S3_REFUSED) {
         return operation == S3_PART ? "; with a KMS key, parts also need kms:Decrypt"
                : operation == S3_PUT && !trial->encrypts
-                   ? "; allow s3:PutObject, or set --encryption if a policy demands it"
+                   ? "; allow s3:PutObject, or set --encryption if a policy requires it"
                : operation == S3_UPLOADS         ? "; allow s3:ListBucketMultipartUploads"
                : trial->step == STEP_GET_DELETED ? "; allow s3:ListBucket for the whole bucket"
                                                  : "";
@@ -237,11 +237,11 @@ static void take_success(struct trial *trial)
         outcome->has_written = true;
         outcome->checks[TRIAL_LIFECYCLE].warns |= request->is_set;
         expect(trial, step != STEP_PUT || request->is_encrypted == trial->encrypts,
-               "the bucket does not confirm the encryption, so it may ignore --encryption; to do "
-               "without, say --unset encryption and --unset kms-key");
+               "the bucket does not confirm the encryption, so it may ignore --encryption; to turn "
+               "it off, use --unset encryption and --unset kms-key");
     } else if (step == STEP_GET || step == STEP_RANGE) {
         expect(trial, !trial->differs && trial->position == trial->size,
-               "the bucket returns other bytes than it was given");
+               "the bucket returns different bytes than were written");
     } else if ((step == STEP_LIST || step == STEP_UPLOADS) && !lists_own_key(trial)) {
         note_unknown(trial, TRIAL_LISTS,
                      step == STEP_LIST ? "a new object is not listed" : "an upload is not listed");
@@ -252,7 +252,8 @@ static void take_success(struct trial *trial)
     } else if (step == STEP_COMPLETE) {
         trial->upload[0] = '\0';
     } else if (step == STEP_HEAD) {
-        expect(trial, request->size == trial->size, "the object has another size than its parts");
+        expect(trial, request->size == trial->size,
+               "the size of the object does not match its parts");
     } else if (step == STEP_GET_DELETED) {
         expect(trial, false, "the bucket still returns it");
     } else if (step == STEP_LIST_LAYERS) {
@@ -320,7 +321,7 @@ static void make_content(struct trial *trial)
     trial->fd = memfd_create("bucket-test", MFD_CLOEXEC);
     if (trial->fd < 0 ||
         pwrite(trial->fd, trial->mark, MARK_SIZE, (off_t)(trial->size - MARK_SIZE)) != MARK_SIZE) {
-        trial->outcome.error = fail_errno(&trial->outcome.why, errno, "make the test's content");
+        trial->outcome.error = fail_errno(&trial->outcome.why, errno, "create the test content");
     }
 }
 

@@ -98,8 +98,8 @@ enum error bucket_verify_start(struct bucket *bucket, const struct verify_order 
     }
     return is_free ? OK
                    : fail(why, ERROR_BUSY,
-                          "a verify, prune or take-over of the bucket is under way: try again when "
-                          "it has ended");
+                          "a verification, prune or takeover of the bucket is in progress: try "
+                          "again when it has finished");
 }
 
 bool bucket_verify_report(struct bucket *bucket, struct verify_report *out)
@@ -136,7 +136,7 @@ static void finish(struct verifier *verifier, const char *why)
     const struct blobs_count *counts = verifier->result.counts;
 
     if (why != NULL) {
-        LOG_WARN("the verify of the bucket did not finish: %s", why);
+        LOG_WARN("the verification of the bucket did not finish: %s", why);
     }
     uv_mutex_lock(&verifier->lock);
     snprintf(verifier->report.why.text, sizeof verifier->report.why.text, "%s",
@@ -193,7 +193,8 @@ static void seized_cb(void *data, const struct trial_outcome *outcome)
         finish(verifier, outcome->why.text);
         return;
     }
-    LOG_WARN("%s takes the bucket over: " OWNER_FILE " names this cluster now", verifier->actor);
+    LOG_WARN("%s is taking over the bucket: " OWNER_FILE " now specifies this cluster",
+             verifier->actor);
     owner_soon(verifier->bucket, 0);
     publish(verifier, VERIFY_WAITING);
     periodic_after(&verifier->job, bucket_time_ms(TAKE_OVER_MS));
@@ -214,7 +215,7 @@ static void began_cb(struct control_propose *request, enum error error,
     struct verifier *verifier = container_of(request, struct verifier, propose);
 
     if (!periodic_end(&verifier->job)) {
-        finish(verifier, "the node stops");
+        finish(verifier, "the node is stopping");
     } else if (error != OK || result->error != OK) {
         finish(verifier, error != OK ? error_text(error) : result->why.text);
     } else if (verifier->takes_over) {
@@ -269,7 +270,7 @@ static void surveyed_cb(void *data, const struct reason *why)
 
     verifier->survey = NULL;
     if (!periodic_end(&verifier->job)) {
-        finish(verifier, "the node stops");
+        finish(verifier, "the node is stopping");
     } else if (verifier->options.prunes) {
         verifier->why_pruned = why != NULL ? *why : (struct reason){""};
         record_prune(verifier, &verifier->result.counts[SURVEY_DELETED]);
@@ -356,7 +357,8 @@ static void rechecked_cb(void *data, const struct reason *why)
     verifier->recheck_ms = uv_now(&verifier->bucket->home->loop) +
                            bucket_time_ms(why != NULL ? RETRY_MS : DAY_MS);
     if (periodic_end(&verifier->job) && why != NULL) {
-        LOG_WARN("the verify of the bucket did not finish, and is tried again: %s", why->text);
+        LOG_WARN("the verification of the bucket did not finish, and will be retried: %s",
+                 why->text);
     }
 }
 
@@ -381,7 +383,7 @@ static void claimed_cb(void *data, const struct trial_outcome *outcome)
     struct verifier *verifier = data;
 
     if (outcome->error != OK) {
-        LOG_WARN("%s; when that is mended, run `caisson bucket take-over`", outcome->why.text);
+        LOG_WARN("%s; when that is fixed, run `caisson bucket take-over`", outcome->why.text);
     }
     if (periodic_end(&verifier->job)) {
         owner_soon(verifier->bucket, 0);

@@ -88,7 +88,8 @@ static enum error put_aside(const char *directory, const char *name, const char 
     if (errno != EXDEV && errno != EBUSY) {
         return fail_errno(why, errno, "move %s to %s", source, target);
     }
-    LOG_WARN("%s is on a disk of its own and cannot be moved to %s: it is emptied", source, target);
+    LOG_WARN("%s is on a separate disk and cannot be moved to %s, so it is emptied", source,
+             target);
     return nftw(source, empty_one, 8, FTW_DEPTH | FTW_PHYS) == 0
                ? OK
                : fail_errno(why, errno, "empty %s", source);

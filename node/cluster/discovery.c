@@ -10,6 +10,7 @@
 #include "node/core/peers/blocking.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* Anybody may have written an answer: no text of it is kept, or reaches a message, unless it has
  * the form of a name or an id. */
@@ -55,12 +56,12 @@ static enum error check_proof(const json_t *body, const char *nonce, const char 
     }
     if (!hex_parse(json_member_bytes(body, "proof"), given, sizeof given)) {
         return fail(&out->why, ERROR_DENIED,
-                    "%s has no usable join secret: see join.secret_file there", out->name);
+                    "%s has no usable join secret: see join.secret_file on that node", out->name);
     }
     memcpy(token.cluster, out->cluster, sizeof token.cluster);
     shared_secret_proof(secret, nonce, out->name, &token, wanted);
     if (!password_hash_equal(given, wanted)) {
-        return fail(&out->why, ERROR_DENIED, "%s has another join secret than this node",
+        return fail(&out->why, ERROR_DENIED, "%s has a different join secret than this node",
                     out->name);
     }
     shared_secret_invitation(secret, token.cluster, token.secret);
@@ -90,11 +91,26 @@ void discovery_judge(struct bytes answer, const char *nonce, const char *secret,
         out->state = PEER_EMPTY;
         (void)fail(&out->why, ERROR_NOT_FOUND, "%s is empty", out->name);
     } else if (is_named && bytes_equal_string(state, "stopped")) {
-        (void)fail(&out->why, ERROR_UNAVAILABLE, "%s has data, but does not run on it", out->name);
+        (void)fail(&out->why, ERROR_UNAVAILABLE, "%s has data, but is not running with it",
+                   out->name);
     } else {
-        (void)fail(&out->why, ERROR_PEER, "the answer is not that of a node's data address");
+        (void)fail(&out->why, ERROR_PEER, "the response did not come from a node's data address");
     }
     json_decref(body);
+}
+
+enum error discovery_fail(const struct blocking *http, struct reason *why)
+{
+    /* The usual cause is the clients' port, which may speak plain HTTP. OpenSSL's text for that is
+     * "wrong version number". */
+    if (http->code == CURLE_SSL_CONNECT_ERROR) {
+        const char *detail = blocking_error(http);
+        bool is_plain = strstr(detail, "wrong version number") != NULL;
+
+        return fail(why, ERROR_UNAVAILABLE, "%s; " DISCOVERY_PORT_ADVICE,
+                    is_plain ? "this port does not use TLS" : detail);
+    }
+    return fail(why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
 }
 
 void discovery_ask(const char *address, const char *secret, struct discovered *out)
@@ -116,15 +132,15 @@ void discovery_ask(const char *address, const char *secret, struct discovered *o
     buffer_init(&answer, ANSWER_MAX);
     blocking_begin(http, &request);
     if (!blocking_run(http, &answer)) {
-        (void)fail(&out->why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
+        (void)discovery_fail(http, &out->why);
     } else if (http->status == 200) {
         discovery_judge(buffer_view(&answer), nonce, secret, out);
     } else if (http->status == 403 || http->status == 404) {
         (void)fail(&out->why, ERROR_UNSUPPORTED,
-                   "its version knows no join secret, or this is not a data address (%ld)",
+                   "its version does not support join secrets, or this is not a data address (%ld)",
                    http->status);
     } else {
-        (void)fail(&out->why, ERROR_UNAVAILABLE, "it answers with status %ld", http->status);
+        (void)fail(&out->why, ERROR_UNAVAILABLE, "it responded with status %ld", http->status);
     }
     buffer_release(&answer);
     blocking_free(http);

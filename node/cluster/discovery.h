@@ -16,6 +16,11 @@
 
 #define DISCOVERY_PATH       "/internal/v1/discovery"
 #define DISCOVERY_NONCE_SIZE 32
+#define DISCOVERY_PORT_ADVICE                                                                      \
+    "check that this is the node's data address (port 5200 by default), not its address for "      \
+    "clients"
+
+struct blocking;
 
 enum peer_state {
     PEER_SILENT, /* No usable answer: it may have anything on its disk. */
@@ -39,5 +44,9 @@ void discovery_ask(const char *address, const char *secret, struct discovered *o
 /* Its second half: judge the body of the answer to this nonce (in hex). Pure. */
 void discovery_judge(struct bytes answer, const char *nonce, const char *secret,
                      struct discovered *out);
+
+/* Fill why with the reason that a request to a data address got no response. Returns
+ * ERROR_UNAVAILABLE. */
+enum error discovery_fail(const struct blocking *http, struct reason *why);
 
 #endif

@@ -94,14 +94,16 @@ enum error file_modes_restore(const char *directory, struct reason *why)
         open |= take_away(directory, private[i], SHARED, &stay);
     }
     if (stay) {
-        LOG_WARN("the key and the data in %s are open to %s, and stay so where they are behind a "
-                 "link or belong to another user than %u: let nobody else reach this volume, or "
-                 "use chown and chmod",
+        LOG_WARN("the key and the data in %s are accessible to %s, and remain so where they are "
+                 "behind a link or belong to a user other than %u: restrict access to this volume, "
+                 "or use chown and chmod",
                  directory, (open & S_IRWXO) != 0 ? "all users" : "their group", geteuid());
     } else if ((open & S_IRWXO) != 0) {
-        LOG_WARN("files in %s were open to all users, and are closed now", directory);
+        LOG_WARN("files in %s were accessible to all users; their permissions are now restricted",
+                 directory);
     } else if (open != 0) {
-        LOG_INFO("files in %s were open to their group, and are closed now", directory);
+        LOG_INFO("files in %s were accessible to their group; their permissions are now restricted",
+                 directory);
     }
     return OK;
 }

@@ -119,18 +119,17 @@ enum error cluster_files_state(const char *directory, enum cluster_files_state *
         }
         if (error == OK && !is_leftover(directory, entry->d_name)) {
             error = fail(why, ERROR_FOREIGN,
-                         "%s holds '%.64s' but no " IDENTITY_FILE
-                         ": it is not a node's data directory; name an empty one",
+                         "%s contains '%.64s' but no " IDENTITY_FILE
+                         ": it is not a node's data directory; specify an empty directory",
                          directory, entry->d_name);
         }
     }
     closedir(dir);
     if (recovery_is_interrupted(directory)) {
-        return fail(
-            why, ERROR_FOREIGN,
-            "a recovery of %s was interrupted: `caisson cluster recover --data-dir %s` ends "
-            "it",
-            directory, directory);
+        return fail(why, ERROR_FOREIGN,
+                    "a recovery of %s was interrupted: run `caisson cluster recover --data-dir %s` "
+                    "to finish it",
+                    directory, directory);
     }
     if (error != OK && cluster_files_is_restoring(directory)) {
         return fail(why, ERROR_FOREIGN,
@@ -228,9 +227,10 @@ enum error cluster_files_identity(const char *directory, struct node_identity *o
             read_optional(object, out);
         }
     } else if (error == ERROR_NOT_FOUND) {
-        error = fail(why, ERROR_NOT_FOUND,
-                     "no node lives in %s; `caisson cluster init` or `cluster join` makes one",
-                     directory);
+        error =
+            fail(why, ERROR_NOT_FOUND,
+                 "%s contains no node; create one with `caisson cluster init` or `cluster join`",
+                 directory);
     }
     json_decref(object);
     buffer_release(&text);
@@ -268,8 +268,8 @@ static enum error check_certificate(const struct cluster_files *files, struct re
     if (error == OK &&
         (strcmp(cluster, files->identity.cluster) != 0 || member != files->identity.member)) {
         return fail(why, ERROR_FOREIGN,
-                    "%s: the certificate is that of node %016llx in cluster %s, " IDENTITY_FILE
-                    " says node %016llx in cluster %s: files of two nodes are mixed",
+                    "%s: the certificate belongs to node %016llx in cluster %s, " IDENTITY_FILE
+                    " specifies node %016llx in cluster %s: the files of two nodes are mixed",
                     files->directory, (unsigned long long)member, cluster,
                     (unsigned long long)files->identity.member, files->identity.cluster);
     }
@@ -279,7 +279,7 @@ static enum error check_certificate(const struct cluster_files *files, struct re
     }
     if (error != OK) {
         return fail(why, ERROR_CORRUPT,
-                    "%s/tls: %s: node.crt, node.key or ca.crt is damaged; put the file back from a "
+                    "%s/tls: %s: node.crt, node.key or ca.crt is damaged; restore the file from a "
                     "copy, or wipe this node and join it again",
                     files->directory, inner.text);
     }
@@ -307,9 +307,10 @@ enum error cluster_files_open(const char *directory, struct cluster_files *out, 
     }
     error = cluster_files_state(directory, &state, why);
     if (error == OK && state == CLUSTER_FILES_EMPTY) {
-        error = fail(why, ERROR_NOT_FOUND,
-                     "no node lives in %s; `caisson cluster init` or `cluster join` makes one",
-                     directory);
+        error =
+            fail(why, ERROR_NOT_FOUND,
+                 "%s contains no node; create one with `caisson cluster init` or `cluster join`",
+                 directory);
     }
     if (error == OK) {
         error = durable_lock(directory, &out->lock, why);
@@ -384,7 +385,7 @@ static enum error claim(struct cluster_files *files, struct reason *why)
     if (error == OK && state != CLUSTER_FILES_EMPTY) {
         error = files->gives_up
                     ? damaged_member_mark(files->directory, why)
-                    : fail(why, ERROR_EXISTS, "a node lives in %s already", files->directory);
+                    : fail(why, ERROR_EXISTS, "%s already contains a node", files->directory);
     }
     if (error == OK) {
         file_modes_claim(files->directory);
@@ -510,8 +511,8 @@ enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct
     enum error error = cluster_files_bootstrap(files, &old, commands, &n, why);
 
     if (error == OK && n == BOOTSTRAP_COMMANDS_MAX) {
-        error =
-            fail(why, ERROR_TOO_LARGE, "%zu commands wait for the node's next start: start it", n);
+        error = fail(why, ERROR_TOO_LARGE,
+                     "%zu commands will be applied at the node's next start: start the node", n);
     }
     buffer_init(&text, BOOTSTRAP_MAX);
     if (error == OK) {

@@ -60,7 +60,7 @@ static enum error take_pem(const json_t *body, const char *key, struct buffer *o
     const char *text = json_member_string(body, key);
 
     if (text == NULL) {
-        return fail(why, ERROR_PEER, "the answer holds no %s", key);
+        return fail(why, ERROR_PEER, "the response contains no %s", key);
     }
     buffer_append_string(out, text);
     return buffer_status(out);
@@ -81,8 +81,9 @@ static enum error take_answer(struct cluster_files *files, const json_t *body, s
             tls_certificate_node(buffer_view(&files->certificate), cluster, &identity->member, why);
     }
     if (error == OK && (strcmp(cluster, identity->cluster) != 0 || identity->member == 0)) {
-        error = fail(why, ERROR_FOREIGN, "the member belongs to cluster %s, the token to %s",
-                     cluster, identity->cluster);
+        error = fail(why, ERROR_FOREIGN,
+                     "the node belongs to cluster %s, but the token belongs to %s", cluster,
+                     identity->cluster);
     }
     return error;
 }
@@ -93,7 +94,7 @@ static enum error check_ca(const struct cluster_files *files, const struct join_
 {
     return tls_authorities_have(buffer_view(&files->ca), token->ca_sha256)
                ? OK
-               : fail(why, ERROR_FOREIGN, "the member sent another CA than the token names");
+               : fail(why, ERROR_FOREIGN, "the node sent a CA that does not match the token");
 }
 
 /* --- the join --------------------------------------------------------------------------------- */
@@ -196,17 +197,17 @@ static enum error explain(const struct join *join, const struct blocking *http, 
     case CURLE_WRITE_ERROR:
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
-        return fail(why, ERROR_PEER, "the answer is not HTTP or too long");
+        return fail(why, ERROR_PEER, "the response is not HTTP, or is too long");
     case CURLE_PEER_FAILED_VERIFICATION:
         if (join->secret[0] != '\0') {
-            return fail(why, ERROR_UNAVAILABLE,
-                        "it has no valid certificate of the CA that it names: it is just renewing "
-                        "it, a clock is wrong, "
-                        "or it only passes on what a member says");
+            return fail(
+                why, ERROR_UNAVAILABLE,
+                "it has no valid certificate from the CA that it reports: it is renewing the "
+                "certificate, a clock is wrong, or it is only relaying another node's responses");
         }
-        return fail(why, ERROR_UNAVAILABLE, "%s", tls_chain_text(refused));
+        return fail(why, ERROR_UNAVAILABLE, "%s; " DISCOVERY_PORT_ADVICE, tls_chain_text(refused));
     default:
-        return fail(why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
+        return discovery_fail(http, why);
     }
 }
 
@@ -256,7 +257,8 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
         body = NULL;
     }
     if (error == OK && status == 404 && join->options->is_witness) {
-        error = fail(why, ERROR_INVALID, "its version knows no witness: upgrade all members first");
+        error = fail(why, ERROR_INVALID,
+                     "its version does not support witnesses: upgrade all nodes first");
     } else if (error == OK && status == 403 && has_secret) {
         error = fail(why, ERROR_UNAVAILABLE, "its join secret has just changed");
     } else if (error == OK) {
@@ -268,7 +270,7 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
     json_decref(body);
     buffer_release(&answer);
     if (error != OK) {
-        reason_prefix(why, "%s at %s", has_secret ? "node" : "member", address);
+        reason_prefix(why, "node at %s", address);
     }
     return error;
 }
@@ -343,7 +345,7 @@ static enum error ask_and_again(struct join *join, struct reason *why)
     enum error error = ask(join, &is_old, why);
 
     if (is_refusal(error) && is_old) {
-        LOG_INFO("joining: the request of an earlier start is not good any more: %s", why->text);
+        LOG_INFO("joining: the request from an earlier start is no longer valid: %s", why->text);
         error = join_request_forget(join->files, why);
         error = error == OK ? ask(join, &is_old, why) : error;
     }
@@ -387,7 +389,7 @@ enum error join_cluster(struct cluster_files *files, const struct join_options *
         error = cluster_files_state(files->directory, &state, &reason);
     }
     if (error == OK && state == CLUSTER_FILES_MEMBER && !files->gives_up) {
-        error = fail(&reason, ERROR_EXISTS, "a node lives in %s already", files->directory);
+        error = fail(&reason, ERROR_EXISTS, "%s already contains a node", files->directory);
     }
     if (error == OK) {
         error = cluster_files_lock(files, &reason);

@@ -55,9 +55,10 @@ enum error join_token_parse(const char *text, struct join_token *out, struct rea
     }
     if (!is_good) {
         memory_wipe(out, sizeof *out);
-        return fail(why, ERROR_INVALID,
-                    "the join token is incomplete or mistyped: it is one line that starts with "
-                    "caisson-join-1. and has 4 parts; `caisson join-token create` makes one");
+        return fail(
+            why, ERROR_INVALID,
+            "the join token is incomplete or mistyped: it must be one line that starts with "
+            "caisson-join-1. and has 4 parts; create one with `caisson join-token create`");
     }
     return OK;
 }

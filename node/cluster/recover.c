@@ -176,7 +176,7 @@ static enum error read_state(struct recover *recover, struct reason *why)
 
     if (error == OK && is_alone(&recover->surviving)) {
         return fail(why, ERROR_EXISTS,
-                    "%s is the only member of its cluster and needs no other: start it",
+                    "%s is the only node of its cluster, so it needs no recovery: start it",
                     recover->old.name);
     }
     recover->index = recover->surviving.last_index;
@@ -488,7 +488,7 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
         }
     }
     if (error == OK && !is_interrupted && state == CLUSTER_FILES_EMPTY) {
-        return fail(why, ERROR_NOT_FOUND, "no node lives in %s: there is nothing to recover",
+        return fail(why, ERROR_NOT_FOUND, "%s contains no node: there is nothing to recover",
                     recovery->directory);
     }
     if (error == OK) {

@@ -81,7 +81,7 @@ enum error cluster_restore_check_directory(const char *directory, struct reason 
     }
     return error == OK && found == CLUSTER_FILES_MEMBER
                ? fail(why, ERROR_EXISTS,
-                      "a node lives in %s already: restore into an empty directory", directory)
+                      "%s already contains a node: restore into an empty directory", directory)
                : error;
 }
 
@@ -174,8 +174,7 @@ static enum error apply(struct cluster_restore *restore, struct buffer *command,
     error = command_result_read(buffer_view(&answer), &result);
     CHECK(error == OK);
     if (result.error != OK) {
-        error =
-            fail(why, result.error, "the backup's state cannot be taken over: %s", result.why.text);
+        error = fail(why, result.error, "the backup's state cannot be loaded: %s", result.why.text);
     }
     buffer_release(&answer);
     memory_wipe(command->data, command->size);

@@ -9,7 +9,7 @@
 
 #define FILE_MAX (64u * 1024)
 #define TEXT_MAX 512
-#define REMEDY   "`openssl rand -hex 32` makes a good one"
+#define REMEDY   "generate one with `openssl rand -hex 32`"
 
 enum error shared_secret_check(struct bytes secret, struct reason *why)
 {

@@ -141,7 +141,7 @@ static void received_cb(struct stream *stream, struct bytes bytes)
             return;
         }
         status = 431;
-        error = fail(&why, ERROR_TOO_LARGE, "the head of the request is too long");
+        error = fail(&why, ERROR_TOO_LARGE, "the request header is too long");
     }
     if (error == OK) {
         error = http_message_open(&request, bytes_slice(buffer_view(&visit->head), 0, size),

@@ -152,7 +152,7 @@ static void fetch_header(struct peer_request *request)
     struct blob_fetch *fetch = container_of(request, struct blob_fetch, request);
 
     if (!is_as_asked(fetch) || exchange_is_gone(fetch->answer->exchange)) {
-        fail(&fetch->why, ERROR_PEER, "it answered %u", peer_status(request));
+        fail(&fetch->why, ERROR_PEER, "it responded with status %u", peer_status(request));
         fetch->is_refused = true;
         /* Canceling closes the connection, and the next request would need a new one. */
         if (peer_content_length(request) < 0 || peer_content_length(request) > REFUSAL_READ) {
@@ -201,8 +201,8 @@ static void fetch_finish(struct blob_fetch *fetch, bool is_whole)
     if (is_whole) {
         exchange_end(exchange);
     } else {
-        LOG_WARN("a blob from another node broke off after %" PRIu64 " of %" PRIu64
-                 " bytes: client cut",
+        LOG_WARN("reading a blob from another node failed after %" PRIu64 " of %" PRIu64
+                 " bytes, so the client was disconnected",
                  fetch->received, fetch->expected);
         exchange_abort(exchange);
     }
@@ -225,8 +225,8 @@ static bool fetch_prepare_rest(struct blob_fetch *fetch, enum error error)
     if (fetch->received > fetch->asked_at) {
         uint64_t failed = fetch->order[fetch->next - 1];
 
-        LOG_WARN("a blob from %s broke off after %" PRIu64 " of %" PRIu64
-                 " bytes: asking its holders for the rest",
+        LOG_WARN("reading a blob from %s failed after %" PRIu64 " of %" PRIu64
+                 " bytes: requesting the rest from the nodes that have it",
                  peers_name(fetch->answer->worker->peers, failed).text, fetch->received,
                  fetch->expected);
         fetch_order(fetch, failed);

@@ -290,9 +290,10 @@ bool if_match_refuses(struct exchange *exchange, const char *digest)
     if (match.data == NULL || etag_list_names(match, digest)) {
         return false;
     }
-    exchange_fail(exchange,
-                  fail(&why, ERROR_CONFLICT, "If-Match names other content: this is %s", digest),
-                  &why);
+    exchange_fail(
+        exchange,
+        fail(&why, ERROR_CONFLICT, "If-Match does not match this content, which is %s", digest),
+        &why);
     return true;
 }
 
@@ -336,9 +337,10 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
     }
     if (serve_range(exchange, text, record->size, &range, &parts) != OK) {
         exchange_set_header(exchange, "Content-Range", "bytes */%" PRIu64, record->size);
-        exchange_fail_as(exchange, 416, "BLOB_UPLOAD_INVALID",
-                         json_pack("{s:s}", "hint", "ask for bytes that are there, or for all"),
-                         "the range is outside of the blob's %" PRIu64 " bytes", record->size);
+        exchange_fail_as(
+            exchange, 416, "BLOB_UPLOAD_INVALID",
+            json_pack("{s:s}", "hint", "request a range within the blob, or the whole blob"),
+            "the range is outside of the blob's %" PRIu64 " bytes", record->size);
         return false;
     }
     if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 &&

@@ -126,7 +126,7 @@ static void note_silent(struct confirmation *confirmation, uint64_t holder)
         !members_contain(silent->ids, silent->n, holder)) {
         silent->ids[silent->n++] = holder;
     }
-    fail(&confirmation->why, ERROR_UNAVAILABLE, "%s does not answer",
+    fail(&confirmation->why, ERROR_UNAVAILABLE, "%s does not respond",
          peers_name(confirmation->options.worker->peers, holder).text);
 }
 

@@ -166,7 +166,8 @@ static void slot_commit_done(struct peer_request *request, enum error error,
     struct reason refused;
 
     if (error == OK && peer_status(request) != 201) {
-        error = fail(&refused, ERROR_PEER, "it answered %u to the commit", peer_status(request));
+        error = fail(&refused, ERROR_PEER, "it responded to the commit with status %u",
+                     peer_status(request));
         why = &refused;
     }
     slot_over(container_of(request, struct slot, commit), error, why, SLOT_IDLE);
@@ -289,8 +290,8 @@ static void copies_report(struct copies *job)
         why = job->why;
         if (error != ERROR_DIGEST) {
             fail(&why, error,
-                 "only %zu of the %zu copies that an answer needs could be stored; try again when "
-                 "more nodes %s (%s)",
+                 "only %zu of the %zu required copies could be stored; try again when more nodes "
+                 "%s (%s)",
                  copies_count(job), job->needed, job->is_full ? "have room" : "are up", last);
         }
     }
@@ -318,7 +319,7 @@ static void copies_bound_late(struct copies *job)
         if (slot->state == SLOT_SENDING) {
             slot->state = SLOT_FAILED;
             copy_send_cancel(&slot->send);
-            LOG_WARN("%s gets its copy later: too much waits for slow nodes",
+            LOG_WARN("%s gets its copy later: too much data is queued for slow nodes",
                      peers_name(job->worker->peers, slot->member).text);
         }
     }

@@ -90,7 +90,8 @@ static void send_done(struct peer_request *request, enum error error, const stru
     send->why = *why;
     if (error == OK && peer_status(request) != 201) {
         send->status = fail(&send->why, peer_status(request) == 507 ? ERROR_FULL : ERROR_PEER,
-                            "the other node answered %u to a copy", peer_status(request));
+                            "the other node responded to a copy with status %u",
+                            peer_status(request));
     }
     send_over(send);
 }

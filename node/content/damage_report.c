@@ -35,7 +35,7 @@ static void proposed_cb(struct control_propose *request, enum error error,
     }
     report->n = 0;
     if (result->error != OK) {
-        LOG_WARN("bad copies could not be told to the audit trail: %s", result->why.text);
+        LOG_WARN("bad copies could not be recorded in the audit trail: %s", result->why.text);
     }
 }
 

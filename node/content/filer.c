@@ -237,7 +237,8 @@ static void written_cb(struct pool_work *work)
     const struct round *round = filer->round;
 
     if (round->error != OK && !filer->is_failing) {
-        LOG_WARN("small content stays in the log, or goes to other nodes: %s", round->why.text);
+        LOG_WARN("small content remains in the Raft log, or is stored on other nodes: %s",
+                 round->why.text);
     }
     filer->is_failing =
         failing_shards_end(&filer->failing, round->files, round->n_files, clock_monotonic_ms());

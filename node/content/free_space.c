@@ -38,7 +38,7 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
     placement_now(worker, &members);
     if (members.n == 0) {
         return fail(why, ERROR_UNAVAILABLE,
-                    "this node has just started and does not know the cluster's members yet");
+                    "this node has just started and does not know the cluster's nodes yet");
     }
     control_status(worker->control, &log);
     n_full = count_full(&log) + (error != OK);
@@ -51,8 +51,8 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
     }
     if (error == OK) {
         error = fail(why, ERROR_FULL,
-                     "the disks of %zu of the %zu nodes are full, and a push needs %u copies: "
-                     "make room there (`caisson cluster status` shows which)",
+                     "the disks of %zu of the %zu nodes are full, and a push needs %u copies: free "
+                     "up space on them (`caisson cluster status` shows which)",
                      n_full, members.n, quorum);
         uploads_add_note(worker->content->uploads, why);
     }

@@ -149,7 +149,7 @@ static enum error check_names(const json_t *object, struct reason *why)
         for (i = 0; i < sizeof member_names / sizeof member_names[0]; i++) {
             if (looks_like(key, member_names[i]) && strcmp(key, member_names[i]) != 0) {
                 return fail(why, ERROR_MANIFEST_INVALID,
-                            "some clients would read \"%s\" as \"%s\": write it so", key,
+                            "some clients would read \"%s\" as \"%s\": use that spelling", key,
                             member_names[i]);
             }
         }
@@ -368,7 +368,7 @@ static enum error refuse_members(const json_t *root, const char *const *keys, st
 
         if (value != NULL && !json_is_null(value)) {
             return fail(why, ERROR_MANIFEST_INVALID,
-                        "\"%s\" has no place in a manifest of this media type", *keys);
+                        "\"%s\" is not allowed in a manifest of this media type", *keys);
         }
     }
     return OK;
@@ -480,7 +480,7 @@ static enum error read_type(const json_t *root, struct bytes content_type, struc
                     out->media_type);
     }
     if (!find_kind(bytes_of_string(out->media_type), kind)) {
-        return fail(why, ERROR_MANIFEST_INVALID, "manifests of type \"%.200s\" are not taken here",
+        return fail(why, ERROR_MANIFEST_INVALID, "manifests of type \"%.200s\" are not supported",
                     out->media_type);
     }
     return OK;

@@ -83,7 +83,7 @@ static enum error report_wrong_size(struct blob_store *store, const struct diges
 {
     enum error error = blob_verify(store, digest, why);
 
-    return error == OK ? fail(why, ERROR_CORRUPT, "the size of this content is in doubt") : error;
+    return error == OK ? fail(why, ERROR_CORRUPT, "the size of this content is uncertain") : error;
 }
 
 enum error open_blob_make(struct blob_store *store, const struct digest *digest, uint64_t size,

@@ -333,7 +333,7 @@ static uint64_t next_silent(const struct pull_check *check, uint64_t after)
 static void describe(const struct pull_check *check, struct buffer *out)
 {
     const struct peers *peers = check->worker->peers;
-    const char *joint = "; there is no answer from ";
+    const char *joint = "; there is no response from ";
     char digest[DIGEST_TEXT_MAX];
     const struct file *file;
 
@@ -351,7 +351,7 @@ static void describe(const struct pull_check *check, struct buffer *out)
         buffer_print(out, "the bucket throttles, delays or refuses reads of %.19s", digest);
         return;
     }
-    buffer_print(out, "no node has shown a readable copy of %.19s%s", digest,
+    buffer_print(out, "no node has confirmed a readable copy of %.19s%s", digest,
                  file->is_findings ? ", the scan findings that the receipt must keep" : "");
     for (uint64_t id = next_silent(check, 0); id != 0; id = next_silent(check, id)) {
         buffer_print(out, "%s%s", joint, peers_name(peers, id).text);

@@ -198,7 +198,7 @@ static void lane_done_cb(struct peer_request *request, enum error error, const s
     } else if (answer != 0) {
         char text[40];
 
-        snprintf(text, sizeof text, "it answered %u", answer);
+        snprintf(text, sizeof text, "it responded with status %u", answer);
         /* 409: the target is still undoing an earlier request that was cut. */
         lane_drop(lane, text, answer >= 500);
     } else {
@@ -231,7 +231,7 @@ static void lane_tick(struct lane *lane)
     lane->held_ms += RELAY_TICK_MS;
     lane->silent_ms = is_moving ? 0 : lane->silent_ms + RELAY_TICK_MS;
     if (lane->silent_ms >= RELAY_SILENT_MS) {
-        lane_drop(lane, "it takes nothing", true);
+        lane_drop(lane, "it accepts no data", true);
     }
 }
 

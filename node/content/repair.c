@@ -184,7 +184,7 @@ static void repair_propose_cb(struct control_propose *propose, enum error error,
     periodic_end(&repair->job);
     holder_updates_done(&repair->notes, error == OK);
     if (error != OK || result->error != OK) {
-        LOG_WARN("holders could not be told to the log: %s",
+        LOG_WARN("the locations of blobs could not be recorded in the Raft log: %s",
                  error != OK ? error_text(error) : result->why.text);
         return; /* The next tick tries again. */
     }
@@ -291,7 +291,8 @@ static void report_fetch_failure(struct repair *repair, const struct repair_fetc
         LOG_WARN("%s could not be stored on this node: %s", text, fetch->write_failure.text);
         repair_note_write_failure(repair, &fetch->digest, &fetch->write_failure);
     } else {
-        LOG_WARN("%s could not be fetched from its holders: %s", text, error_text(error));
+        LOG_WARN("%s could not be fetched from the nodes that have it: %s", text,
+                 error_text(error));
     }
 }
 
@@ -535,8 +536,8 @@ static bool has_room(struct repair *repair, uint64_t size, bool is_replaceable)
     has_room = blob_store_has_room(blobs, repair->free_min, size + coming, &why) == OK;
     uv_mutex_lock(&repair->lock);
     if (!has_room && !repair->status.is_full) {
-        LOG_ERROR("repair waits on this node: %s; a blob of %" PRIu64 " bytes is missing", why.text,
-                  size);
+        LOG_ERROR("repair is paused on this node: %s; a blob of %" PRIu64 " bytes is missing",
+                  why.text, size);
     }
     repair->status.is_full = !has_room;
     uv_mutex_unlock(&repair->lock);

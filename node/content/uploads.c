@@ -64,7 +64,7 @@ static void sweep_tick(struct periodic *job)
         struct session *session = container_of(item, struct session, link);
 
         if (session->state == SESSION_OPEN) {
-            LOG_INFO("upload %s was abandoned and is dropped", session->uuid);
+            LOG_INFO("upload %s was abandoned and is deleted", session->uuid);
         }
         list_remove(item);
         session_free(session, uploads->loop);
@@ -159,7 +159,8 @@ static enum error check_space(struct uploads *uploads, uint64_t kept, struct rea
     enum error error = blob_store_has_room(uploads->blobs, kept, 0, &found);
 
     if (error != OK) {
-        fail(why, error, "%s takes no uploads: %.300s; make room there", uploads->name, found.text);
+        fail(why, error, "%s is not accepting uploads: %.300s; free up space on that node",
+             uploads->name, found.text);
         uploads_add_note(uploads, why);
     }
     return error;
@@ -202,8 +203,8 @@ static uint64_t bytes_limit(struct uploads *uploads, uint64_t bytes)
 static enum error session_unknown(struct reason *why)
 {
     return fail(why, ERROR_UPLOAD_UNKNOWN,
-                "there is no such upload here: it was finished, canceled or idle for too long, or "
-                "its node has failed; start the blob again");
+                "there is no such upload here: it was finished, cancelled or idle for too long, or "
+                "its node has failed; upload the blob again");
 }
 
 enum error session_take_room(struct session *session, uint64_t more, struct reason *why)
@@ -226,9 +227,10 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
         error = session_unknown(why);
     } else if (bytes + more > limit) {
         error = fail(why, ERROR_DENIED,
-                     "your unfinished uploads take %" PRIu64 " bytes on %s and may take %" PRIu64
-                     ": finish or cancel some, push through another node, or have "
-                     "upload_bytes_per_user raised",
+                     "your unfinished uploads use %" PRIu64
+                     " bytes on %s, and the limit is %" PRIu64
+                     ": finish or cancel some, push through another node, or ask an administrator "
+                     "to raise upload_bytes_per_user",
                      bytes, uploads->name, limit);
     } else {
         session_charge(session, session->charged + more);

@@ -111,7 +111,7 @@ static size_t leave_all(struct list *sessions, struct buffer *out)
         if (leave_session(session, out, &why) == OK) {
             n++;
         } else {
-            LOG_WARN("upload %s ends with this run: %s", session->uuid, why.text);
+            LOG_WARN("upload %s cannot be resumed after the restart: %s", session->uuid, why.text);
         }
     }
     return n;
@@ -140,7 +140,7 @@ void uploads_leave(struct uploads *uploads)
         error = left_write(uploads->blobs, buffer_view(&list), &why);
     }
     if (error != OK) {
-        LOG_WARN("unfinished uploads end with this run: %s", why.text);
+        LOG_WARN("unfinished uploads cannot be resumed after the restart: %s", why.text);
     }
     buffer_release(&sessions);
     buffer_release(&list);
@@ -207,7 +207,7 @@ static struct upload *return_file(struct uploads *uploads, const struct left_ses
 
     snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(left->file));
     if (upload_return(uploads->blobs, name, left->size, &upload, &why) != OK) {
-        LOG_WARN("upload " BYTES_FMT " does not go on: %s", BYTES_ARG(left->uuid), why.text);
+        LOG_WARN("upload " BYTES_FMT " cannot be resumed: %s", BYTES_ARG(left->uuid), why.text);
     }
     return upload;
 }
@@ -295,11 +295,12 @@ void uploads_return(struct uploads *uploads)
     enum error error = left_take(uploads->blobs, LIST_SIZE_MAX, &list, &why);
 
     if (error == OK && return_all(uploads, buffer_view(&list)) != OK) {
-        LOG_WARN("not all uploads of the last run go on: their list cannot be read");
+        LOG_WARN(
+            "some uploads from before the restart cannot be resumed: their list cannot be read");
     } else if (error == OK && uploads->n > 0) {
-        LOG_INFO("unfinished uploads of the last run that go on: %zu", uploads->n);
+        LOG_INFO("unfinished uploads from before the restart that can be resumed: %zu", uploads->n);
     } else if (error != OK && error != ERROR_NOT_FOUND) {
-        LOG_WARN("no upload of the last run goes on: %s", why.text);
+        LOG_WARN("no upload from before the restart can be resumed: %s", why.text);
     }
     if (error != ERROR_NOT_FOUND) {
         left_drop(uploads->blobs);

@@ -42,17 +42,16 @@ bool client_tls_is_late(const struct config *config, struct tls_context *context
     clock_format((uint64_t)period.ends_s * 1000, ends);
     if (tls_period_has_ended(&period, now_ms)) {
         (void)fail(why, ERROR_DENIED,
-                   "the certificate for clients, %s, expired at %s: clients refuse it. Put a new "
-                   "one there",
-                   path, ends);
+                   "the TLS certificate %s expired at %s, so clients reject it: replace it", path,
+                   ends);
     } else if (!tls_period_has_begun(&period, now_ms)) {
         (void)fail(why, ERROR_DENIED,
-                   "the certificate for clients, %s, is valid from %s on: clients refuse it before "
-                   "(is a clock wrong?)",
+                   "the TLS certificate %s is not valid until %s, so clients reject it (is a clock "
+                   "wrong?)",
                    path, begins);
     } else if (tls_period_ends_soon(&period, now_ms)) {
-        (void)fail(why, ERROR_DENIED,
-                   "the certificate for clients, %s, ends at %s: put a new one there", path, ends);
+        (void)fail(why, ERROR_DENIED, "the TLS certificate %s expires at %s: replace it", path,
+                   ends);
     } else {
         return false;
     }
@@ -129,7 +128,7 @@ enum error client_tls_take(const struct config *config, struct tls_context *pres
         error = OK;
     } else if (error == OK && when == CLIENT_TLS_SETTLED &&
                !tls_chain_is_whole(buffer_view(&pair.certificate))) {
-        error = fail(why, ERROR_INVALID, "the certificate chain in %s is damaged or half written",
+        error = fail(why, ERROR_INVALID, "the certificate chain in %s is damaged or incomplete",
                      config->tls_certificate);
     } else if (error == OK) {
         error = open_pair(config, &pair, present, out, why);

@@ -106,7 +106,7 @@ static enum error read_scalar(struct reading *reading, const struct config_key *
     if (text == NULL || value->kind == YAML_KIND_NULL) {
         (void)fail(why, ERROR_INVALID,
                    text == NULL ? "must be a single value"
-                                : "must not be empty; without this line, the default holds");
+                                : "must not be empty; remove this line to use the default");
         return fail_at(reading, value, key->name, why);
     }
     if (value->kind == YAML_KIND_BOOL && (key->type == KEY_BOOL || key->type == KEY_OPEN)) {
@@ -179,10 +179,10 @@ static enum error unknown_key(const struct reading *reading, const struct yaml_n
     meant = nearest_name(name, known, NULL);
     buffer_init(&list, meant != NULL ? 240 : 400); /* Leave room for the end of the message. */
     list_keys(section, &list);
-    (void)fail(why, ERROR_INVALID, "there is no such key; known here: %s%s%s%s%s",
+    (void)fail(why, ERROR_INVALID, "unknown key; the valid keys are: %s%s%s%s%s",
                buffer_string(&list), buffer_status(&list) == OK ? "" : ", ...",
-               meant != NULL ? "; is it " : "", meant != NULL ? meant : "",
-               meant != NULL ? " that you mean?" : "");
+               meant != NULL ? "; did you mean " : "", meant != NULL ? meant : "",
+               meant != NULL ? "?" : "");
     buffer_release(&list);
     return fail_at(reading, node, name, why);
 }
@@ -197,14 +197,15 @@ static enum error read_pair(struct reading *reading, const char *section,
     char name[80];
 
     if (text == NULL || strchr(text, '.') != NULL) {
-        return unknown_key(reading, item->key, section, text == NULL ? "(not a text)" : text, why);
+        return unknown_key(reading, item->key, section, text == NULL ? "(not a string)" : text,
+                           why);
     }
     if (snprintf(name, sizeof name, "%s%s", section, text) >= (int)sizeof name) {
         return unknown_key(reading, item->key, section, "(a long key)", why);
     }
     if (section[0] == '\0' && is_section(name)) {
         if (item->value->kind != YAML_KIND_MAP) {
-            (void)fail(why, ERROR_INVALID, "must be a mapping with keys of its own");
+            (void)fail(why, ERROR_INVALID, "must be a mapping of keys to values");
             return fail_at(reading, item->value, name, why);
         }
         snprintf(name + strlen(name), sizeof name - strlen(name), ".");
@@ -314,8 +315,7 @@ enum error config_check(struct config *config, struct reason *why)
     if (config->join_peers.n > 0 && config->join_token[0] == '\0' &&
         config->join_secret_file[0] == '\0') {
         return fail(why, ERROR_INVALID,
-                    "joining needs both a token and peers: join.token is missing, or "
-                    "join.secret_file in its place");
+                    "joining needs both a token and peers: set join.token or join.secret_file");
     }
     if (config->heartbeat_ms * 3 > config->election_timeout_ms) {
         return fail(why, ERROR_INVALID,

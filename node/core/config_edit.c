@@ -116,7 +116,7 @@ static enum error find(yaml_document_t *document, struct bytes text, const char 
     }
     if (first == NULL || root->data.mapping.style == YAML_FLOW_MAPPING_STYLE ||
         first->start_mark.column >= sizeof edit->indent) {
-        return fail(why, ERROR_INVALID, "it is written in braces or far to the right");
+        return fail(why, ERROR_INVALID, "it uses flow style (braces) or is indented too far");
     }
     place(text, first, last, edit);
     return OK;

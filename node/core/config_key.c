@@ -122,7 +122,7 @@ static enum error set_number(const struct config_key *key, void *field, const ch
 static enum error add_place(struct config_places *list, const char *value, struct reason *why)
 {
     if (list->n == CONFIG_LIST_MAX) {
-        return fail(why, ERROR_INVALID, "holds more than %d addresses", CONFIG_LIST_MAX);
+        return fail(why, ERROR_INVALID, "has more than %d addresses", CONFIG_LIST_MAX);
     }
     return config_value_place(list->items[list->n++], sizeof list->items[0], value, why);
 }
@@ -130,7 +130,7 @@ static enum error add_place(struct config_places *list, const char *value, struc
 static enum error add_network(struct config_networks *list, const char *value, struct reason *why)
 {
     if (list->n == CONFIG_LIST_MAX) {
-        return fail(why, ERROR_INVALID, "holds more than %d networks", CONFIG_LIST_MAX);
+        return fail(why, ERROR_INVALID, "has more than %d networks", CONFIG_LIST_MAX);
     }
     return network_parse(value, &list->items[list->n++], why);
 }

@@ -22,8 +22,8 @@ static enum error check_names(const char *names, struct reason *why)
         size_t size = strcspn(names, " ");
 
         if (memchr(names, ':', size) != NULL || strspn(names, "0123456789.") >= size) {
-            return fail(why, ERROR_INVALID, "acme.names has names of hosts, not %.*s", (int)size,
-                        names);
+            return fail(why, ERROR_INVALID, "acme.names must contain host names, not %.*s",
+                        (int)size, names);
         }
         names += size + (names[size] == ' ');
     }
@@ -43,11 +43,11 @@ static enum error check_acme(const struct config *config, struct reason *why)
     }
     if (config->tls_certificate[0] != '\0') {
         return fail(why, ERROR_INVALID,
-                    "tls.certificate and acme.directory are two ways to the same thing: leave one "
-                    "of them out");
+                    "tls.certificate and acme.directory cannot both be set: remove one of them");
     }
     if ((config->acme_eab_key_id[0] == '\0') != (config->acme_eab_key[0] == '\0')) {
-        return fail(why, ERROR_INVALID, "acme.eab_key_id and acme.eab_key_file come together");
+        return fail(why, ERROR_INVALID,
+                    "acme.eab_key_id and acme.eab_key_file must be set together");
     }
     return check_names(config->acme_names, why);
 }
@@ -55,7 +55,8 @@ static enum error check_acme(const struct config *config, struct reason *why)
 enum error config_tls_check(const struct config *config, struct reason *why)
 {
     if ((config->tls_certificate[0] == '\0') != (config->tls_key[0] == '\0')) {
-        return fail(why, ERROR_INVALID, "tls.certificate and tls.key come together: %s is missing",
+        return fail(why, ERROR_INVALID,
+                    "tls.certificate and tls.key must be set together: %s is missing",
                     config->tls_key[0] == '\0' ? "tls.key" : "tls.certificate");
     }
     if (config_has_acme(config)) {
@@ -63,8 +64,7 @@ enum error config_tls_check(const struct config *config, struct reason *why)
     }
     if (config->acme_names[0] != '\0' || config->acme_listen[0] != '\0') {
         return fail(why, ERROR_INVALID,
-                    "acme.directory is missing: the URL of the authority that gives the "
-                    "certificate");
+                    "acme.directory is missing: the URL of the CA that issues the certificate");
     }
     return OK;
 }

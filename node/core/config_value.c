@@ -21,7 +21,7 @@ enum error config_value_text(char *field, size_t size, const char *value, struct
     }
     for (const char *c = value; *c != '\0'; c++) {
         if ((unsigned char)*c < 32 || *c == 127) {
-            return fail(why, ERROR_INVALID, "holds a control byte");
+            return fail(why, ERROR_INVALID, "contains a control character");
         }
     }
     memcpy(field, value, strlen(value) + 1);
@@ -34,8 +34,8 @@ enum error config_value_name(char *field, size_t size, const char *value, struct
     const char *allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
 
     if (value[strspn(value, allowed)] != '\0') {
-        return fail(why, ERROR_INVALID, "'%.64s' may hold letters, digits, '-', '.' and '_' only",
-                    value);
+        return fail(why, ERROR_INVALID,
+                    "'%.64s' may contain only letters, digits, '-', '.' and '_'", value);
     }
     return config_value_text(field, size, value, why);
 }
@@ -162,13 +162,13 @@ enum error config_value_add_origin(char *field, size_t size, const char *value, 
     if (start == 0 || n <= start ||
         strspn(value + start, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:["
                               "]") < n - start) {
-        return fail(why, ERROR_INVALID,
-                    "must name each web site as https://ui.example, without a path or '*', not "
-                    "'%.64s'",
-                    value);
+        return fail(
+            why, ERROR_INVALID,
+            "must list each origin as https://ui.example, without a path or '*', not '%.64s'",
+            value);
     }
     if (used + n + 2 > size) {
-        return fail(why, ERROR_INVALID, "is longer than %zu bytes in all", size - 1);
+        return fail(why, ERROR_INVALID, "is longer than %zu bytes in total", size - 1);
     }
     used +=
         (size_t)snprintf(field + used, size - used, "%s%.*s", used > 0 ? " " : "", (int)n, value);
@@ -215,12 +215,12 @@ enum error config_value_add_host(char *field, size_t size, const char *value, st
     if (value[0] == '\0' || value[strspn(value, allowed)] != '\0' ||
         (strchr(value, ':') != NULL && value[strlen(value) - 1] != ']')) {
         return fail(why, ERROR_INVALID,
-                    "must have names such as gates.corp.example or [fd00::1], without a port, not "
-                    "'%.64s'",
+                    "must contain host names such as gates.corp.example or [fd00::1], without a "
+                    "port, not '%.64s'",
                     value);
     }
     if (used + strlen(value) + 2 > size) {
-        return fail(why, ERROR_INVALID, "is longer than %zu bytes in all", size - 1);
+        return fail(why, ERROR_INVALID, "is longer than %zu bytes in total", size - 1);
     }
     snprintf(field + used, size - used, "%s%s", used > 0 ? " " : "", value);
     return OK;

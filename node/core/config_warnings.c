@@ -53,13 +53,14 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
     check_ca_files(config, tell, data);
     if (config->free_space_mark >= disk) {
         snprintf(text, sizeof text,
-                 "free_space_mark: the disk has %llu bytes in all, so the node takes no uploads",
+                 "free_space_mark: the disk has only %llu bytes in total, so the node accepts no "
+                 "uploads",
                  (unsigned long long)disk);
         tell(data, text);
     }
     if (config->upload_bytes_per_user > 0 && config->upload_bytes_per_user < LAYER_MIN) {
         snprintf(text, sizeof text,
-                 "upload_bytes_per_user: no usual layer fits into %llu bytes: sizes take units, "
+                 "upload_bytes_per_user: a typical layer does not fit in %llu bytes: add a unit, "
                  "such as 20GiB",
                  (unsigned long long)config->upload_bytes_per_user);
         tell(data, text);
@@ -67,8 +68,8 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
     for (size_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
         if (rates[i].rate > 0 && rates[i].rate < RATE_MIN) {
             snprintf(text, sizeof text,
-                     "%s: at %llu bytes per second, a disk of 1 TiB takes %llu days: sizes take "
-                     "units, such as 50MiB",
+                     "%s: at %llu bytes per second, a disk of 1 TiB takes %llu days: add a unit, "
+                     "such as 50MiB",
                      rates[i].key, (unsigned long long)rates[i].rate,
                      (unsigned long long)(((uint64_t)1 << 40) / rates[i].rate / 86400));
             tell(data, text);
@@ -79,7 +80,7 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
                    "5 or more");
     }
     if (config->election_timeout_ms < ELECTION_MIN_MS) {
-        tell(data, "election_timeout_ms: a busy machine loses its leader all the time; use 100 or "
-                   "more");
+        tell(data, "election_timeout_ms: with this value, a busy machine causes frequent leader "
+                   "elections; use 100 or more");
     }
 }

@@ -54,12 +54,12 @@ enum error network_parse(const char *text, struct network *out, struct reason *w
     is_four = inet_pton(AF_INET, address, out->bytes + 12) == 1;
     most = is_four ? 32 : 128;
     if (!is_four && inet_pton(AF_INET6, address, out->bytes) != 1) {
-        return fail(why, ERROR_INVALID, "'%.64s' is no network such as 10.1.0.0/16 or fd00::/8",
-                    text);
+        return fail(why, ERROR_INVALID,
+                    "'%.64s' is not a valid network, such as 10.1.0.0/16 or fd00::/8", text);
     }
     prefix = slash != NULL ? strtoul(slash + 1, &end, 10) : most;
     if (prefix > most || (slash != NULL && (slash[1] < '0' || slash[1] > '9' || *end != '\0'))) {
-        return fail(why, ERROR_INVALID, "'%.64s': the part after the slash is from 0 to %lu", text,
+        return fail(why, ERROR_INVALID, "'%.64s': the prefix length must be from 0 to %lu", text,
                     most);
     }
     out->prefix = (unsigned)prefix + (is_four ? 96 : 0);

@@ -70,7 +70,8 @@ static enum error judge(const struct secret_program *program, struct reason *why
         return fail(why, ERROR_TIMEOUT, "%s took more than %" PRIu64 " s", name, PROGRAM_MS / 1000);
     }
     if (program->signal != 0) {
-        return fail(why, ERROR_UNAVAILABLE, "%s ended by signal %d", name, program->signal);
+        return fail(why, ERROR_UNAVAILABLE, "%s was terminated by signal %d", name,
+                    program->signal);
     }
     if (program->status != 0) {
         return fail(why, ERROR_UNAVAILABLE,

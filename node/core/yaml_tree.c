@@ -149,9 +149,10 @@ static bool next(struct reader *in)
 /* Count a value, or all that an alias stands for. */
 static void count(struct reader *in, struct yaml_cost cost)
 {
-    const char *advice = in->event.type == YAML_ALIAS_EVENT
-                             ? "each alias (*...) counts as all that it repeats, so use fewer"
-                             : "leave some out; settings can be divided among several files";
+    const char *advice =
+        in->event.type == YAML_ALIAS_EVENT
+            ? "each alias (*...) is counted at its expanded size, so use fewer aliases"
+            : "remove some, or split the settings into several files";
     size_t most = in->text.size / 4 > YAML_VALUES_MAX ? in->text.size / 4 : YAML_VALUES_MAX;
 
     in->cost.values += cost.values;
@@ -208,7 +209,7 @@ static struct yaml_node *read_scalar(struct reader *in)
         in->tree->names_line = true;
     } else if (tag != NULL) {
         if (!tagged_kind(tag, node, &node->kind)) {
-            refuse(in, "this tag (!...) is not understood here, or does not fit the value");
+            refuse(in, "this tag (!...) is not supported, or does not match the value");
         }
     } else if (in->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
         node->kind = plain_kind(node->text, node->size);
@@ -259,7 +260,7 @@ static struct yaml_node *read_items(struct reader *in, enum yaml_kind kind, cons
     struct yaml_item **end = &node->items;
 
     if (tag != NULL && !name_is_listed(tag, tags)) {
-        refuse(in, "this tag (!...) is not understood here");
+        refuse(in, "this tag (!...) is not supported");
     }
     while (in->error == OK && next(in) && in->event.type != YAML_SEQUENCE_END_EVENT &&
            in->event.type != YAML_MAPPING_END_EVENT) {
@@ -286,7 +287,7 @@ static struct yaml_node *read_collection(struct reader *in, enum yaml_kind kind,
     struct yaml_node *node;
 
     if (++in->depth > JSON_DEPTH_MAX) {
-        refuse(in, "nested too deep");
+        refuse(in, "nested too deeply");
     }
     node = read_items(in, kind, tag);
     in->depth--;
@@ -386,8 +387,8 @@ enum error yaml_tree_read(struct bytes text, struct yaml_tree *out, struct reaso
     if (first != NULL && first->next != NULL) {
         out->line = first->next->value->line;
         return fail(why, ERROR_INVALID,
-                    "a second document begins here: a file has one, so remove the \"---\" before "
-                    "it, or what is not meant");
+                    "a second document begins here, but the file may have only one: remove the "
+                    "\"---\" before it, or remove the extra document");
     }
     out->root = first != NULL ? first->value : NULL;
     return error;

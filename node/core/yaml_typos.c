@@ -112,7 +112,7 @@ bool yaml_typo_in_word(struct bytes text, const struct yaml_word *word, struct r
         there = odd_character_find(text, 0);
     }
     odd_character_describe(text, there, &what);
-    (void)fail(why, ERROR_INVALID, "%s, or put the text in double quotes if it is meant",
+    (void)fail(why, ERROR_INVALID, "%s, or put the text in double quotes if it is intended",
                what.text);
     return true;
 }
@@ -165,7 +165,7 @@ size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, st
     }
     *names_line = odd.kind != ODD_NONE && bytes_find(text, '\0') < 0;
     if (!*names_line) {
-        (void)fail(why, ERROR_INVALID, "this is no text, or damaged UTF-16: save it as UTF-8");
+        (void)fail(why, ERROR_INVALID, "this is not text, or is damaged UTF-16: save it as UTF-8");
     } else {
         odd_character_describe(text, odd, why);
         offset = odd.at;

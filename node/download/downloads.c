@@ -163,7 +163,7 @@ static void join_run(struct task *task)
     struct download *download;
 
     if (periodic_is_closing(&downloads->job)) {
-        refuse(follower, ERROR_UNAVAILABLE, 1, "this node is stopping: ask another");
+        refuse(follower, ERROR_UNAVAILABLE, 1, "this node is stopping: try another node");
         return;
     }
     if (!wrong_allows(&downloads->wrong, &follower->digest, follower->offset,
@@ -171,7 +171,7 @@ static void join_run(struct task *task)
         struct reason why;
 
         fail(&why, ERROR_DIGEST,
-             "the %s sent other content for this digest: begin the download anew",
+             "the %s sent the wrong content for this digest: start the download again",
              downloads->origin->noun);
         refuse(follower, ERROR_DIGEST, WRONG_MS / 1000, why.text);
         return;

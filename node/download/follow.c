@@ -72,7 +72,8 @@ static void follow_fail(struct follow *follow, enum error error, const struct re
                         unsigned retry_s)
 {
     if (follow->has_begun) {
-        LOG_WARN("a blob of %s broke off after %" PRIu64 " of %" PRIu64 " bytes: client cut: %s",
+        LOG_WARN("reading a blob of %s failed after %" PRIu64 " of %" PRIu64
+                 " bytes, so the client was disconnected: %s",
                  follow->repository, follow->offset, follow->size, why->text);
         exchange_abort(follow->exchange);
     } else if (error == ERROR_BLOB_UNKNOWN ||

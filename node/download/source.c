@@ -185,8 +185,8 @@ static void member_done(struct peer_request *request, enum error error, const st
         source->retry_s = DOWNLOAD_RETRY_S;
         source_over(source, ERROR_UNAVAILABLE, &refusal);
     } else {
-        LOG_INFO("%s: %s does not give a blob: %s", source->repository, peer_name_of(request).text,
-                 error != OK ? why->text : "it answered something else");
+        LOG_INFO("%s: %s did not return a blob: %s", source->repository, peer_name_of(request).text,
+                 error != OK ? why->text : "it sent an unexpected response");
         source->next -= may_go_on(source, error);
         source_next(source);
     }

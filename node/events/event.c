@@ -57,12 +57,12 @@ enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64
 {
     if (!event_cursor_number(text, number)) {
         return fail(why, ERROR_INVALID,
-                    "a cursor is the id of an event: the cluster's id, a hyphen and a number");
+                    "a cursor must be the id of an event: the cluster's id, a hyphen and a number");
     }
     if (!bytes_equal(bytes_slice(text, 0, CLUSTER_ID_DIGITS), cluster_id(txn))) {
         return fail(why, ERROR_CONFLICT,
                     "this cursor is from another cluster, or from before a restore or a recovery: "
-                    "begin again without it");
+                    "start again without it");
     }
     return OK;
 }
@@ -232,11 +232,12 @@ enum error event_pattern_check(struct bytes pattern, struct reason *why)
         return fail(why, ERROR_INVALID, "write the type %s without \"caisson.\"", text);
     }
     if (meant != NULL && event_log_takes(meant)) {
-        return fail(why, ERROR_INVALID, "no event has the type '%s': do you mean %s?", text, meant);
+        return fail(why, ERROR_INVALID, "no event has the type '%s': did you mean %s?", text,
+                    meant);
     }
     return fail(why, ERROR_INVALID,
-                "no event has the type '%s': there are image.tagged, image.untagged, and actions "
-                "of the audit trail, such as promotion.*",
+                "no event has the type '%s': the types are image.tagged, image.untagged, and "
+                "actions of the audit trail, such as promotion.*",
                 text);
 }
 

@@ -96,7 +96,7 @@ static void settle(struct receiver *receiver, const struct post_outcome *outcome
         return;
     }
     if (outcome->result == POST_DELIVERED) {
-        LOG_INFO("webhook %s: its receiver takes events again", receiver->name);
+        LOG_INFO("webhook %s: its receiver is accepting events again", receiver->name);
     } else {
         LOG_WARN("webhook %s: an event %s: %s", receiver->name, is_skipped ? "is skipped" : "waits",
                  outcome->why.text);

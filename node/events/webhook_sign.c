@@ -46,7 +46,7 @@ enum error webhook_file_read(const char *directory, const char *name, size_t lim
     buffer_init(out, limit);
     if (directory[0] == '\0') {
         return fail(why, ERROR_NOT_FOUND,
-                    "this node has no webhook_secrets, the directory in which secret %s would be",
+                    "webhook_secrets is not configured on this node, so it cannot read secret %s",
                     name);
     }
     return secret_file_read(directory, name, limit, out, why);
@@ -69,8 +69,8 @@ enum error webhook_secret_read(const char *directory, const char *name, struct w
         if (bytes_starts_with(text, prefix)) {
             if (decode(bytes_slice(text, prefix.size, text.size), &out->key) != OK ||
                 out->key.size == 0) {
-                error =
-                    fail(why, ERROR_INVALID, "secret %s is empty, or no base64 after whsec_", name);
+                error = fail(why, ERROR_INVALID,
+                             "secret %s is empty, or is not valid base64 after whsec_", name);
             }
         } else {
             buffer_append(&out->key, buffer_view(&file));

@@ -19,8 +19,8 @@
 
 #define HOSTS_MOST (256u * 1024)
 
-static const char wrong_host[] = "without a login, this registry answers here to localhost and "
-                                 "127.0.0.1, not to the name in the Host header";
+static const char wrong_host[] =
+    "without a login, this registry accepts only localhost and 127.0.0.1 in the Host header";
 
 /* Browsers on this machine read /etc/hosts before they ask the DNS, so strangers cannot redirect a
  * name listed there. */
@@ -49,7 +49,7 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
 
     PRE(open != OPEN_NOBODY);
     if (open == OPEN_LOOPBACK && !is_local) {
-        return "only callers on the registry's own machine need no login";
+        return "only clients on the registry's own machine may connect without a login";
     }
     if (open == OPEN_LOOPBACK && caller->is_forwarded) {
         return "a proxy sent this request, perhaps for another machine";

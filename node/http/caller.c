@@ -43,11 +43,10 @@ struct bytes exchange_login_key(const struct exchange *exchange)
 
 enum error exchange_check_online(const struct exchange *exchange, struct reason *why)
 {
-    return exchange->identity.is_offline
-               ? fail(why, ERROR_UNAVAILABLE,
-                      "the directory that knows you does not answer: try again later, or push and "
-                      "pull with your password")
-               : OK;
+    return exchange->identity.is_offline ? fail(why, ERROR_UNAVAILABLE,
+                                                "your directory is not responding: try again "
+                                                "later, or push and pull with your password")
+                                         : OK;
 }
 
 /* A password outlasts other changes of its user, so its mark takes the revision's place. If it was
@@ -141,7 +140,7 @@ enum error caller_decide(const struct exchange *exchange, const struct identity 
     if (exchange->match.repository.size > 0 && exchange_has_image_key(exchange)) {
         if (!is_opened_by_key(exchange, identity)) {
             return fail(why, ERROR_DENIED,
-                        "this key only reads the image of one scan job, by its digest");
+                        "this key can only read the image of one scan job, by its digest");
         }
         access = ACCESS_LOGIN;
     }
@@ -241,12 +240,12 @@ static enum error check_again(struct exchange *exchange, struct reason *why)
     error = auth_context_check(&txn, &auth, now_ms, why);
     if (error == OK && auth.credential.issuer[0] != '\0' &&
         !certificate_still_counts(exchange, &txn, now_ms)) {
-        error = fail(why, ERROR_UNAUTHORIZED, "your certificate no longer counts");
+        error = fail(why, ERROR_UNAUTHORIZED, "your certificate is no longer accepted");
     }
     if (error == OK) {
         error = caller_decide(exchange, &identity, NULL);
         if (error != OK) { /* The decision's own text may name the owner of a virtual name. */
-            (void)fail(why, error, "the right to do this was taken away meanwhile");
+            (void)fail(why, error, "your permission to do this was revoked in the meantime");
         }
     }
     if (error == OK) {

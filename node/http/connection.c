@@ -188,7 +188,7 @@ static bool step_head(struct connection *c)
         return true;
     }
     if ((size > 0 ? size : c->view.size) > HEAD_LONG && !listener_allow_long_head(c)) {
-        refuse(c, 429, "too many requests with very long tokens are under way: try again");
+        refuse(c, 429, "too many requests with very long tokens are in progress: try again");
         return true;
     }
     if (size == 0) {
@@ -470,7 +470,7 @@ static void closed_cb(struct stream *stream, enum error why, const char *text)
     struct connection *c = stream->data;
 
     if (why != OK) {
-        LOG_DEBUG("http: a connection ended: %s", text);
+        LOG_DEBUG("http: a connection was closed: %s", text);
     }
     set_closed(c);
     drop_exchange(c);

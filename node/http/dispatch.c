@@ -41,7 +41,8 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
         path = dry_run_strip(exchange, path);
         error = router_match(router, exchange->message.method, path, &exchange->match);
     } else {
-        return fail(why, ERROR_NOT_FOUND, "this port is a mirror: it only has images, below /v2/");
+        return fail(why, ERROR_NOT_FOUND,
+                    "this port is a mirror: it serves only images, below /v2/");
     }
     if (error == ERROR_NOT_FOUND) {
         (void)fail(why, error, "there is nothing at this path");
@@ -53,8 +54,8 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
 static void refuse_name(struct exchange *exchange)
 {
     exchange_fail_as(exchange, 400, "NAME_INVALID", NULL,
-                     "the repository name is not in the grammar of the OCI distribution "
-                     "specification (lower case, at most %d bytes)",
+                     "the repository name is not valid under the OCI distribution specification "
+                     "(lower case, at most %d bytes)",
                      NAME_MAX_SIZE);
 }
 
@@ -116,7 +117,7 @@ void exchange_dispatch(struct exchange *exchange)
             return;
         }
         exchange_set_header(exchange, "Allow", "%s", allow);
-        exchange_fail_as(exchange, 405, "UNSUPPORTED", NULL, "this path takes %s", allow);
+        exchange_fail_as(exchange, 405, "UNSUPPORTED", NULL, "this path accepts %s", allow);
     } else if (exchange_is_dry_run(exchange) && !exchange->match.route->heeds_dry_run) {
         dry_run_refuse(exchange);
     } else if (exchange->match.repository.size > 0) {

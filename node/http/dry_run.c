@@ -36,7 +36,7 @@ bool exchange_is_dry_run(const struct exchange *exchange)
 void dry_run_refuse(struct exchange *exchange)
 {
     exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
-                     "this request has no dry run; nothing was done");
+                     "this request does not support a dry run; nothing was done");
 }
 
 void dry_run_foresee(struct exchange *exchange, struct bytes command)

@@ -68,8 +68,8 @@ const char *oci_error_hint(const char *code)
     } hints[] = {
         {"BLOB_UNKNOWN", "check the digest and the repository, or push the blob; blobs of other "
                          "repositories have to be mounted first"},
-        {"BLOB_UPLOAD_INVALID", "ask where the upload stands (GET its Location), and go on there "
-                                "with one request at a time"},
+        {"BLOB_UPLOAD_INVALID", "get the upload's offset (GET its Location), and continue from "
+                                "there with one request at a time"},
         {"BLOB_UPLOAD_UNKNOWN", "start the upload again: POST /v2/<name>/blobs/uploads/"},
         {"DENIED", "ask an administrator for the right, or take the way that the message names"},
         {"DIGEST_INVALID", "send sha256: or sha512: with lower-case hex digits, computed over the "
@@ -78,14 +78,14 @@ const char *oci_error_hint(const char *code)
                                   "then the manifest again"},
         {"MANIFEST_INVALID", "correct the manifest (OCI image specification) or its Content-Type "
                              "and push it again"},
-        {"MANIFEST_UNKNOWN", "check the tag or digest: GET /v2/<name>/tags/list has the tags"},
-        {"NAME_INVALID", "use a name in the grammar of the OCI distribution specification"},
-        {"NAME_UNKNOWN", "check the path and the repository's name; a repository begins with the "
-                         "first push"},
+        {"MANIFEST_UNKNOWN", "check the tag or digest: GET /v2/<name>/tags/list lists the tags"},
+        {"NAME_INVALID", "use a name that is valid under the OCI distribution specification"},
+        {"NAME_UNKNOWN",
+         "check the path and the repository's name; a repository is created by the first push"},
         {"SIZE_INVALID", "send exactly the bytes that Content-Length and Content-Range announce"},
         {"TOOMANYREQUESTS", "wait for the seconds in Retry-After, then send the request again"},
         {"UNAUTHORIZED", "log in with a user of this registry"},
-        {"UNSUPPORTED", "send the request in the form that the message names"},
+        {"UNSUPPORTED", "send the request in the form that the message describes"},
     };
     size_t i;
 

@@ -276,7 +276,7 @@ static void fail_body_size(struct exchange *exchange, size_t limit)
 
     exchange_fail(exchange,
                   fail(&why, ERROR_TOO_LARGE,
-                       "the request's body is larger than the %zu bytes that this path takes",
+                       "the request's body is larger than the %zu bytes that this path accepts",
                        limit),
                   &why);
 }
@@ -339,8 +339,9 @@ void exchange_take_piece(struct exchange *exchange, struct bytes piece)
     if (exchange->worker->body_bytes + piece.size > BODIES_MAX) {
         exchange->body_state = BODY_FINISHED;
         exchange_set_header(exchange, "Retry-After", "1");
-        exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                         "too many large requests are under way; send this one again in a second");
+        exchange_fail_as(
+            exchange, 429, "TOOMANYREQUESTS", NULL,
+            "too many large requests are in progress; send this one again in a second");
         return;
     }
     exchange->worker->body_bytes += piece.size;

@@ -62,7 +62,7 @@ bool fair_refuses(struct exchange *exchange)
     }
     exchange_set_header(exchange, "Retry-After", "%u", wait);
     exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     "%s sends more requests than this node takes from one; try again in %u s",
+                     "%s exceeds this node's rate limit; try again in %u s",
                      is_user ? "your user" : "your network address", wait);
     return true;
 }

@@ -105,7 +105,7 @@ static void file_over(struct file_send *send)
 
 static void file_fail(struct file_send *send, const struct reason *why)
 {
-    LOG_WARN("http: cut with %llu bytes of a file to go: %s",
+    LOG_WARN("http: the connection was closed with %llu bytes of a file remaining: %s",
              (unsigned long long)(send->end - send->offset), why->text);
     exchange_abort(send->exchange);
     send->end = send->offset;

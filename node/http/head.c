@@ -44,7 +44,7 @@ static enum error check_request_line(struct bytes line, struct reason *why)
     for (i = 0; i < (size_t)second; i++) {
         if (rest.data[i] <= 0x20 || rest.data[i] >= 0x7f || rest.data[i] == '#') {
             return fail(why, ERROR_INVALID,
-                        "the request target holds a byte that must be percent-encoded");
+                        "the request target contains a byte that must be percent-encoded");
         }
     }
     return OK;
@@ -63,11 +63,12 @@ static enum error check_header_line(struct bytes line, struct reason *why)
     }
     for (i = 0; i < colon; i++) {
         if (!is_token(line.data[i])) {
-            return fail(why, ERROR_INVALID, "a header name holds a space or another odd byte");
+            return fail(why, ERROR_INVALID,
+                        "a header name contains a space or another invalid character");
         }
     }
     if (!is_text(bytes_slice(line, (size_t)colon, line.size))) {
-        return fail(why, ERROR_INVALID, "a header value holds a control byte");
+        return fail(why, ERROR_INVALID, "a header value contains a control character");
     }
     return OK;
 }
@@ -123,10 +124,10 @@ const char *http_other_protocol(struct bytes start, const char **name)
         {BYTES_LITERAL("\x16\x03"), "TLS", "this port speaks plain HTTP, not TLS"},
         {BYTES_LITERAL("PRI * HTTP/2"), "HTTP/2", "this port speaks HTTP/1.1, not HTTP/2"},
         {BYTES_LITERAL("PROXY "), "the PROXY protocol",
-         "this port speaks HTTP, without the PROXY protocol: turn it off in the balancer"},
+         "this port speaks HTTP, without the PROXY protocol: turn it off in the load balancer"},
         /* Version 2, without its leading empty lines, which were skipped. */
         {BYTES_LITERAL("\0\r\nQUIT\n"), "the PROXY protocol",
-         "this port speaks HTTP, without the PROXY protocol: turn it off in the balancer"},
+         "this port speaks HTTP, without the PROXY protocol: turn it off in the load balancer"},
     };
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {

@@ -227,7 +227,8 @@ void listener_make_room(struct http_listener *listener)
     size_t i, n = listener->n_connections;
 
     if (!listener->is_full) {
-        LOG_WARN("http: over %zu connections: those that wait are closed for new ones",
+        LOG_WARN("http: more than %zu connections: waiting connections are closed to make room for "
+                 "new ones",
                  listener->options.connections_max);
     }
     listener->is_full = true;

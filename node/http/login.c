@@ -111,7 +111,7 @@ static enum error decide(struct exchange *exchange, struct reason *why)
         exchange->identity.rights = &exchange->rights;
     }
     if (exchange->identity.key != NULL && !takes_limited_keys(exchange)) {
-        return fail(why, ERROR_DENIED, "this key was made for images only: log in with another");
+        return fail(why, ERROR_DENIED, "this key is limited to images: log in with another key");
     }
     return caller_decide(exchange, &exchange->identity, why);
 }
@@ -151,7 +151,7 @@ void exchange_admit(struct exchange *exchange)
     enum error error = decide(exchange, &why);
 
     if (refusal == NULL && certificate_refusal(exchange) != NULL) {
-        (void)fail(&certificate, ERROR_UNAUTHORIZED, "your certificate does not count: %.300s",
+        (void)fail(&certificate, ERROR_UNAUTHORIZED, "your certificate is not accepted: %.300s",
                    certificate_refusal(exchange));
         refusal = certificate.text;
     }
@@ -356,7 +356,8 @@ static void log_in_with_token(struct exchange *exchange, struct bytes text)
     enum error error;
 
     if (!exchange_is_v2(exchange) || exchange->worker->catalog == NULL) {
-        refuse_token(exchange, false, "tokens are for /v2/: log in with a name and a password");
+        refuse_token(exchange, false,
+                     "tokens are valid only for /v2/: log in with a user name and a password");
         return;
     }
     catalog_read(exchange->worker->catalog, &txn);
@@ -370,7 +371,7 @@ static void log_in_with_token(struct exchange *exchange, struct bytes text)
     } else if (is_behind(exchange)) {
         fail_behind(exchange);
     } else {
-        refuse_token(exchange, true, "this token does not count (any more): get a new one");
+        refuse_token(exchange, true, "this token is not valid or has expired: get a new one");
     }
 }
 
@@ -383,7 +384,7 @@ bool exchange_wants_scope(struct exchange *exchange, struct bytes repository)
         token_names(scope, "repository", exchange_name_used(exchange, repository))) {
         return false;
     }
-    refuse_token(exchange, false, "this token does not say whether the source may be read");
+    refuse_token(exchange, false, "this token has no scope for the source repository");
     return true;
 }
 
@@ -418,7 +419,7 @@ static void log_in_with_session(struct exchange *exchange)
     } else {
         session_clear(exchange);
         exchange_fail_as(exchange, 401, "UNAUTHORIZED", NULL,
-                         "this session has ended: log in again");
+                         "this session has expired: log in again");
     }
 }
 
@@ -556,8 +557,9 @@ static void recognise_peer(struct exchange *exchange)
         }
     } else if (exchange->match.route->access != ACCESS_JOIN &&
                exchange->match.route->access != ACCESS_PUBLIC) {
-        exchange_fail_as(exchange, 403, "DENIED", NULL,
-                         "this port takes nodes of the cluster, with their certificate");
+        exchange_fail_as(
+            exchange, 403, "DENIED", NULL,
+            "this port accepts only nodes of the cluster, which must present their certificate");
         return;
     }
     exchange_admit(exchange);

@@ -41,9 +41,8 @@ void login_put_off(struct exchange *exchange, uint64_t retry_ms, bool is_delayed
     snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)(retry_ms + 999) / 1000);
     exchange_set_header(exchange, "Retry-After", "%s", seconds);
     exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     is_delayed
-                         ? "too many wrong passwords for this user; in the next %s s, only one "
-                           "that worked before is accepted"
-                         : "too many logins wait to be checked; try again in %s s",
+                     is_delayed ? "too many wrong passwords for this user; for the next %s s, only "
+                                  "a password that worked before is accepted"
+                                : "too many logins are waiting to be checked; try again in %s s",
                      seconds);
 }

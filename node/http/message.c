@@ -49,7 +49,7 @@ enum error http_message_find_head(struct bytes input, size_t *size, unsigned *st
     *size = 0;
     *status = 400;
     if (input.size > 0 && memchr(input.data, '\0', line) != NULL) {
-        return fail(why, ERROR_INVALID, "the request line holds a NUL byte");
+        return fail(why, ERROR_INVALID, "the request line contains a NUL byte");
     }
     if (line > REQUEST_LINE_MAX) {
         *status = 414;
@@ -168,13 +168,15 @@ static enum error read_length(struct http_message *message, struct reason *why)
 
     message->content_length = -1;
     if (length != NULL && coding != NULL) {
-        return fail(why, ERROR_INVALID, "Content-Length and Transfer-Encoding together");
+        return fail(why, ERROR_INVALID,
+                    "Content-Length and Transfer-Encoding cannot be used together");
     }
     if (coding != NULL) {
         if (http_message_header(message, "Transfer-Encoding", 1) != NULL ||
             !equals_ignoring_case(coding->value, "chunked") || message->is_http_1_0) {
-            return fail(why, ERROR_INVALID,
-                        "the only transfer coding is chunked, once, and with HTTP/1.1");
+            return fail(
+                why, ERROR_INVALID,
+                "Transfer-Encoding must be chunked, must appear only once, and requires HTTP/1.1");
         }
         message->is_chunked = true;
         return OK;
@@ -201,7 +203,7 @@ static enum error read_expect(struct http_message *message, unsigned *status, st
     if (!equals_ignoring_case(expect->value, "100-continue") ||
         http_message_header(message, "Expect", 1) != NULL) {
         *status = 417;
-        return fail(why, ERROR_UNSUPPORTED, "the only expectation that is met is 100-continue");
+        return fail(why, ERROR_UNSUPPORTED, "the only supported Expect value is 100-continue");
     }
     message->expects_continue = !message->is_complete;
     return OK;
@@ -269,7 +271,7 @@ static enum error read_host(struct http_message *message, struct bytes *path_and
     host = http_message_header(message, "Host", 0);
     return host == NULL || host_is_valid(host->value)
                ? OK
-               : fail(why, ERROR_INVALID, "the Host header is not a host, optionally with a port");
+               : fail(why, ERROR_INVALID, "the Host header must be a host with an optional port");
 }
 
 static int hex_value(uint8_t c)
@@ -405,16 +407,16 @@ static enum error read_target(struct http_message *message, const char *prefix, 
             path, bytes_starts_with(path, BYTES_LITERAL("/v2/")) ? IN_REPOSITORY_PATH : IN_PATH,
             message->decoded, &n) != OK ||
         !path_is_plain(bytes_of(message->decoded, n))) {
-        return fail(
-            why, ERROR_INVALID,
-            "the path holds an empty or dotted component, a control byte, %%2F outside of a "
-            "repository's name, or a broken escape");
+        return fail(why, ERROR_INVALID,
+                    "the path contains an empty, '.' or '..' component, a control character, %%2F "
+                    "outside of a repository's name, or an invalid escape");
     }
     message->path = bytes_of(message->decoded, n);
     if (query.size > 0 && read_query(message, query, message->decoded + n) != OK) {
-        return fail(why, ERROR_INVALID,
-                    "the query holds a broken escape, a control byte, or over %d parameters",
-                    HTTP_QUERY_PARAMETERS_MAX);
+        return fail(
+            why, ERROR_INVALID,
+            "the query contains an invalid escape, a control character, or more than %d parameters",
+            HTTP_QUERY_PARAMETERS_MAX);
     }
     return OK;
 }
@@ -451,12 +453,13 @@ static enum error parse_head(struct http_message *message, struct bytes head, co
         if (parsed == HPE_INVALID_METHOD) {
             *status = 501;
             return fail(why, ERROR_UNSUPPORTED,
-                        "there is no such method: GET, HEAD, POST, PUT, PATCH, DELETE and OPTIONS "
-                        "are known, in capitals");
+                        "unknown method: use GET, HEAD, POST, PUT, PATCH, DELETE or OPTIONS, in "
+                        "upper case");
         }
         return fail(why, ERROR_INVALID, "the request is not HTTP/1.1: %s",
-                    parsed == HPE_OK || parsed == HPE_PAUSED || text == NULL ? "its head has no end"
-                                                                             : text);
+                    parsed == HPE_OK || parsed == HPE_PAUSED || text == NULL
+                        ? "its header is incomplete"
+                        : text);
     }
     message->head_size = head.size;
     message->method_text = bytes_slice(bytes_of(message->head, head.size), 0,

@@ -37,18 +37,19 @@ bool origin_check(struct exchange *exchange)
             return true;
         }
         exchange_fail_as(exchange, 403, "CROSS_SITE", NULL,
-                         "a page of another web site sent this request (Sec-Fetch-Site: %.*s): "
-                         "only pages of this registry, and programs, may change anything",
+                         "another website sent this request (Sec-Fetch-Site: %.*s): only this "
+                         "registry's web UI and non-browser clients may make changes",
                          BYTES_ARG(bytes_slice(site, 0, QUOTED_MOST)));
         return false;
     }
     if (origin.data == NULL || is_ours(exchange, origin)) {
         return true;
     }
-    exchange_fail_as(exchange, 403, "CROSS_SITE", NULL,
-                     "a page of another web site sent this request (Origin: %.*s) to %.*s: only "
-                     "pages of this registry, and programs, may change anything. If it was one of "
-                     "them, let the proxy in between pass the Host header on unchanged",
-                     BYTES_ARG(bytes_slice(origin, 0, QUOTED_MOST)), BYTES_ARG(host));
+    exchange_fail_as(
+        exchange, 403, "CROSS_SITE", NULL,
+        "another website sent this request (Origin: %.*s) to %.*s: only this registry's web UI and "
+        "non-browser clients may make changes. If the request came from one of them, configure "
+        "your proxy to pass the Host header unchanged",
+        BYTES_ARG(bytes_slice(origin, 0, QUOTED_MOST)), BYTES_ARG(host));
     return false;
 }

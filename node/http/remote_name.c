@@ -87,8 +87,8 @@ static enum error find_mirrored(struct exchange *exchange, struct catalog_txn *t
     }
     if (host.size == 0) {
         return fail(why, ERROR_NOT_FOUND,
-                    "say whose mirror is meant: add ?ns=docker.io, or use /mirror/NAME/v2/ with "
-                    "the name of a remote");
+                    "specify which registry to mirror: add ?ns=docker.io, or use /mirror/NAME/v2/ "
+                    "with the name of a remote");
     }
     REMOTE_FOR_EACH (remote, txn) {
         const struct remote_settings *settings = known_settings(remote.settings, NULL);
@@ -136,7 +136,7 @@ static enum error resolve_route(struct exchange *exchange, struct catalog_txn *t
     }
     if (error == OK &&
         (buffer_status(&mirrored) != OK || !name_resolve(txn, used, is_write(exchange), out))) {
-        error = fail(why, ERROR_INVALID, "the repository's whole name is too long");
+        error = fail(why, ERROR_INVALID, "the repository's full name is too long");
     }
     buffer_release(&mirrored);
     return error;
@@ -313,11 +313,11 @@ bool exchange_writes_to_remote(struct exchange *exchange)
     if (exchange->remote == REMOTE_NONE || !is_write(exchange)) {
         return false;
     }
-    exchange_fail_as(exchange, 403, "DENIED", NULL,
-                     BYTES_FMT " belongs to the remote " BYTES_FMT
-                               ", which alone writes there: push to a repository of your own",
-                     BYTES_ARG(name),
-                     BYTES_ARG(bytes_slice(name, 0, (size_t)bytes_find(name, '/'))));
+    exchange_fail_as(
+        exchange, 403, "DENIED", NULL,
+        BYTES_FMT " belongs to the remote " BYTES_FMT
+                  ", and only the remote can write there: push to a repository of your own",
+        BYTES_ARG(name), BYTES_ARG(bytes_slice(name, 0, (size_t)bytes_find(name, '/'))));
     return true;
 }
 

@@ -118,7 +118,9 @@ static void set_header(struct exchange *exchange, const char *name, const char *
             append_header(&exchange->headers, name, value);
         }
     } else {
-        LOG_WARN("http: header %s left out, it is too long or holds control bytes", name);
+        LOG_WARN(
+            "http: header %s was omitted, because it is too long or contains control characters",
+            name);
     }
 }
 
@@ -301,8 +303,9 @@ bool exchange_make_room(struct exchange *exchange, size_t size)
     }
     buffer_clear(&exchange->headers);
     exchange_set_header(exchange, "Retry-After", "1");
-    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     "too many large answers wait for slow clients; ask again in a second");
+    exchange_fail_as(
+        exchange, 429, "TOOMANYREQUESTS", NULL,
+        "too many large responses are waiting for slow clients; try again in a second");
     return false;
 }
 
@@ -359,7 +362,7 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
     if (buffer_status(&body) == OK) {
         exchange_answer(exchange, status, "application/json", buffer_view(&body));
     } else {
-        exchange_fail_as(exchange, 500, "UNKNOWN", NULL, "the answer is too large for one page");
+        exchange_fail_as(exchange, 500, "UNKNOWN", NULL, "the response is too large for one page");
     }
     buffer_release(&body);
 }

@@ -53,11 +53,10 @@ bool session_start(struct exchange *exchange, struct bytes user, struct session_
     enum error error;
 
     if (!cookie_is_safe(exchange)) {
-        exchange_fail(
-            exchange, ERROR_DENIED,
-            &(struct reason){"a page can log in over HTTPS only, or on the registry's own "
-                             "machine: a proxy that speaks HTTPS says so in "
-                             "X-Forwarded-Proto"});
+        exchange_fail(exchange, ERROR_DENIED,
+                      &(struct reason){
+                          "the web UI accepts logins only over HTTPS, or from the registry's own "
+                          "machine: a proxy that terminates TLS must set X-Forwarded-Proto"});
         return false;
     }
     session_begin(out, user, agreed_time_ms(exchange_worker(exchange)));

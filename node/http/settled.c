@@ -34,7 +34,7 @@ static void warn_of_new_name(struct exchange *exchange)
     clock_format(exchange->named->resolution.alias_until_ms, until);
     exchange_set_header(exchange, "Warning",
                         "299 - \"" BYTES_FMT " has a new name: use " BYTES_FMT
-                        ", since the old one ends on %.10s\"",
+                        ", because the old name expires on %.10s\"",
                         BYTES_ARG(named), BYTES_ARG(name), until);
 }
 
@@ -85,7 +85,7 @@ void exchange_go_on(struct exchange *exchange)
 static void fail_changed(struct exchange *exchange, struct bytes name)
 {
     exchange_fail_as(exchange, 503, "UNAVAILABLE", NULL,
-                     "the name " BYTES_FMT " went to another repository a moment ago: try again",
+                     "the name " BYTES_FMT " was just assigned to another repository: try again",
                      BYTES_ARG(name));
 }
 
@@ -130,10 +130,11 @@ static void refuse_mirror(struct exchange *exchange)
     struct bytes name = exchange->match.repository;
     ptrdiff_t end = bytes_find(name, '/');
 
-    exchange_fail_as(exchange, 403, "DENIED", NULL,
-                     "a mirror takes no logins, and anonymous callers may not pull " BYTES_FMT
-                     " here: caisson access grant anonymous 'pull:" BYTES_FMT "/**'",
-                     BYTES_ARG(name), BYTES_ARG(bytes_slice(name, 0, end < 0 ? 0 : (size_t)end)));
+    exchange_fail_as(
+        exchange, 403, "DENIED", NULL,
+        "a mirror does not accept logins, and anonymous clients may not pull " BYTES_FMT
+        " here: caisson access grant anonymous 'pull:" BYTES_FMT "/**'",
+        BYTES_ARG(name), BYTES_ARG(bytes_slice(name, 0, end < 0 ? 0 : (size_t)end)));
 }
 
 void exchange_refuse(struct exchange *exchange, enum error error, struct reason *why)

@@ -93,7 +93,7 @@ static void fail_wait(const struct wait *wait)
     if (wait->index > 0) {
         (void)fail(&why, ERROR_UNAVAILABLE,
                    "X-Min-Raft-Index: this node has not reached index %llu within %d s; try again, "
-                   "or ask another node",
+                   "or use another node",
                    (unsigned long long)wait->index, CONTROL_APPLIED_MS / 1000);
     } else {
         bool is_read = (exchange_method(wait->exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0;

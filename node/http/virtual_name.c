@@ -37,15 +37,14 @@ bool exchange_writes_to_virtual(struct exchange *exchange)
     enum virtual_state state = exchange_virtual(exchange);
 
     if (state != VIRTUAL_NONE && exchange->match.route->access == ACCESS_DELETE) {
-        refuse(exchange, "is a virtual name, by which nothing is deleted");
+        refuse(exchange, "is a virtual name, which cannot be used for deleting");
     } else if (state == VIRTUAL_TAKEN) {
-        refuse(exchange, "belongs to a member that pushes by this name do not reach");
+        refuse(exchange, "belongs to a member that does not receive pushes through this name");
     } else if (state == VIRTUAL_CLOSED) {
         exchange_fail_as(exchange, 403, "DENIED", NULL,
                          "the virtual repository of " BYTES_FMT
-                         " takes no pushes: push to a member "
-                         "by its own name, or have an administrator choose one: caisson virtual "
-                         "update NAME --push MEMBER",
+                         " does not accept pushes: push to a member by its own name, or have an "
+                         "administrator choose one: caisson virtual update NAME --push MEMBER",
                          BYTES_ARG(exchange_named(exchange)));
     } else {
         return false;

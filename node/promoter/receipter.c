@@ -86,7 +86,7 @@ static void note_failure(struct receipter *receipter, const char *text)
     receipter->has_failed = true;
     if (strcmp(receipter->trouble.text, text) != 0) {
         (void)fail(&receipter->trouble, ERROR_UNAVAILABLE, "%s", text);
-        LOG_WARN("receipts of stages have to wait: %s", text);
+        LOG_WARN("stage receipts are delayed: %s", text);
     }
 }
 

@@ -100,11 +100,11 @@ static void task_failed(struct verify *verify, const char *text)
 
     if (task->question != NULL) {
         digest_format(&task->subject, digest);
-        LOG_WARN("the findings of %s about %s were not read, and are tried again later: %s",
+        LOG_WARN("the findings of %s about %s were not read, and will be retried later: %s",
                  task->scanner, digest, text);
     } else {
         digest_format(&task->evidence, digest);
-        LOG_WARN("evidence %s in %s was not verified, and is tried again later: %s", digest,
+        LOG_WARN("evidence %s in %s was not verified, and will be retried later: %s", digest,
                  task->repository, text);
     }
     task_over(verify, false);
@@ -210,11 +210,10 @@ static void verify_work(struct pool_work *work)
     verify->status = evidence_verify(&source, verify->trust, &verify->found, &verify->why);
     if (verify->is_cut && verify->found.n_refused > 0) {
         /* Use the first refusal, since not all are kept. */
-        (void)evidence_refuse(
-            &verify->found.refused[0].refusal, "TOO_MANY_SIGNATURES",
-            "it has more layers than are looked at (%d, of %d MiB together); remove those "
-            "that are not needed",
-            LAYERS_MAX, (int)(LAYERS_BYTES_MAX >> 20));
+        (void)evidence_refuse(&verify->found.refused[0].refusal, "TOO_MANY_SIGNATURES",
+                              "it has more layers than can be checked (%d, with %d MiB in total); "
+                              "remove the layers that are not needed",
+                              LAYERS_MAX, (int)(LAYERS_BYTES_MAX >> 20));
     }
 }
 
@@ -242,7 +241,7 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
 
     PRE(verify->n_loaded < verify->n_blobs);
     if (error != OK) {
-        task_failed(verify, error == ERROR_UNAVAILABLE ? "no member that answers has all of it"
+        task_failed(verify, error == ERROR_UNAVAILABLE ? "no reachable node has all of it"
                             : error == ERROR_DENIED    ? "a part of it is quarantined"
                                                        : "the repository lacks a part of it");
         return;
@@ -379,7 +378,7 @@ static void findings_loaded_cb(struct manifest_load *load, enum error error, str
     struct verify *verify = load->data;
 
     if (error != OK) {
-        task_failed(verify, "no member that answers has them");
+        task_failed(verify, "no reachable node has them");
         return;
     }
     verify->blobs = memory_zero(sizeof *verify->blobs);

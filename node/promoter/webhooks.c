@@ -249,7 +249,7 @@ static void answered_cb(struct outbound_request *request, enum error error,
     if (read_decision(body, &state, &reason) || delivery->settings.is_callback) {
         delivery_propose(delivery, state, reason);
     } else {
-        delivery_retry(delivery, "it answered without {\"decision\": \"approve\" or \"reject\"}");
+        delivery_retry(delivery, "it responded without {\"decision\": \"approve\" or \"reject\"}");
     }
     json_decref(body);
 }

@@ -85,11 +85,12 @@ static void promise_cb(struct lease_keep *keep)
         blob_serve(exchange, &promise->digest, &promise->record, false);
     } else if (keep->status == ERROR_BLOB_UNKNOWN) {
         exchange_fail(exchange, keep->status,
-                      &(struct reason){"the repository has no such blob any more"});
+                      &(struct reason){"the repository no longer has this blob"});
     } else {
-        exchange_fail(exchange, keep->status,
-                      &(struct reason){"this node cannot promise that the blob stays: no quorum or "
-                                       "no leader"});
+        exchange_fail(
+            exchange, keep->status,
+            &(struct reason){
+                "this node cannot guarantee that the blob is kept: no quorum or no leader"});
     }
     free(promise);
     exchange_release(exchange);

@@ -78,8 +78,8 @@ static void refuse_direct_use(struct exchange *exchange)
                          BYTES_ARG(name), buffer_string(&target));
     } else {
         exchange_fail_as(exchange, 403, "DENIED", NULL,
-                         BYTES_FMT " is not for direct use (direct: false), and no stage takes its "
-                                   "images yet: `caisson apply -f FILE` makes one",
+                         BYTES_FMT " is not for direct use (direct: false), and no stage receives "
+                                   "its images yet: create one with `caisson apply -f FILE`",
                          BYTES_ARG(name));
     }
     catalog_read_end(&txn);

@@ -104,7 +104,7 @@ void manifest_delete_handler(struct exchange *exchange)
     if (!reference.is_tag && expected.algorithm != 0 &&
         !digest_equal(&expected, &reference.digest)) {
         exchange_fail(exchange, ERROR_CONFLICT,
-                      &(struct reason){"If-Match names another digest than the path"});
+                      &(struct reason){"If-Match does not match the digest in the path"});
         return;
     }
     removal = memory_zero(sizeof *removal);

@@ -168,9 +168,10 @@ static void answer_created(struct push *push)
         buffer_release(&tags);
     }
     if (push->reference.is_tag && push->n_tags == 0) { /* See admit_parts(). */
-        exchange_set_header(exchange, "Warning",
-                            "299 - \"this part of an index is stored without the tag: to tag it, "
-                            "send If-None-Match: * for a new tag, or ask for the action retag\"");
+        exchange_set_header(
+            exchange, "Warning",
+            "299 - \"this part of an index is stored without the tag: to tag it, send "
+            "If-None-Match: * for a new tag, or ask for the retag permission\"");
     }
     /* The platforms of an image come without tags, so the whole counts once. */
     if (push->n_tags > 0 && !attachment_tag_is(push->tags[0])) {
@@ -282,9 +283,9 @@ static void refuse_move(struct push *push, enum error error, struct reason *why)
     if (tag_is_being_pushed(&txn, exchange_parameter(exchange, "name"), push->tags[0],
                             exchange_actor(exchange), agreed_time_ms(worker))) {
         reason_prefix(why,
-                      "you have just pushed another image under this tag, and it keeps the tag. "
-                      "If Docker 26 did that with one of several platforms, have the tag deleted, "
-                      "and push with a newer Docker or a docker-container builder");
+                      "you have just pushed another image under this tag, and that image keeps the "
+                      "tag. If Docker 26 did that with one of several platforms, have the tag "
+                      "deleted, and push with a newer Docker or a docker-container builder");
     }
     catalog_read_end(&txn);
     push_fail(push, error, why);
@@ -310,8 +311,9 @@ static void manifest_applied_cb(struct control_propose *request, enum error erro
     } else if (result->error == ERROR_CANCELED && ++push->n_tries < TRIES_MAX) {
         propose_manifest(push); /* Caches have freed space within the quota. */
     } else if (result->error == ERROR_CONFLICT && push->is_only_new) {
-        refuse_move(push, ERROR_DENIED,
-                    &(struct reason){"the tag exists, and moving it takes the action retag"});
+        refuse_move(
+            push, ERROR_DENIED,
+            &(struct reason){"the tag exists, and moving it requires the retag permission"});
     } else {
         push_enter(push, PUSH_FAILED);
         exchange_fail_write(exchange, result);
@@ -347,7 +349,7 @@ static void propose_manifest(struct push *push)
         buffer_release(&push->propose.bytes);
         push_enter(push, PUSH_FAILED);
         exchange_fail_as(exchange, 413, "MANIFEST_INVALID", NULL,
-                         "the manifest refers to too much for one entry of the log");
+                         "the manifest has too many references to fit in one Raft log entry");
         return;
     }
     push->propose.data = push;
@@ -671,7 +673,7 @@ static bool add_tag(struct push *push, struct bytes tag)
     }
     if (push->n_tags == TAGS_MAX) {
         exchange_fail_as(push->exchange, 414, "UNSUPPORTED", NULL,
-                         "at most %d tags with one manifest", TAGS_MAX);
+                         "at most %d tags can be pushed with one manifest", TAGS_MAX);
         return false;
     }
     push->tags[push->n_tags++] = tag;
@@ -714,8 +716,9 @@ static bool read_condition(struct push *push)
     if (push->n_tags != 1 || (none_match.data != NULL && match.data != NULL) ||
         (none_match.data != NULL && !bytes_equal_string(none_match, "*")) ||
         !if_match_read(exchange, &push->expected)) {
-        exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
-                         "for one tag: If-None-Match: * or If-Match: \"<digest>\", not both");
+        exchange_fail_as(
+            exchange, 400, "UNSUPPORTED", NULL,
+            "send either If-None-Match: * or If-Match: \"<digest>\", and only with a single tag");
         return false;
     }
     return true;

@@ -41,7 +41,7 @@ bool pushed_at_read(struct exchange *exchange, struct pushed_at *out)
     if ((rest.size > 0 && !bytes_equal_string(rest, PUSHED_RESTORED)) ||
         (!bytes_equal_string(text, PUSHED_UNKNOWN) && clock_parse(text, &time_ms) != OK)) {
         exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
-                         PUSHED_HEADER " is a time such as 2026-11-23T18:00:00Z, or unknown");
+                         PUSHED_HEADER " must be a time such as 2026-11-23T18:00:00Z, or unknown");
         return false;
     }
     now_ms = agreed_time_ms(worker);

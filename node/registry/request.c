@@ -122,8 +122,8 @@ bool reference_read(struct exchange *exchange, struct reference_name *out)
     }
     if (is_write) {
         exchange_fail_as(exchange, 400, "NAME_INVALID", NULL,
-                         "not a tag: letters, digits, '_', '.' and '-', at most %d, not '.' or '-' "
-                         "first",
+                         "not a valid tag: use at most %d letters, digits, '_', '.' and '-', and "
+                         "do not start with '.' or '-'",
                          TAG_MAX_SIZE);
     } else {
         exchange_fail(exchange, ERROR_MANIFEST_UNKNOWN, NULL);

@@ -175,8 +175,8 @@ static void give_up(struct owner_search *search, const char *why, unsigned retry
         return;
     }
     (void)fail(&text, ERROR_UNAVAILABLE,
-               "%s/%s is not served, because the remote %s did not say whether it has that name: "
-               "%.200s",
+               "%s/%s is not served, because the remote %s did not report whether it has that "
+               "name: %.200s",
                question->virtual_name, question->name, search->remote, why);
     if (wait_ends(search)) {
         exchange_fail_later(search->exchange, retry_s > 0 ? retry_s : 1, &text);
@@ -188,7 +188,7 @@ static void timer_cb(uv_timer_t *timer)
     struct owner_search *search = timer->data;
 
     PRE(search->is_waiting); /* wait_ends() closes the timer. */
-    give_up(search, "no answer within 3 s", 1);
+    give_up(search, "no response within 3 s", 1);
 }
 
 /* --- the questions ---------------------------------------------------------------------------- */

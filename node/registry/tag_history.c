@@ -137,7 +137,7 @@ static bool read_query(struct listing *listing)
     struct bytes text;
 
     if (!tag_is_valid(exchange_parameter(exchange, "tag"))) {
-        exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL, "this is no tag");
+        exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL, "this is not a valid tag");
         return false;
     }
     if (exchange_query(exchange, "n", 0, &text) && bytes_to_uint(text, &listing->n) != OK) {

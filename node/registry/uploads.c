@@ -187,8 +187,8 @@ static bool content_range_fits(struct exchange *exchange, struct session *sessio
                          length);
     } else {
         exchange_fail_as(exchange, error == ERROR_INVALID ? 400 : 416, "BLOB_UPLOAD_INVALID", NULL,
-                         "Content-Range must be first-last and go on at %" PRIu64
-                         ", where the upload stands",
+                         "Content-Range must be first-last and start at %" PRIu64
+                         ", the upload's current offset",
                          size);
     }
     return false;

@@ -60,7 +60,7 @@ void ask_answer(struct remote_ask *ask, struct remote_answer *answer, uint64_t a
 static void ask_refuse(struct remote_ask *ask)
 {
     struct remote_answer *answer = remote_answer_fail(
-        ERROR_UNAVAILABLE, &(struct reason){"this node is stopping: ask another"}, 1);
+        ERROR_UNAVAILABLE, &(struct reason){"this node is stopping: try another node"}, 1);
 
     ask_answer(ask, answer, 0);
     remote_answer_release(answer);

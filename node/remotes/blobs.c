@@ -167,7 +167,7 @@ static enum finding find_local(struct blob_pull *pull, struct catalog_txn *txn,
         return FOUND_NOT;
     }
     if (catalog_remote_blocks(txn, remote.name, &pull->digest, &blocked)) {
-        (void)fail(why, ERROR_DENIED, "this content is barred from " BYTES_FMT ": %.*s",
+        (void)fail(why, ERROR_DENIED, "this content is blocked in " BYTES_FMT ": %.*s",
                    BYTES_ARG(remote.name), blocked.why.size > 300 ? 300 : (int)blocked.why.size,
                    (const char *)blocked.why.data);
         return FOUND_FORBIDDEN;
@@ -209,9 +209,10 @@ static bool read_range(struct exchange *exchange, const char *digest, uint64_t s
         return true;
     }
     exchange_set_header(exchange, "Content-Range", "bytes */%" PRIu64, size);
-    exchange_fail_as(exchange, 416, "BLOB_UPLOAD_INVALID",
-                     json_pack("{s:s}", "hint", "ask for bytes that are there, or for all"),
-                     "the range is outside of the blob's %" PRIu64 " bytes", size);
+    exchange_fail_as(
+        exchange, 416, "BLOB_UPLOAD_INVALID",
+        json_pack("{s:s}", "hint", "request a range within the blob, or the whole blob"),
+        "the range is outside of the blob's %" PRIu64 " bytes", size);
     return false;
 }
 
@@ -225,7 +226,7 @@ static void answer_empty(struct exchange *exchange, const struct digest *digest)
         exchange_answer(exchange, 200, "application/octet-stream", BYTES_NONE);
     } else {
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
-                      &(struct reason){"the manifest says that this blob is empty, and it is not"});
+                      &(struct reason){"the manifest declares this blob as empty, but it is not"});
     }
 }
 

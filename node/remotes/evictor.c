@@ -180,8 +180,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     evictor->is_proposing = false;
     if (error == OK && answer->error == OK && evict_result_read(answer->body, &result) == OK &&
         result.images > 0) {
-        LOG_INFO("%" PRIu64 " images of remotes went, %" PRIu64
-                 " bytes: they were not pulled for longest",
+        LOG_INFO("evicted %" PRIu64 " least recently pulled images of remotes, %" PRIu64 " bytes",
                  result.images, result.bytes);
         atomic_fetch_add(&remotes->evicted, result.images);
         atomic_fetch_add(&remotes->evicted_bytes, result.bytes);

@@ -103,7 +103,7 @@ static void own_answer(struct remote_ask *ask, const struct remote_answer *answe
     buffer_init(&bytes, REMOTE_ANSWER_MAX + 4096);
     remote_answer_write(&bytes, answer, age_ms);
     if (remote_answer_read(buffer_view(&bytes), &copy) != OK) {
-        copy = remote_answer_fail(ERROR_UNAVAILABLE, &(struct reason){"the answer is too long"},
+        copy = remote_answer_fail(ERROR_UNAVAILABLE, &(struct reason){"the response is too long"},
                                   REMOTE_RETRY_S);
     } else {
         copy->why.code = answer->why.code;

@@ -216,7 +216,7 @@ static void answer_blocked(struct upstream_fetch *fetch, const struct digest *di
     struct reason why;
 
     digest_format(digest, text);
-    fail(&why, ERROR_DENIED, "%s must not have %s: `caisson remote show %s` says why",
+    fail(&why, ERROR_DENIED, "%s must not have %s: `caisson remote show %s` shows why",
          fetch->remote, text, fetch->remote);
     answer = remote_answer_fail(ERROR_DENIED, &why, 0);
     answer->digest = *digest;
@@ -235,8 +235,7 @@ static bool take_type(struct remote_answer *answer, const char *type)
 static void tag_read_content(struct upstream_fetch *fetch, const char *reference)
 {
     if (fetch->is_by_content) {
-        answer_mark_stale(fetch,
-                          &(struct reason){"its registry did not say which digest the tag has"});
+        answer_mark_stale(fetch, &(struct reason){"its registry did not report the tag's digest"});
         return;
     }
     fetch->is_by_content = true;
@@ -259,7 +258,7 @@ static void tag_is_there(struct upstream_fetch *fetch)
         return;
     }
     if (lookups_is_backing_off(lookup->remotes->lookups, lookup->repository, &said->digest)) {
-        answer = lookup_stale_answer(lookup, ": its registry does not give the newer image");
+        answer = lookup_stale_answer(lookup, ": its registry does not return the newer image");
         if (answer != NULL) {
             fetch_over(fetch, answer);
             return;
@@ -433,7 +432,7 @@ static void asked_cb(struct upstream_request *request, enum error error, const s
     } else if (fetch->lookup->kind != REMOTE_ASK_BLOB) {
         list_is_there(fetch);
     } else if (request->answer.size < 0) {
-        answer_mark_stale(fetch, &(struct reason){"its registry does not say how large this is"});
+        answer_mark_stale(fetch, &(struct reason){"its registry does not report the size"});
     } else {
         answer_blob_size(fetch, (uint64_t)request->answer.size);
     }
@@ -495,7 +494,7 @@ static void answer_offline(struct upstream_fetch *fetch)
     struct reason why;
 
     fail(&why, ERROR_MANIFEST_UNKNOWN,
-         "%s is offline and does not have this: `caisson remote show %s` has its settings",
+         "%s is offline and does not have this: `caisson remote show %s` shows its settings",
          fetch->remote, fetch->remote);
     fetch_fail(fetch,
                fetch->lookup->kind == REMOTE_ASK_TAGS ? ERROR_REPOSITORY_UNKNOWN

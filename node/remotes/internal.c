@@ -59,7 +59,7 @@ static void get_answer(struct exchange *exchange)
         !exchange_query(exchange, "repository", 0, &repository) ||
         !exchange_query(exchange, "reference", 0, &reference) ||
         reference.size > REMOTE_REFERENCE_MAX) {
-        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"this is no question"});
+        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"this is not a valid request"});
         return;
     }
     flags |= exchange_query(exchange, "again", 0, &again) ? REMOTE_ASK_REVALIDATE : 0;

@@ -23,7 +23,7 @@ enum error known_remote(struct catalog_txn *txn, struct bytes repository, struct
     if (!remote_settings_allow(out->settings, name)) {
         return fail(why, ERROR_DENIED,
                     BYTES_FMT " does not serve " BYTES_FMT ": `caisson remote show " BYTES_FMT
-                              "` has its lists of names",
+                              "` shows its allow and deny lists",
                     BYTES_ARG(out->record.name), BYTES_ARG(name), BYTES_ARG(out->record.name));
     }
     return OK;

@@ -123,8 +123,8 @@ static enum error find_local(struct manifest_pull *pull, struct catalog_txn *txn
     }
     if (catalog_remote_blocks(txn, remote.name, &pull->digest, NULL)) {
         return fail(&load->why, ERROR_DENIED,
-                    "this image is barred from " BYTES_FMT ": `caisson remote show " BYTES_FMT
-                    "` says why",
+                    "this image is blocked in " BYTES_FMT ": `caisson remote show " BYTES_FMT
+                    "` shows why",
                     BYTES_ARG(remote.name), BYTES_ARG(remote.name));
     }
     error = pullable_find(pull->worker, txn, repository, PULLABLE_MANIFEST, &pull->digest, found,

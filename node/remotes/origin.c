@@ -61,7 +61,7 @@ static void upstream_done(struct upstream_request *request, enum error error,
     struct reason other;
 
     if (error == OK && (size_is_wrong(source) || source->offset != source->size)) {
-        error = fail(&other, ERROR_UNAVAILABLE, "%s: its registry sends a blob of another size",
+        error = fail(&other, ERROR_UNAVAILABLE, "%s: its registry sent a blob of the wrong size",
                      source->repository);
         why = &other;
     } else if (error == ERROR_NOT_FOUND) {

@@ -34,7 +34,8 @@
 #define ACTOR           BYTES_LITERAL("caisson")
 #define REFERENCES_SIZE (1024u * 1024)
 
-static const struct reason no_leader = {"the log takes nothing now: there is no leader"};
+static const struct reason no_leader = {
+    "the Raft log cannot accept entries now: there is no leader"};
 
 /* --- tags ------------------------------------------------------------------------------------- */
 
@@ -51,7 +52,7 @@ static void tag_proposed(struct control_propose *propose, enum error error,
     struct remotes *remotes = job->remotes;
 
     if (error == OK && result->error != OK && result->error != ERROR_MANIFEST_UNKNOWN) {
-        LOG_INFO("%s:%s stays as it is: %s", job->repository, job->tag, result->why.text);
+        LOG_INFO("%s:%s is not updated: %s", job->repository, job->tag, result->why.text);
     }
     free(job->repository);
     free(job->tag);
@@ -205,8 +206,9 @@ static void manifest_propose(struct manifest_job *job, bool with_tags)
     buffer_release(&references);
     if (buffer_status(&job->propose.bytes) != OK) {
         buffer_release(&job->propose.bytes);
-        manifest_over(job, ERROR_DENIED,
-                      &(struct reason){"the manifest refers to too much for one entry of the log"});
+        manifest_over(
+            job, ERROR_DENIED,
+            &(struct reason){"the manifest has too many references to fit in one Raft log entry"});
         return;
     }
     control_propose(remotes->home, &job->propose, manifest_proposed);

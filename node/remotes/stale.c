@@ -84,7 +84,7 @@ struct remote_answer *lookup_stale_answer(const struct lookup *lookup, const cha
 void lookup_serve_stale(struct lookup *lookup)
 {
     struct remote_answer *answer =
-        lookup_stale_answer(lookup, ": its registry has not answered yet");
+        lookup_stale_answer(lookup, ": its registry has not responded yet");
 
     if (answer != NULL) {
         lookup_answer_stale(lookup, answer);

@@ -178,7 +178,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     struct remotes *remotes = uses->remotes;
 
     if (error == OK && result->error != OK) {
-        LOG_DEBUG("pulls were not noted: %s", result->why.text);
+        LOG_DEBUG("pulls were not recorded: %s", result->why.text);
     }
     uses->is_proposing = false;
     settle(uses, error == OK && result->error == OK);

@@ -104,13 +104,13 @@ static enum s3_result refuse(const struct s3_reply *reply, const struct refusal 
     } else if (result == S3_WRONG_REGION && region[0] != '\0') {
         snprintf(hint, sizeof hint, " (its region is %.63s)", region);
     }
-    (void)fail(why, ERROR_PEER, "it answered %u%s%s%s", reply->status,
+    (void)fail(why, ERROR_PEER, "it responded with status %u%s%s%s", reply->status,
                refusal->code[0] != '\0' ? " " : "", refusal->code, hint);
     controls_hide(why->text);
     if (refusal->message[0] != '\0') {
         out->message_at = strlen(why->text);
-        snprintf(why->text + out->message_at, sizeof why->text - out->message_at, ", saying: %s",
-                 refusal->message);
+        snprintf(why->text + out->message_at, sizeof why->text - out->message_at,
+                 ", with the message: %s", refusal->message);
         controls_hide(why->text + out->message_at);
     }
     out->is_archived = strcmp(refusal->code, "InvalidObjectState") == 0;
@@ -344,12 +344,12 @@ enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *ou
     }
     if (documents[reply->operation].root != NULL && !read_document(reply, out)) {
         s3_answer_release(out);
-        (void)fail(why, ERROR_PEER, "its answer is no valid %s: is this the endpoint of S3?",
+        (void)fail(why, ERROR_PEER, "its response is not a valid %s: is this an S3 endpoint?",
                    documents[reply->operation].root);
         return S3_UNAVAILABLE;
     }
     if (documents[reply->operation].root == NULL && !is_receipt(reply)) {
-        (void)fail(why, ERROR_PEER, "its answer %u %s: is this the endpoint of S3?", reply->status,
+        (void)fail(why, ERROR_PEER, "its response %u %s: is this an S3 endpoint?", reply->status,
                    reply->body.size > 0 ? "has an unexpected body" : "has no ETag");
         return S3_UNAVAILABLE;
     }

@@ -142,7 +142,7 @@ static void begin_content(struct s3_call *call, const char *etag)
     if ((request->status == 206 &&
          !content_range_read(hop_header(call->hop, "Content-Range", 0), &range)) ||
         range.size < 0 || range.first != call->position || range.first > (uint64_t)range.size) {
-        distrust(call, "it sent another range than was asked for, or no size");
+        distrust(call, "it sent a different range than was requested, or no size");
     } else if (call->has_begun &&
                (request->size != (uint64_t)range.size || strcmp(request->etag.text, etag) != 0)) {
         call->failures = call->tries;
@@ -165,11 +165,11 @@ static void header_cb(struct hop *hop, void *data)
         return;
     }
     if (strlen(etag) > S3_ETAG_MAX) {
-        distrust(call, "its answer has no usable ETag");
+        distrust(call, "its response has no usable ETag");
     } else if (call->operation == S3_GET) {
         begin_content(call, etag);
     } else if (call->operation == S3_HEAD && hop_length(hop) < 0) {
-        distrust(call, "its answer has no size");
+        distrust(call, "its response has no size");
     } else if (call->operation == S3_HEAD) {
         request->size = (uint64_t)hop_length(hop);
     }
@@ -200,7 +200,7 @@ static void piece_cb(struct hop *hop, void *data, struct bytes piece)
         buffer_append(&call->text, piece);
         if (buffer_status(&call->text) != OK ||
             (hop_status(hop) / 100 != 2 && call->text.size > REFUSAL_MAX)) {
-            distrust(call, "its answer is too long");
+            distrust(call, "its response is too long");
         }
         return;
     }
@@ -269,7 +269,7 @@ static enum s3_result judge(struct s3_call *call, const struct hop *hop, enum er
         return error == ERROR_DENIED ? S3_REFUSED : S3_UNAVAILABLE;
     }
     if (call->is_content) {
-        (void)fail(&call->why, ERROR_PEER, "its answer ends too early");
+        (void)fail(&call->why, ERROR_PEER, "its response ends too early");
         return S3_UNAVAILABLE;
     }
     return read_answer(call, hop);
@@ -459,7 +459,7 @@ static void call_kick(struct s3_call *call)
     if (call->is_hopeless && call->request->status == 0) {
         call->silences++;
         forget_refusal(call);
-        (void)fail(&call->why, ERROR_TIMEOUT, "it answers no request");
+        (void)fail(&call->why, ERROR_TIMEOUT, "it does not respond to any request");
         finish(call, S3_UNAVAILABLE);
         return;
     }

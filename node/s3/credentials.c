@@ -90,7 +90,7 @@ static void renewed_cb(void *data, enum error error, const struct s3_keys *keys,
         note_failure(
             credentials,
             fail(&late, ERROR_DENIED,
-                 "the credentials that it gives have expired, or this node's clock is wrong"),
+                 "the credentials that it returns have expired, or this node's clock is wrong"),
             &late);
     } else {
         uint64_t life_ms = keys->end_wall_ms != 0 ? keys->end_wall_ms - wall_ms : LIFE_MS;

@@ -35,7 +35,8 @@ static enum error of_web_identity(const char *region, variable_cb variable, stru
     if (region[0] == '\0' ||
         region[strspn(region, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
         return fail(why, ERROR_INVALID,
-                    "'%.64s' is no region: set AWS_REGION or AWS_ENDPOINT_URL_STS", region);
+                    "'%.64s' is not a valid region: set AWS_REGION or AWS_ENDPOINT_URL_STS",
+                    region);
     }
     buffer_print(out, "https://sts.%s.amazonaws.com%s", region,
                  strncmp(region, "cn-", 3) == 0 ? ".cn" : "");

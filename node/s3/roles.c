@@ -200,7 +200,7 @@ static enum error ask_instance(struct s3_role *role, enum step step, struct reas
     } else if (size > 0 && size <= ROLE_NAME_MAX && strspn(answer, name_letters) == size) {
         buffer_append(&role->url, bytes_of(answer, size));
     } else {
-        error = fail(why, ERROR_INVALID, "its service names no role of this machine");
+        error = fail(why, ERROR_INVALID, "its service reports no role for this machine");
     }
     if (error == OK) {
         ask(role, step);
@@ -234,15 +234,15 @@ static enum error judge(struct s3_role *role, unsigned status, struct s3_keys *k
     enum error error;
 
     if (buffer_status(&role->answer) != OK) {
-        return fail(why, ERROR_TOO_LARGE, "the answer of its service is too long");
+        return fail(why, ERROR_TOO_LARGE, "the response of its service is too long");
     }
     if (role->step == STEP_XML && status / 100 == 4 && s3_keys_of_xml(answer, keys, why) != OK) {
-        reason_prefix(why, "its service answered %u", status);
+        reason_prefix(why, "its service responded with status %u", status);
         return ERROR_DENIED;
     }
     if (status != 200) {
         return fail(why, status >= 500 || status == 429 ? ERROR_UNAVAILABLE : ERROR_DENIED,
-                    "its service answered %u", status);
+                    "its service responded with status %u", status);
     }
     if (role->step == STEP_XML || role->step == STEP_JSON) {
         return (role->step == STEP_XML ? s3_keys_of_xml : s3_keys_of_json)(answer, keys, why);

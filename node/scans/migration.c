@@ -60,7 +60,8 @@ static void row_over(struct scan_migration *migration, const char *failure)
     migration->n_migrated += failure == NULL;
     if (failure != NULL) {
         digest_format(&migration->image, image);
-        LOG_WARN("the scan result of %s for %s stays in the catalog, and is tried again later: %s",
+        LOG_WARN("the scan result of %s for %s remains in the metadata database, and moving it "
+                 "will be retried: %s",
                  migration->scanner, image, failure);
     }
     if (periodic_end(&migration->job)) {
@@ -102,7 +103,7 @@ static void saved_cb(struct scan_save *save, enum error error, const struct reas
     if (error == OK) {
         control_propose(migration->worker, &migration->propose, proposed_cb);
     } else {
-        row_over(migration, "its scanner is gone");
+        row_over(migration, "its scanner was deleted");
     }
 }
 
@@ -162,7 +163,8 @@ static enum step look_on(struct scan_migration *migration, struct catalog_txn *t
 static void end_pass(struct scan_migration *migration)
 {
     if (migration->n_found > 0) {
-        LOG_INFO("moved %" PRIu64 " of %" PRIu64 " earlier scan results out of the catalog",
+        LOG_INFO("moved %" PRIu64 " of %" PRIu64
+                 " earlier scan results out of the metadata database",
                  migration->n_migrated, migration->n_found);
         periodic_after(&migration->job, AGAIN_MS);
     } else if (!migration->has_rested) {

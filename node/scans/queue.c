@@ -350,7 +350,8 @@ static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
     const struct scan_line *line = &desk->roster->line;
     const struct line_entry *entry = container_of(line->lost.next, struct line_entry, link);
     struct scan_failure failure = {
-        .cause = BYTES_LITERAL("its worker did not answer in time: it died, or lost the cluster"),
+        .cause = BYTES_LITERAL("its worker did not respond in time: it crashed, or lost its "
+                               "connection to the cluster"),
         .database_ms = line->database_ms};
     struct digest digest = entry->digest;
     struct scan_record row;

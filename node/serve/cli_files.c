@@ -130,7 +130,7 @@ static enum error open_file(struct cli_look *look)
         return OK;
     }
     if (is_cut_short(look->fd, &status)) {
-        return fail(&look->why, ERROR_IO, "%s is only a part of a program; copy it again",
+        return fail(&look->why, ERROR_IO, "%s is an incomplete executable; copy it again",
                     look->path);
     }
     return hash_file(look, &status);
@@ -211,15 +211,16 @@ static void refuse(struct exchange *exchange, const struct cli_look *look)
 
     if (look->error == ERROR_NOT_FOUND) {
         (void)fail(&why, ERROR_NOT_FOUND,
-                   "this node has no command line for linux-%s; an administrator can install the "
+                   "this node has no CLI binary for linux-%s; an administrator can install the "
                    "package caisson-cli on each node, or build the file with scripts/static and "
                    "put it into cli_dir",
                    look->architecture);
         exchange_fail(exchange, ERROR_NOT_FOUND, &why);
     } else {
-        (void)fail(&why, ERROR_IO,
-                   "this node cannot read its command line for linux-%s; the node's log says why",
-                   look->architecture);
+        (void)fail(
+            &why, ERROR_IO,
+            "this node cannot read its CLI binary for linux-%s; see the node's log for the reason",
+            look->architecture);
         exchange_fail_later(exchange, 0, &why);
     }
 }
@@ -231,7 +232,7 @@ static void look_done(struct pool_work *work)
 
     look->file->look = NULL;
     if (look->error != look->file->error && look->error != OK && look->error != ERROR_NOT_FOUND) {
-        LOG_WARN("the command line in cli_dir cannot be served: %s", look->why.text);
+        LOG_WARN("the CLI binary in cli_dir cannot be served: %s", look->why.text);
     }
     look->file->error = look->error;
     for (size_t i = 0; i < look->n_waiting; i++) {
@@ -296,13 +297,13 @@ static void get_file(struct exchange *exchange)
     }
     if (!find_architecture(exchange, &architecture)) {
         (void)fail(&why, ERROR_NOT_FOUND,
-                   "the command line exists only as /cli/linux-amd64 and /cli/linux-arm64");
+                   "the CLI is available only as /cli/linux-amd64 and /cli/linux-arm64");
         exchange_fail(exchange, ERROR_NOT_FOUND, &why);
         return;
     }
     look = look_at(exchange_worker(exchange), architecture);
     if (look->n_waiting == WAITING_MAX) {
-        (void)fail(&why, ERROR_IO, "too many requests wait for the command line; try again");
+        (void)fail(&why, ERROR_IO, "too many requests are waiting for the CLI binary; try again");
         exchange_fail_later(exchange, 0, &why);
         return;
     }

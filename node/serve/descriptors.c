@@ -24,12 +24,12 @@ void descriptors_raise(void)
     if (limit_now(&limit) < LIMIT_WANTED) {
         limit.rlim_cur = limit.rlim_max < LIMIT_WANTED ? limit.rlim_max : LIMIT_WANTED;
         if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
-            LOG_WARN("the limit of open files could not be raised: use ulimit -n");
+            LOG_WARN("the open file limit could not be raised: use ulimit -n");
         }
     }
     if (limit_now(&limit) < LIMIT_LOW) {
-        LOG_WARN("only %llu files may be open, so that few connections are taken: raise the limit "
-                 "(ulimit -n, or LimitNOFILE= of the service) to %d or more",
+        LOG_WARN("the open file limit is %llu, so this node accepts only a few connections: raise "
+                 "the limit (ulimit -n, or LimitNOFILE= of the service) to %d or more",
                  (unsigned long long)limit.rlim_cur, LIMIT_LOW);
     }
 }

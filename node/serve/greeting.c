@@ -57,7 +57,7 @@ void greeting_print(const struct config *config)
     }
     printf("  skopeo copy %sdocker://busybox docker://%s/busybox:1.0\n",
            is_plain ? "--dest-tls-verify=false " : "", host);
-    printf("Look at it in a browser:\n  %s/\n\n", url);
+    printf("Open the web UI:\n  %s/\n\n", url);
     fflush(stdout);
 }
 

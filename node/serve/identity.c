@@ -63,8 +63,8 @@ static enum error join_vacant(const struct config *config, struct cluster_files 
         options.cluster = before.cluster;
     }
     if (error == OK) {
-        vacancy_tell(vacancy, "this node waits until a member admits it to the cluster: its log "
-                              "says more");
+        vacancy_tell(vacancy,
+                     "this node is waiting to be admitted to the cluster: see its log for details");
         error = join_cluster(files, &options, why);
         vacancy_close(vacancy);
     }
@@ -105,7 +105,7 @@ static enum error start_by_init(struct cluster_files *files, struct reason *why)
 
     *files = init.files;
     if (error == OK) {
-        LOG_INFO("%s was empty: made a registry of one node, cluster %s", files->directory,
+        LOG_INFO("%s was empty: created a single-node registry, cluster %s", files->directory,
                  files->identity.cluster);
         greeting_keep_password(init.password);
     }
@@ -148,10 +148,11 @@ enum error cluster_start_again(const struct config *config, struct cluster_files
 
 static enum error fail_empty(const struct config *config, struct reason *why)
 {
-    return fail(why, ERROR_NOT_FOUND,
-                "no node lives in %s (is the disk mounted?); `caisson cluster init` or `cluster "
-                "join` makes one, `caisson serve --init` a registry of one node",
-                config->data_dir);
+    return fail(
+        why, ERROR_NOT_FOUND,
+        "%s contains no node (is the disk mounted?); create one with `caisson cluster init` or "
+        "`cluster join`, or start a single-node registry with `caisson serve --init`",
+        config->data_dir);
 }
 
 /* The node may run even if this file cannot be updated, for instance on a full disk. */
@@ -170,8 +171,8 @@ static void settle_addresses(const struct config *config, struct cluster_files *
                  before.data_address);
     } else if (config->address[0] == '\0' &&
                strcmp(identity->raft_listen, identity->raft_address) != 0) {
-        LOG_INFO("the other nodes reach this one at %s and %s: address in the configuration would "
-                 "change that",
+        LOG_INFO("the other nodes reach this one at %s and %s: to change that, set address in the "
+                 "configuration",
                  identity->raft_address, identity->data_address);
     }
 }
@@ -184,8 +185,8 @@ static enum error check_is_current(const struct config *config, const struct clu
         return OK;
     }
     return fail(why, ERROR_CORRUPT,
-                "the member in %s was replaced by another at the same address, probably by a start "
-                "without this volume. That start has left files under the mount point",
+                "the node in %s was replaced by another node at the same address, probably because "
+                "it was started without this volume. That start left files under the mount point",
                 config->data_dir);
 }
 

@@ -129,7 +129,7 @@ void ordered_take(struct node *node)
         if (error == OK) {
             tls_context_renew(node->client_tls, fresh);
             node->lacks_certificate = false;
-            LOG_INFO("new connections of clients use the certificate from %s",
+            LOG_INFO("new client connections use the certificate from %s",
                      node->config->acme_directory);
         } else {
             LOG_ERROR("the certificate from %s cannot be used: %s", node->config->acme_directory,

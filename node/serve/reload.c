@@ -142,13 +142,13 @@ static void use_certificate(struct reload *reload, const char *cause)
     node->self.refuses_certificate = refusal[0] != '\0';
     if (reload->certificate != NULL) {
         tls_context_renew(node->client_tls, reload->certificate);
-        LOG_INFO("%s: new connections of clients use the certificate that is in %s now", cause,
+        LOG_INFO("%s: new client connections now use the certificate in %s", cause,
                  reload->running->tls_certificate);
         if (client_tls_is_late(reload->running, node->client_tls, &late)) {
             LOG_WARN("%s", late.text);
         }
     } else if (refusal[0] != '\0' && strcmp(refusal, reload->refusal.text) != 0) {
-        LOG_ERROR("%s: the certificate for clients stays the old one: %s", cause, refusal);
+        LOG_ERROR("%s: the old TLS certificate remains in use: %s", cause, refusal);
     }
     reload->refusal = reload->certificate_why;
 }
@@ -190,10 +190,11 @@ static void read_work_cb(uv_work_t *work, int status)
     if (reload->status == OK) {
         use_settings(reload);
     } else {
-        LOG_ERROR("SIGHUP: all settings stay as they are: %s", reload->why.text);
+        LOG_ERROR("SIGHUP: all settings remain unchanged: %s", reload->why.text);
     }
     if (reload->log_why.text[0] != '\0') {
-        LOG_ERROR("SIGHUP: the access log stays where it was: %s", reload->log_why.text);
+        LOG_ERROR("SIGHUP: the access log's destination remains unchanged: %s",
+                  reload->log_why.text);
     }
     use_certificate_on_signal(reload);
     reload->task.run = rates_run;

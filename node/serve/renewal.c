@@ -138,7 +138,7 @@ static void log_renewal(const struct cluster_files *files)
 
     if (tls_certificate_period(buffer_view(&files->certificate), &period, NULL) == OK) {
         clock_format((uint64_t)period.ends_s * 1000, text);
-        LOG_INFO("this member has a new certificate for the others, which is good until %s", text);
+        LOG_INFO("this node has a new peer certificate, which is valid until %s", text);
     }
 }
 
@@ -168,8 +168,7 @@ static bool work_end(struct renewal_work *work)
     if (is_done) {
         work_take(work);
     } else {
-        LOG_ERROR("this member's certificate for the others could not be renewed: %s",
-                  work->why.text);
+        LOG_ERROR("this node's peer certificate could not be renewed: %s", work->why.text);
     }
     tls_context_release(work->peer);
     tls_context_release(work->greet);
@@ -308,7 +307,7 @@ static void propose_ca(struct renewal *renewal, const struct cluster_cas *cas, c
     buffer_init(&bridge, PEM_MAX);
     if (tls_make_next_ca(buffer_view(&cas->certificate), buffer_view(&cas->key), &certificate, &key,
                          &bridge, &why) == OK) {
-        LOG_INFO("replacing the CA between members, whose time for that has come");
+        LOG_INFO("replacing the cluster's internal CA, which is due for renewal");
         command_id_make(&id);
         ca_identify(buffer_view(&cas->certificate), present);
         command_ca_replace(&command, &id, bytes_of_string(actor), present,
@@ -317,7 +316,7 @@ static void propose_ca(struct renewal *renewal, const struct cluster_cas *cas, c
         memory_wipe(command.data, command.size);
         memory_wipe(key.data, key.size);
     } else {
-        LOG_ERROR("the CA between members could not be replaced: %s", why.text);
+        LOG_ERROR("the cluster's internal CA could not be replaced: %s", why.text);
         renewal->propose_after_ms = clock_monotonic_ms() + AGAIN_MS;
     }
     buffer_release(&bridge);

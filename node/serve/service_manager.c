@@ -27,7 +27,7 @@ static void tell(const char *message)
         return;
     }
     if (size >= sizeof address.sun_path) {
-        LOG_WARN("the service manager is not told %s: NOTIFY_SOCKET is too long", message);
+        LOG_WARN("cannot send %s to the service manager: NOTIFY_SOCKET is too long", message);
         return;
     }
     memcpy(address.sun_path, name, size);
@@ -37,7 +37,8 @@ static void tell(const char *message)
     fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || sendto(fd, message, strlen(message), 0, (struct sockaddr *)&address,
                          (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size)) < 0) {
-        LOG_WARN("the service manager at %s is not told %s: %s", name, message, strerror(errno));
+        LOG_WARN("the service manager at %s was not notified of %s: %s", name, message,
+                 strerror(errno));
     }
     if (fd >= 0) {
         close(fd);

@@ -60,8 +60,8 @@ static void look_cb(uv_timer_t *look)
     uint64_t wait_ms = disk_watch_look(atomic_load(&guard->watch)).wait_ms;
 
     if (wait_ms >= STOP_GUARD_DISK_MS) {
-        LOG_ERROR("cannot stop cleanly, because the disk has not answered for %" PRIu64
-                  " s. Ending now: nothing acknowledged is lost, but clients must repeat their "
+        LOG_ERROR("cannot stop cleanly, because the disk has not responded for %" PRIu64
+                  " s. Exiting now: no acknowledged data is lost, but clients must repeat their "
                   "unfinished uploads",
                   wait_ms / 1000);
         end_now(EXIT_FAIL_STOP);
@@ -84,7 +84,7 @@ static void signal_cb(uv_signal_t *signal, int number)
         die_of(number);
     }
     if (uv_is_active((uv_handle_t *)&guard->look)) {
-        LOG_WARN("second signal %d: ending at once", number);
+        LOG_WARN("second signal %d: exiting immediately", number);
         end_now(128 + number);
     }
     CHECK(uv_timer_start(&guard->look, look_cb, 0, LOOK_MS) == 0);

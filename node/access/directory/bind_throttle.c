@@ -68,7 +68,7 @@ static struct turn *find(struct bind_throttle *throttle, const char *provider)
 static enum error take(struct turn *turn, uint64_t revision, bool is_test, struct reason *why)
 {
     if (turn == NULL || turn->is_taken) {
-        return fail(why, ERROR_TIMEOUT, "the login of the user that searches takes too long");
+        return fail(why, ERROR_TIMEOUT, "the search account takes too long to log in");
     }
     if (turn->revision != revision) { /* They may have another password. */
         turn->revision = revision;

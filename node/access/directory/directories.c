@@ -206,7 +206,7 @@ static enum error ask_servers(struct directories *directories, struct session *s
              is_final && error != ERROR_TIMEOUT && error != ERROR_UNAVAILABLE);
     }
     if (i == 0) {
-        return fail(&lookup->why, ERROR_TIMEOUT, "too many questions wait for it");
+        return fail(&lookup->why, ERROR_TIMEOUT, "too many requests are waiting for it");
     }
     if (error == ERROR_TIMEOUT || error == ERROR_UNAVAILABLE) {
         note_silence(directories, session, &lookup->why);
@@ -329,7 +329,7 @@ void directory_ask(struct directories *directories, struct mailbox *mailbox,
     }
     uv_mutex_unlock(&directories->lock);
     if (!has_place) {
-        lookup->error = fail(&lookup->why, ERROR_BUSY, "too many questions wait for it");
+        lookup->error = fail(&lookup->why, ERROR_BUSY, "too many requests are waiting for it");
         directories->watch(directories->watch_data, lookup);
         mailbox_post(mailbox, &lookup->task);
     }

@@ -60,9 +60,9 @@ enum error filter_tidy(char *text, struct reason *why)
     size_t depth = 0;
 
     if (has_placeholder(text)) {
-        return fail(
-            why, ERROR_INVALID,
-            "it needs no place for the typed name, which \"login_attribute\" is compared with");
+        return fail(why, ERROR_INVALID,
+                    "do not add a placeholder for the login name: that name is compared with "
+                    "\"login_attribute\"");
     }
     while (*at != '\0') {
         bool may_begin = at[0] == '(' && parts[depth].n < parts[depth].most;
@@ -83,8 +83,8 @@ enum error filter_tidy(char *text, struct reason *why)
         }
         if (size == 0) {
             return fail(why, ERROR_INVALID,
-                        "a mistake at '%.60s'; a filter looks like (&(ou=Sales)(mail=*)), and a "
-                        "value has \\28, \\29 and \\5c for (, ) and \\",
+                        "syntax error at '%.60s'; a filter looks like (&(ou=Sales)(mail=*)), and "
+                        "in a value you write \\28, \\29 and \\5c for (, ) and \\",
                         at);
         }
         memmove(text, at, size);
@@ -92,6 +92,5 @@ enum error filter_tidy(char *text, struct reason *why)
         at += size + strspn(at + size, FILTER_SPACES);
     }
     *text = '\0';
-    return depth == 0 && parts[0].n == 1 ? OK
-                                         : fail(why, ERROR_INVALID, "it ends before its last )");
+    return depth == 0 && parts[0].n == 1 ? OK : fail(why, ERROR_INVALID, "a closing ) is missing");
 }

@@ -129,7 +129,7 @@ static int io_close(Sockbuf_IO_Desc *desc)
 static enum error fail_lost(const struct ldap_link *link, struct reason *why)
 {
     return deadline_left_ms(&link->deadline) == 0
-               ? fail(why, ERROR_TIMEOUT, "it does not answer in time")
+               ? fail(why, ERROR_TIMEOUT, "it does not respond in time")
                : fail(why, ERROR_UNAVAILABLE, "it closed the connection");
 }
 
@@ -189,7 +189,7 @@ static enum error conclude(struct ldap_link *link, LDAPMessage *message, bool is
     if (text != NULL) {
         link->ldap->ldap_memfree(text);
     }
-    return rv == LDAP_SUCCESS ? OK : fail(why, ERROR_UNAVAILABLE, "it answers no LDAP");
+    return rv == LDAP_SUCCESS ? OK : fail(why, ERROR_UNAVAILABLE, "its response is not LDAP");
 }
 
 static enum error start_tls(struct ldap_link *link, struct reason *why)
@@ -209,8 +209,8 @@ static enum error start_tls(struct ldap_link *link, struct reason *why)
     }
     if (error == OK && answer.code != LDAP_SUCCESS) {
         return fail(why, ERROR_DENIED,
-                    "it refuses StartTLS: %s%s%s; without TLS no password "
-                    "is sent, use ldaps:// if it has that",
+                    "it refuses StartTLS: %s%s%s; passwords are not sent without TLS, so use "
+                    "ldaps:// if the server supports it",
                     link->ldap->ldap_err2string(answer.code), answer.text[0] != '\0' ? ", " : "",
                     answer.text);
     }
@@ -234,7 +234,7 @@ static enum error shake_hands(struct ldap_link *link, SSL_CTX *tls, const char *
         return OK;
     }
     return deadline_left_ms(&link->deadline) == 0
-               ? fail(why, ERROR_TIMEOUT, "it does not answer in time (TLS)")
+               ? fail(why, ERROR_TIMEOUT, "it does not respond in time (TLS)")
                : server_trust_explain(ssl, why);
 }
 
@@ -365,11 +365,11 @@ static enum error judge_search(const struct ldap_link *link, const struct ldap_s
         return fail(why, ERROR_NOT_FOUND, "it has no entry %.200s", search->base);
     case LDAP_SIZELIMIT_EXCEEDED:
     case LDAP_ADMINLIMIT_EXCEEDED:
-        return fail(why, ERROR_TOO_LARGE, "it finds too many entries");
+        return fail(why, ERROR_TOO_LARGE, "the search returns too many entries");
     case LDAP_BUSY:
     case LDAP_UNAVAILABLE:
     case LDAP_TIMELIMIT_EXCEEDED:
-        return fail(why, ERROR_UNAVAILABLE, "it says: %s", text);
+        return fail(why, ERROR_UNAVAILABLE, "it reports: %s", text);
     default:
         return fail(why, ERROR_DENIED, "it refuses a search: %s%s%s", text,
                     answer->text[0] != '\0' ? ", " : "", answer->text);
@@ -394,7 +394,7 @@ enum error ldap_link_search(struct ldap_link *link, const struct ldap_search *se
                                NULL, NULL, search->entries_max, &id);
     if (rv != LDAP_SUCCESS) {
         return rv == LDAP_FILTER_ERROR
-                   ? fail(why, ERROR_DENIED, "this is no filter: %.400s", search->filter)
+                   ? fail(why, ERROR_DENIED, "this is not a valid filter: %.400s", search->filter)
                    : fail_lost(link, why);
     }
     error = await(link, id, &message, why);

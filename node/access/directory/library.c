@@ -41,8 +41,8 @@ static void load(void)
 
     if (is_refused) {
         (void)fail(&refusal, ERROR_UNSUPPORTED,
-                   "the static caisson cannot use LDAP, so run this node from the Debian package "
-                   "or the container image");
+                   "the statically linked caisson does not support LDAP, so run this node from the "
+                   "Debian package or the container image");
         return;
     }
     for (i = 0; i < sizeof files / sizeof files[0] && library == NULL; i++) {

@@ -56,7 +56,7 @@ const char *person_state_text(enum person_state state)
     static const char *const texts[PERSON_STATES] = {
         [PERSON_ACTIVE] = "active",
         [PERSON_DISABLED] = "disabled",
-        [PERSON_ENDED] = "the account has ended",
+        [PERSON_ENDED] = "the account has expired",
         [PERSON_LOCKED] = "locked after wrong passwords",
         [PERSON_RENEWAL] = "must choose a new password first",
         [PERSON_HIDDEN] = "not known",
@@ -84,11 +84,11 @@ void person_explain_hidden(const struct person *person, enum directory_kind kind
     if (person->state != PERSON_HIDDEN) {
         return;
     }
-    (void)fail(out, ERROR_DENIED, "the user that searches may not read %s of %.200s: %s",
+    (void)fail(out, ERROR_DENIED, "the search account may not read %s of %.200s: %s",
                person->hidden, person->dn,
-               kind == DIRECTORY_AD ? "add that user to the group \"Pre-Windows 2000 Compatible "
-                                      "Access\", or delegate the right"
-                                    : "give that user the rights to read and search it");
+               kind == DIRECTORY_AD ? "add that account to the group \"Pre-Windows 2000 Compatible "
+                                      "Access\", or delegate the permission"
+                                    : "give that account permission to read and search it");
 }
 
 static const char *login_attribute(const struct directory_traits *traits)
@@ -362,7 +362,7 @@ static enum error search_people(struct ldap_link *link, struct buffer *filter, s
     memcpy(attributes + 1, shapes[traits->kind].attributes, sizeof shapes[0].attributes);
     error = ldap_link_search(link, &search, take_person, finds, why);
     if (error == OK && finds->n > finds->most) {
-        error = fail(why, ERROR_TOO_LARGE, "it finds too many entries");
+        error = fail(why, ERROR_TOO_LARGE, "the search returns too many entries");
     }
     return error == ERROR_NOT_FOUND ? ERROR_INVALID : error;
 }
@@ -440,7 +440,7 @@ static enum error check_identity(const struct directory_traits *traits, const st
 {
     return person->id_size > 0 && person->dn[0] != '\0'
                ? OK
-               : fail(why, ERROR_DENIED, "the user that searches may not read %s of people",
+               : fail(why, ERROR_DENIED, "the search account may not read %s of users",
                       traits->kind == DIRECTORY_389 ? "nsUniqueId" : shapes[traits->kind].ids[0]);
 }
 
@@ -460,16 +460,16 @@ enum error person_find(struct ldap_link *link, const struct directory_traits *tr
     }
     buffer_release(&filter);
     if (finds.n > 1) {
-        return fail(why, ERROR_NOT_FOUND, "several people have this name there");
+        return fail(why, ERROR_NOT_FOUND, "several users in the directory have this name");
     }
     if (error == ERROR_TOO_LARGE) {
         return fail(why, ERROR_DENIED,
-                    "a search by %s exceeds its limits: give that attribute an index",
+                    "a search by %s exceeds the server's limits: add an index for that attribute",
                     login_attribute(traits));
     }
     if (error == OK && finds.n == 0) {
-        return fail(why, ERROR_NOT_FOUND, "nobody below %.200s has this name as %s%s", traits->base,
-                    login_attribute(traits),
+        return fail(why, ERROR_NOT_FOUND, "no user below %.200s has this name as %s%s",
+                    traits->base, login_attribute(traits),
                     traits->user_filter[0] != '\0' ? " and matches \"user_filter\"" : "");
     }
     error = error != OK ? error : check_identity(traits, out, why);
@@ -546,9 +546,8 @@ static enum error search_sample(struct ldap_link *link, const struct directory_t
     buffer_release(&filter);
     *n = finds.n < PEOPLE_SAMPLE ? finds.n : PEOPLE_SAMPLE;
     if (error == OK && *n == 0) {
-        return fail(why, ERROR_DENIED,
-                    "the user that searches sees nobody below %.200s who has %s%s", traits->base,
-                    login_attribute(traits),
+        return fail(why, ERROR_DENIED, "the search account sees no user below %.200s who has %s%s",
+                    traits->base, login_attribute(traits),
                     traits->user_filter[0] != '\0' ? " and matches \"user_filter\"" : "");
     }
     return error == ERROR_TOO_LARGE ? OK : error;
@@ -585,8 +584,8 @@ static enum error find_again(struct ldap_link *link, const struct directory_trai
     error = error != OK ? error : people_find(link, traits, &id, 1, &again, why);
     if (error == OK && again.id_size == 0) {
         return fail(why, ERROR_DENIED,
-                    "the user that searches cannot find people by %s: give that user the right "
-                    "to search by it, and check its index",
+                    "the search account cannot find users by %s: give it permission to search by "
+                    "that attribute, and check the attribute's index",
                     id_attribute(traits->kind, id));
     }
     return error;
@@ -601,10 +600,10 @@ enum error people_are_visible(struct ldap_link *link, const struct directory_tra
     enum error error = search_sample(link, traits, found, &n, &problem);
 
     if (error == OK && n > 0) { /* With none, the server has refused to list so many. */
-        error = fail(&problem, ERROR_DENIED,
-                     "the user that searches sees only itself below %.200s: give it the right to "
-                     "read people",
-                     traits->base);
+        error = fail(
+            &problem, ERROR_DENIED,
+            "the search account sees only itself below %.200s: give it permission to read users",
+            traits->base);
         /* One is enough, since single people may be protected on purpose. */
         for (size_t i = 0; i < n && error == ERROR_DENIED; i++) {
             if (!is_reader(traits, &found[i], reader)) {

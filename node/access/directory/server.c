@@ -112,9 +112,9 @@ enum error directory_recognise(struct ldap_link *link, const struct directory_se
     error = ldap_link_search(link, &search, see_root, &root, why);
     if (error == OK && (root.n_bases != 1 || out->base[0] == '\0')) {
         return fail(why, ERROR_INVALID,
-                    root.n_bases > 1 ? "it holds several trees: name one with \"base\""
-                                     : "it does not say where its people are: set \"base\", such "
-                                       "as dc=example,dc=com");
+                    root.n_bases > 1 ? "it has several naming contexts: choose one with \"base\""
+                                     : "it does not report a base DN for its users: set \"base\", "
+                                       "such as dc=example,dc=com");
     }
     memcpy(out->group_base, settings->group_base[0] != '\0' ? settings->group_base : out->base,
            sizeof out->group_base);

@@ -185,7 +185,7 @@ enum error session_refresh(struct session *session, struct catalog *catalog, str
     if (error == OK && sealed.size > 0) {
         error = cluster_unseal(catalog, DIRECTORY_SECRET, buffer_view(&sealed), &session->password);
         if (error != OK) {
-            (void)fail(why, error, "its password cannot be opened: put it again");
+            (void)fail(why, error, "its password cannot be decrypted: set the password again");
         }
     }
     buffer_release(&sealed);
@@ -235,7 +235,8 @@ static enum error bind_reader(struct session *session, bool *is_refused, struct 
         return OK; /* Without a login, searches are anonymous. */
     }
     if (session->password.size == 0) {
-        return fail(why, ERROR_DENIED, "the user that searches has no password: put it again");
+        return fail(why, ERROR_DENIED,
+                    "the search account has no password: set the password again");
     }
     error = ldap_link_bind(session->reader, user, buffer_view(&session->password), &answer, why);
     if (error != OK || answer.code == LDAP_SUCCESS) {
@@ -246,7 +247,7 @@ static enum error bind_reader(struct session *session, bool *is_refused, struct 
                     answer.code, answer.text[0] != '\0' ? ": " : "", answer.text);
     }
     *is_refused = true;
-    return fail(why, ERROR_DENIED, "it refuses the searching user %.100s (LDAP result %d%s%.150s)",
+    return fail(why, ERROR_DENIED, "it rejects the search account %.100s (LDAP result %d%s%.150s)",
                 user, answer.code, answer.text[0] != '\0' ? ": " : "", answer.text);
 }
 
@@ -313,8 +314,9 @@ static enum error ask_groups(struct session *session, struct directory_lookup *l
     }
     person_explain_hidden(person, session->traits.kind, &lookup->hidden);
     if (error == OK && out->is_full) {
-        LOG_WARN("%s is in more than %u mapped groups of the directory %s: the others do not count",
-                 person->user, EXTERNAL_GROUPS_MAX, lookup->provider);
+        LOG_WARN(
+            "%s is in more than %u mapped groups of the directory %s: the other groups are ignored",
+            person->user, EXTERNAL_GROUPS_MAX, lookup->provider);
     }
     return error;
 }
@@ -341,13 +343,13 @@ static enum error ask_person(struct session *session, struct directory_lookup *l
     error = ask_groups(session, lookup, &lookup->person, &lookup->groups);
     if (error == OK && session->groups.n == 0) {
         step_end(lookup, STEP_GROUPS, since_ns,
-                 "not asked for: none counts here yet (caisson group create --directory)");
+                 "not queried, because no group is mapped yet (caisson group create --directory)");
         return OK;
     }
     if (error == OK) {
-        step_end(lookup, STEP_GROUPS, since_ns, "in %zu groups, %zu of which count here%s",
+        step_end(lookup, STEP_GROUPS, since_ns, "in %zu groups, %zu of which are mapped%s",
                  lookup->groups.n_found, lookup->groups.n_mapped,
-                 lookup->groups.is_cut ? "; there are more than are followed" : "");
+                 lookup->groups.is_cut ? "; the lookup limit was reached" : "");
         return OK;
     }
     step_end(lookup, STEP_GROUPS, since_ns, "%s", lookup->why.text);
@@ -398,19 +400,19 @@ static enum error judge_bind(const struct bind_answer *answer, struct directory_
         {"data 525", "no such user"},
         {"data 530", "may not log in at this hour"},
         {"data 531", "may not log in from here"},
-        {"data 532", "the password has ended"},
+        {"data 532", "the password has expired"},
         {"data 533", "disabled"},
-        {"data 701", "the account has ended"},
+        {"data 701", "the account has expired"},
         {"data 773", "must choose a new password first"},
         {"data 775", "locked after wrong passwords"},
-        {"assword expired", "the password has ended"}, /* 389ds, as the next two. */
+        {"assword expired", "the password has expired"}, /* 389ds, as the next two. */
         {"Account inactivated", "disabled"},
         {"Exceed password retry limit", "locked after wrong passwords"},
     };
     struct reason *why = &lookup->why;
 
     if (is_out_of_service(answer)) {
-        return fail(why, ERROR_UNAVAILABLE, "it did not look at the password (LDAP result %d)",
+        return fail(why, ERROR_UNAVAILABLE, "it did not check the password (LDAP result %d)",
                     answer->code);
     }
     switch (answer->code) {
@@ -421,7 +423,7 @@ static enum error judge_bind(const struct bind_answer *answer, struct directory_
         return OK;
     case LDAP_STRONG_AUTH_REQUIRED:
     case LDAP_CONFIDENTIALITY_REQUIRED:
-        return fail(why, ERROR_DENIED, "it takes passwords by TLS only");
+        return fail(why, ERROR_DENIED, "it accepts passwords only over TLS");
     default:
         break;
     }

@@ -14,8 +14,8 @@
 
 #define PLACE "the directory"
 
-static const char url_help[] = "\"url\" names servers, such as \"ldaps://dc1.example.com, "
-                               "ldaps://dc2.example.com\"; ldap:// stands for StartTLS";
+static const char url_help[] = "\"url\" must list servers, such as \"ldaps://dc1.example.com, "
+                               "ldaps://dc2.example.com\"; ldap:// uses StartTLS";
 
 /* The end of a host at the start of text: [::1], 10.0.0.1, dc1.example.com. */
 static size_t host_end(struct bytes text)
@@ -60,7 +60,7 @@ static enum error read_server(struct bytes url, struct ldap_server *out, struct 
     out->port = (unsigned)port;
     if (port == 0 || port > 65535 || host.size == 0 || host.size >= sizeof out->host ||
         strspn(out->host, allowed) != host.size) {
-        return fail(why, ERROR_INVALID, "'%.*s' is no server: %s",
+        return fail(why, ERROR_INVALID, "'%.*s' is not a valid server: %s",
                     (int)(url.size < 100 ? url.size : 100), (const char *)url.data, url_help);
     }
     return OK;
@@ -77,7 +77,7 @@ static enum error read_servers(struct bytes text, struct directory_settings *out
         for (n = 0; i + n < text.size && strchr(", \t\n", text.data[i + n]) == NULL; n++) {
         }
         if (n > 0 && out->n_servers == DIRECTORY_SERVERS_MAX) {
-            return fail(why, ERROR_INVALID, "\"url\" names more than %u servers",
+            return fail(why, ERROR_INVALID, "\"url\" lists more than %u servers",
                         DIRECTORY_SERVERS_MAX);
         }
         if (n > 0) {
@@ -96,8 +96,9 @@ static enum error take_text(const json_t *object, const char *key, char *out, si
     enum error error = document_text(object, PLACE, key, &text, why);
 
     if (error == OK && (text.size >= size || bytes_find(text, '\0') >= 0)) {
-        return fail(why, ERROR_INVALID, PLACE ": \"%s\" is longer than %zu bytes, or has a NUL",
-                    key, size - 1);
+        return fail(why, ERROR_INVALID,
+                    PLACE ": \"%s\" is longer than %zu bytes, or contains a NUL byte", key,
+                    size - 1);
     }
     if (error == OK && text.data != (const uint8_t *)out) {
         memcpy(out, text.data, text.size);
@@ -117,7 +118,7 @@ static enum error take_duration(const json_t *object, const char *key, uint64_t 
     }
     error = duration_parse_as(text, least == 0 ? DURATION_OR_ZERO : 0, out, why);
     if (error == OK && (*out < least || *out > most)) {
-        return fail(why, ERROR_INVALID, PLACE ": \"%s\" is from %llu s to %llu h", key,
+        return fail(why, ERROR_INVALID, PLACE ": \"%s\" must be from %llu s to %llu h", key,
                     (unsigned long long)least / 1000, (unsigned long long)most / 3600000);
     }
     if (error != OK) {
@@ -155,11 +156,11 @@ static enum error read_searches(const json_t *object, struct directory_settings 
         return fail(
             why, ERROR_INVALID,
             PLACE
-            ": \"group_base\" is the full name of an entry, such as ou=groups,dc=example,dc=com");
+            ": \"group_base\" must be a distinguished name, such as ou=groups,dc=example,dc=com");
     }
     if (attribute[filter_attribute_size(attribute)] != '\0') {
         return fail(why, ERROR_INVALID,
-                    PLACE ": \"login_attribute\" is the name of one attribute, such as mail");
+                    PLACE ": \"login_attribute\" must be the name of one attribute, such as mail");
     }
     if (filter[0] == '\0') {
         return OK;
@@ -200,11 +201,12 @@ enum error directory_settings_read(const json_t *object, struct directory_settin
         return error;
     }
     if (!json_is_false(tls)) {
-        return fail(why, ERROR_INVALID, PLACE ": \"tls\" is true or false");
+        return fail(why, ERROR_INVALID, PLACE ": \"tls\" must be true or false");
     }
     for (i = 0; i < out->n_servers; i++) {
         if (out->servers[i].safety == LDAP_TLS) {
-            return fail(why, ERROR_INVALID, PLACE ": \"tls: false\" does not go with ldaps://");
+            return fail(why, ERROR_INVALID,
+                        PLACE ": \"tls: false\" cannot be combined with ldaps://");
         }
         out->servers[i].safety = LDAP_PLAIN;
     }

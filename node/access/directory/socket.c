@@ -100,9 +100,9 @@ static struct name_lookup *look_up(const char *host, unsigned port, const struct
     int code;
 
     if (!abandon(NULL)) {
-        *error = fail(why, ERROR_UNAVAILABLE,
-                      "names of hosts cannot be looked up: the resolver of this machine does not "
-                      "answer");
+        *error =
+            fail(why, ERROR_UNAVAILABLE,
+                 "host names cannot be looked up: the resolver of this machine does not respond");
         return NULL;
     }
     lookup = memory_zero(sizeof *lookup);
@@ -121,7 +121,7 @@ static struct name_lookup *look_up(const char *host, unsigned port, const struct
         if (left_ms == 0) {
             (void)gai_cancel(&lookup->request);
             (void)abandon(lookup);
-            *error = fail(why, ERROR_TIMEOUT, "the name %s was not looked up in time", host);
+            *error = fail(why, ERROR_TIMEOUT, "the DNS lookup of %s timed out", host);
             return NULL;
         }
         (void)gai_suspend((const struct gaicb *const *)list, 1, &slice);
@@ -201,7 +201,7 @@ enum error socket_connect(const char *host, unsigned port, const struct outbound
 
         if (only_loopback && !is_loopback(at->ai_addr)) {
             error = fail(why, ERROR_DENIED,
-                         "without TLS a directory must be on this machine, and %s is not", host);
+                         "a directory without TLS must run on this machine, and %s does not", host);
         } else {
             error = outbound_judge(rules, at->ai_addr, why);
         }

@@ -41,13 +41,12 @@ enum error groups_are_visible(struct ldap_link *link, const struct directory_tra
     enum error error = ldap_link_search(link, &search, see_any, &is_seen, why);
 
     if (error == OK && !is_seen) {
-        return fail(
-            why, ERROR_DENIED,
-            "the user that searches sees the members of no group below %.130s, which counts "
-            "as an outage: give it the right to read them, or correct \"group_base\". If the "
-            "last group was deleted on purpose, create any group there, or remove all "
-            "mappings to this directory",
-            traits->group_base);
+        return fail(why, ERROR_DENIED,
+                    "the search account cannot see the members of any group below %.130s, which is "
+                    "treated as an outage: give it permission to read them, or correct "
+                    "\"group_base\". If the last group was deleted on purpose, create any group "
+                    "there, or remove all mappings to this directory",
+                    traits->group_base);
     }
     return error == ERROR_TOO_LARGE ? OK : error;
 }
@@ -122,7 +121,7 @@ static enum error check_odd_group(struct ldap_link *link, enum directory_kind ki
     }
     if (!group.is_there) {
         return fail(why, ERROR_NOT_FOUND,
-                    "it does not exist, or the user that searches may not read it");
+                    "it does not exist, or the search account may not read it");
     }
     if (group.is_dynamic) {
         return group.has_members
@@ -130,12 +129,11 @@ static enum error check_odd_group(struct ldap_link *link, enum directory_kind ki
                    : fail(why, ERROR_INVALID,
                           "it is a dynamic group, and the server lists no members for it");
     }
-    return fail(
-        why, ERROR_INVALID,
-        kind == DIRECTORY_AD
-            ? "it is no security group, or the user that searches may not read its objectSid"
-            : "it is no group, or the user that searches may not read its member, uniqueMember or "
-              "memberUid");
+    return fail(why, ERROR_INVALID,
+                kind == DIRECTORY_AD
+                    ? "it is not a security group, or the search account may not read its objectSid"
+                    : "it is not a group, or the search account may not read its member, "
+                      "uniqueMember or memberUid");
 }
 
 static void see_name(void *data, const struct ldap_entry *entry)
@@ -197,8 +195,8 @@ enum error survey_take(struct ldap_link *link, const struct directory_traits *tr
     if (traits->is_global_catalog) {
         (void)note(out,
                    fail(why, ERROR_UNSUPPORTED,
-                        "a global catalog does not tell that an account has expired, so its keys "
-                        "go on working: use port 636"),
+                        "a global catalog does not report that an account has expired, so the "
+                        "account's keys keep working: use port 636"),
                    why);
     }
     error = note(out, check_people(link, traits, groups, &is_listed, why), why);

@@ -41,8 +41,9 @@ SSL_CTX *server_trust_open(struct bytes ca, struct reason *why)
         ERR_clear_error();
         SSL_CTX_free(context);
         (void)fail(why, ERROR_INVALID,
-                   ca.size == 0 ? "the CAs of this machine cannot be read"
-                                : "the CA file holds no certificate (PEM: -----BEGIN CERTIFICATE)");
+                   ca.size == 0
+                       ? "the CAs of this machine cannot be read"
+                       : "the CA file contains no certificate (PEM: -----BEGIN CERTIFICATE)");
         return NULL;
     }
     return context;
@@ -71,6 +72,6 @@ enum error server_trust_explain(const SSL *ssl, struct reason *why)
 
     ERR_clear_error();
     return verdict != X509_V_OK ? fail(why, ERROR_DENIED, "its certificate is refused: %s", text)
-                                : fail(why, ERROR_UNAVAILABLE, "no TLS: %s",
-                                       text != NULL ? text : "the connection ended");
+                                : fail(why, ERROR_UNAVAILABLE, "TLS failed: %s",
+                                       text != NULL ? text : "the connection was closed");
 }

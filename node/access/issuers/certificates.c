@@ -71,7 +71,7 @@ enum error certificate_claims_check(const json_t *claims, struct reason *why)
 {
     if (json_object_size(claims) != 1 || json_object_get(claims, CERTIFICATE_CLAIM) == NULL) {
         return fail(why, ERROR_INVALID,
-                    "a certificate has one claim, its URI: " CERTIFICATE_CLAIM
+                    "a certificate has only one claim, its URI: " CERTIFICATE_CLAIM
                     "=spiffe://example.org/ns/shop/sa/web");
     }
     return rule_claims_check(claims, NULL, why);
@@ -121,7 +121,7 @@ enum error certificate_check(struct catalog_txn *txn, struct bytes chain, uint64
     struct identity_provider provider;
     bool is_known = false; /* An authority issued the certificate. */
 
-    *out = (struct certificate_check){.why = {"no issuer of certificates is known here"}};
+    *out = (struct certificate_check){.why = {"no certificate issuer is configured"}};
     PROVIDER_FOR_EACH (provider, txn) {
         struct buffer authorities, uri;
         struct reason why = {""};

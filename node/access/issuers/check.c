@@ -141,23 +141,24 @@ static enum error explain(struct search *search)
     struct reason problem;
 
     if (!search->is_named) {
-        return fail(&check->why, ERROR_UNAUTHORIZED, "no issuer here is called '%.200s'",
+        return fail(&check->why, ERROR_UNAUTHORIZED, "there is no issuer named '%.200s'",
                     issuer != NULL ? issuer : "");
     }
     if (!jwk_supports(search->jwt->algorithm)) {
         return fail(&check->why, ERROR_UNAUTHORIZED,
                     "the token is signed with the algorithm '%.32s', which is not supported: "
-                    "let its issuer use " JWK_ALGORITHMS,
+                    "configure its issuer to use " JWK_ALGORITHMS,
                     search->jwt->algorithm);
     }
     if (search->unknown[0] != '\0' &&
         keys_problem(check->worker->issuers, bytes_of_string(search->unknown), &problem)) {
         snprintf(check->provider, sizeof check->provider, "%s", search->unknown);
-        return fail(&check->why, ERROR_UNAVAILABLE, "the keys of the issuer %s are not there: %s",
-                    search->unknown, problem.text);
+        return fail(&check->why, ERROR_UNAVAILABLE,
+                    "the keys of the issuer %s are not available: %s", search->unknown,
+                    problem.text);
     }
     return fail(&check->why, ERROR_UNAUTHORIZED,
-                "the token is not signed by a key of its issuer that is known here");
+                "the token is not signed by a known key of its issuer");
 }
 
 /* Returns false if it has to wait for keys. */

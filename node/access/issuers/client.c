@@ -51,7 +51,7 @@ enum error issuer_client_open(struct issuer_client *client, struct worker *worke
     catalog_read(worker->catalog, &txn);
     if (name.size == 0 || catalog_provider(&txn, name, &provider) != OK ||
         !issuer_is_for_people(&provider) || !issuer_open(&provider, &client->issuer)) {
-        error = fail(why, ERROR_NOT_FOUND, "people cannot log in at '" BYTES_FMT "'",
+        error = fail(why, ERROR_NOT_FOUND, "users cannot log in at '" BYTES_FMT "'",
                      BYTES_ARG(bytes_slice(name, 0, PROVIDER_NAME_MAX)));
     } else {
         bool is_second = is_device && client->issuer.device_client_id != NULL;
@@ -113,7 +113,7 @@ static void send_request(struct issuer_client *client, const char *url, const ch
 static enum error fail_silent(struct issuer_client *client, const char *text)
 {
     client->kind = FAILURE_SILENT;
-    return fail(&client->why, ERROR_UNAVAILABLE, "the issuer %s does not answer: %s", client->name,
+    return fail(&client->why, ERROR_UNAVAILABLE, "the issuer %s does not respond: %s", client->name,
                 text);
 }
 
@@ -143,14 +143,14 @@ static enum error read_answer(struct issuer_client *client, enum error error,
     }
     refusal_words(client->body, challenge,
                   (const char *const[]){client->secret, client->grant, NULL}, &words);
-    (void)fail(&text, ERROR_DENIED, "its %.*s endpoint answered with %u (%s)",
+    (void)fail(&text, ERROR_DENIED, "its %.*s endpoint responded with status %u (%s)",
                (int)(strlen(client->endpoint) - strlen("_endpoint")), client->endpoint,
                client->status, words.text);
     client->kind = refusal_kind(client->status, client->code);
     return client->kind == FAILURE_SILENT
                ? fail_silent(client, text.text)
-               : fail(&client->why, ERROR_DENIED, "the issuer %s refuses: %s", client->name,
-                      text.text);
+               : fail(&client->why, ERROR_DENIED, "the issuer %s rejected the request: %s",
+                      client->name, text.text);
 }
 
 /* NULL: the issuer has none, and the callback was called. */

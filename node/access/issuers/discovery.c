@@ -24,7 +24,7 @@ enum error discovery_read(const struct outbound_request *request, const char *is
 
     *out = NULL;
     if (request->status != 200) {
-        return fail(why, ERROR_UNAVAILABLE, "it answered with status %u", request->status);
+        return fail(why, ERROR_UNAVAILABLE, "it responded with status %u", request->status);
     }
     error = json_parse(buffer_view(&request->answer), DISCOVERY_MAX, out, why);
     if (error != OK) {
@@ -33,8 +33,8 @@ enum error discovery_read(const struct outbound_request *request, const char *is
     name = json_member_bytes(*out, "issuer");
     if (!bytes_equal_string(name, issuer)) {
         (void)fail(why, ERROR_DENIED,
-                   "it calls itself '%.*s': set exactly this as the url, with or without a last "
-                   "slash",
+                   "it identifies itself as '%.*s': set the url to exactly this value, including "
+                   "any trailing slash",
                    name.size < 200 ? (int)name.size : 200, (const char *)name.data);
         json_decref(*out);
         *out = NULL;

@@ -140,20 +140,20 @@ enum error issuer_url_check(const char *url, const char *what, struct reason *wh
     }
     for (i = 0; i < text.size; i++) {
         if (text.data[i] <= ' ' || text.data[i] >= 0x7f || text.data[i] == '#') {
-            return fail(why, ERROR_INVALID, "%s has a character that no such address has", what);
+            return fail(why, ERROR_INVALID, "%s contains a character that is not allowed in a URL",
+                        what);
         }
     }
     rest = bytes_slice(text, is_plain ? 7 : 8, text.size);
     if (text.size > ISSUER_URL_MAX ||
         !host_read(bytes_slice(rest, 0, strcspn((const char *)rest.data, "/?")), &host)) {
-        return fail(why, ERROR_INVALID, "%s names no host", what);
+        return fail(why, ERROR_INVALID, "%s has no host name", what);
     }
     return is_plain && !host_is_loopback(&host)
-               ? fail(
-                     why, ERROR_INVALID,
-                     "%s must begin with https://: over plain HTTP, others on the way could put in "
-                     "keys of their own",
-                     what)
+               ? fail(why, ERROR_INVALID,
+                      "%s must begin with https://, because over plain HTTP an attacker on the "
+                      "network could substitute their own keys",
+                      what)
                : OK;
 }
 
@@ -168,7 +168,7 @@ static enum error take_preset(const json_t *body, struct bytes name,
     if (error == OK && text != NULL && *out == NULL) {
         buffer_init(&names, 256);
         issuer_preset_names(&names);
-        error = fail(why, ERROR_INVALID, "there is no preset %.64s: known are %s", text,
+        error = fail(why, ERROR_INVALID, "there is no preset %.64s: the presets are %s", text,
                      buffer_string(&names));
         buffer_release(&names);
     }
@@ -194,13 +194,13 @@ static enum error take_for_people(const json_t *body, json_t *settings, struct r
             continue;
         }
         if (is_auth && client_auth_of(value) == CLIENT_AUTH_AUTO) {
-            return fail(why, ERROR_INVALID, "client_auth is auto, basic or post");
+            return fail(why, ERROR_INVALID, "client_auth must be auto, basic or post");
         }
         if (value.size == 0 || value.size > WORD_MAX) {
-            return fail(why, ERROR_INVALID, "%s is a text of 1 to %u bytes", *key, WORD_MAX);
+            return fail(why, ERROR_INVALID, "%s must be a string of 1 to %u bytes", *key, WORD_MAX);
         }
         if (json_object_get(settings, "client_id") == NULL) {
-            return fail(why, ERROR_INVALID, "%s is for logins of people, which need a client_id",
+            return fail(why, ERROR_INVALID, "%s applies to user logins, which need a client_id",
                         *key);
         }
         set_text(settings, *key, json_member_string(body, *key));
@@ -234,12 +234,13 @@ enum error issuer_settings(const json_t *body, struct bytes name, struct buffer 
     error = error != OK ? error : document_string(body, place, "audience", &audience, why);
     error = error != OK ? error : document_string(body, place, "ca", &ca, why);
     if (error == OK && url == NULL) {
-        error = fail(why, ERROR_INVALID, "the issuer needs a url, as its tokens name it (iss)");
+        error = fail(why, ERROR_INVALID,
+                     "the issuer needs a url that matches the iss claim of its tokens");
     }
     if (error == OK && client == NULL && audience == NULL) {
         error = fail(why, ERROR_INVALID,
-                     "the issuer needs a client_id (for people) or an audience (for jobs): "
-                     "otherwise a token for any other service would do here");
+                     "the issuer needs a client_id (for users) or an audience (for jobs), because "
+                     "otherwise a token for any other service would be accepted");
     }
     error = error != OK ? error : issuer_url_check(url, "the issuer's url", why);
     if (error != OK) {

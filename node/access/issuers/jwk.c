@@ -384,9 +384,8 @@ enum error jwk_set_read(struct bytes text, json_t **out, struct reason *why)
     if (json_array_size(keys) == 0) {
         json_decref(keys);
         return fail(why, ERROR_INVALID,
-                    "the key set has no usable key: RSA from 2,048 bits, EC P-256, P-384 or P-521, "
-                    "or Ed25519, in "
-                    "{\"keys\": [...]}");
+                    "the key set has no usable key: it needs RSA with at least 2,048 bits, EC "
+                    "P-256, P-384 or P-521, or Ed25519, in {\"keys\": [...]}");
     }
     *out = json_pack("{s:o}", "keys", keys);
     CHECK(*out != NULL);

@@ -72,7 +72,7 @@ enum error jwt_read(struct bytes text, struct jwt *out, struct reason *why)
         return fail(why, ERROR_INVALID, "this is not a signed token (JWT)");
     }
     if (json_object_get(out->header, "crit") != NULL) {
-        return fail(why, ERROR_INVALID, "the token needs an extension that is not known here");
+        return fail(why, ERROR_INVALID, "the token requires an extension that is not supported");
     }
     out->key_id = json_member_bytes(out->header, "kid");
     out->message = bytes_slice(text, 0, parts[0].size + 1 + parts[1].size);
@@ -124,19 +124,19 @@ static enum error check_audience(const json_t *claims, const struct jwt_purpose 
 
     if (!is_ours) {
         return fail(why, ERROR_UNAUTHORIZED,
-                    "the token is meant for another service: ask for one with the audience %s",
+                    "the token is meant for another service: request one with the audience %s",
                     purpose->audience);
     }
     if (purpose->is_login) {
         return (party == NULL && n == 1) ||
                        bytes_equal_string(json_member_bytes(claims, "azp"), purpose->audience)
                    ? OK
-                   : fail(why, ERROR_UNAUTHORIZED, "the token was given to another client (azp)");
+                   : fail(why, ERROR_UNAUTHORIZED, "the token was issued to another client (azp)");
     }
     return n == 1 ? OK
                   : fail(why, ERROR_UNAUTHORIZED,
-                         "the token has several audiences, and each of them could use it here: ask "
-                         "for one with the audience %s alone",
+                         "the token has several audiences, and each of them could use it here: "
+                         "request a token whose only audience is %s",
                          purpose->audience);
 }
 
@@ -159,20 +159,21 @@ static enum error check_times(const json_t *claims, uint64_t now_s, struct reaso
     int64_t now = (int64_t)now_s, ends, made, begins;
 
     if (!take_time(claims, "exp", &ends) || !take_time(claims, "iat", &made)) {
-        return fail(why, ERROR_UNAUTHORIZED, "the token does not say when it was made and ends");
+        return fail(why, ERROR_UNAUTHORIZED,
+                    "the token lacks its issue time (iat) or expiration time (exp)");
     }
     if (ends + JWT_SKEW_S <= now) {
-        return fail(why, ERROR_UNAUTHORIZED, "the token ended %lld s ago: get a new one",
+        return fail(why, ERROR_UNAUTHORIZED, "the token expired %lld s ago: get a new one",
                     (long long)(now - ends));
     }
     begins = made;
     if (json_object_get(claims, "nbf") != NULL && !take_time(claims, "nbf", &begins)) {
-        return fail(why, ERROR_UNAUTHORIZED, "the token's nbf is no time");
+        return fail(why, ERROR_UNAUTHORIZED, "the token's nbf claim is not a valid time");
     }
     return made - JWT_SKEW_S <= now && begins - JWT_SKEW_S <= now
                ? OK
                : fail(why, ERROR_UNAUTHORIZED,
-                      "the token is from the future: compare the issuer's clock with the nodes'");
+                      "the token is not valid yet: compare the clocks of the issuer and the nodes");
 }
 
 enum error jwt_check(const json_t *claims, const struct jwt_purpose *purpose, struct reason *why)
@@ -184,7 +185,7 @@ enum error jwt_check(const json_t *claims, const struct jwt_purpose *purpose, st
     }
     if (error == OK && purpose->nonce != NULL &&
         !bytes_equal_string(json_member_bytes(claims, "nonce"), purpose->nonce)) {
-        error = fail(why, ERROR_UNAUTHORIZED, "the token is of another login (nonce)");
+        error = fail(why, ERROR_UNAUTHORIZED, "the token belongs to another login (nonce)");
     }
     return error;
 }

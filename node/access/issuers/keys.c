@@ -227,7 +227,7 @@ static bool is_answer(struct fetch *fetch, enum error error, const struct reason
     if (error == OK && fetch->request.status == 200) {
         return true;
     }
-    snprintf(text, sizeof text, "it answered with status %u", fetch->request.status);
+    snprintf(text, sizeof text, "it responded with status %u", fetch->request.status);
     fetch_fail(fetch, error != OK ? why->text : text);
     return false;
 }
@@ -274,7 +274,7 @@ static void discovered_cb(struct outbound_request *request, enum error error,
     }
     keys = json_member_string(document, "jwks_uri");
     if (keys == NULL || issuer_url_check(keys, "its jwks_uri", &problem) != OK) {
-        fetch_fail(fetch, keys == NULL ? "it names no jwks_uri" : problem.text);
+        fetch_fail(fetch, keys == NULL ? "it has no jwks_uri" : problem.text);
     } else {
         snprintf(fetch->url, sizeof fetch->url, "%s", keys);
         fetch_get(fetch, JWK_SET_MAX, keys_cb);

@@ -54,13 +54,13 @@ enum error refresh_settings_check(const json_t *body, struct reason *why)
             return ERROR_INVALID;
         }
         if (error == OK && ms < LEAST_MS) {
-            return fail(why, ERROR_INVALID, "the issuer: %s is at least 1s", keys[i]);
+            return fail(why, ERROR_INVALID, "the issuer: %s must be at least 1s", keys[i]);
         }
     }
     return setting_ms(body, "lapse", LAPSE_MS) > setting_ms(body, "recheck", RECHECK_MS)
                ? OK
                : fail(why, ERROR_INVALID,
-                      "the issuer: lapse (30d unless given) must be longer than recheck (15m)");
+                      "the issuer: lapse (default 30d) must be longer than recheck (default 15m)");
 }
 
 uint64_t refresh_recheck_ms(const struct issuer *issuer)
@@ -228,11 +228,10 @@ void refresh_explain_held(struct catalog_txn *txn, const struct identity_provide
     if (n > 0) {
         (void)fail(
             out, ERROR_DENIED,
-            "it refused the refresh tokens of nearly everybody at once, which looks like an "
-            "outage, so nobody was disabled. "
-            "People who keep their access unconfirmed: %zu (%.120s%s). They should log in again. "
-            "If they have left, use `caisson user delete`, or for all of them `caisson issuer "
-            "update " BYTES_FMT " --lapse` with a short time",
+            "it refused the refresh tokens of nearly all users at the same time, which looks like "
+            "an outage, so nobody was disabled. Users who keep their access unconfirmed: %zu "
+            "(%.120s%s). They should log in again. If they have left, use `caisson user delete`, "
+            "or for all of them `caisson issuer update " BYTES_FMT " --lapse` with a short time",
             n, buffer_string(&names), n > NAMES_SHOWN ? ", ..." : "", BYTES_ARG(provider->name));
     }
     buffer_release(&names);

@@ -27,16 +27,15 @@ static enum error check_claim(const char *name, const json_t *value, struct reas
 
     if (name[0] == '\0' || strlen(name) > TRUST_CLAIM_MAX || text == NULL || text[0] == '\0' ||
         strlen(text) != json_string_length(value) || strlen(text) >= CLAIM_TEXT_MAX) {
-        return fail(why, ERROR_INVALID, "the claim %.100s needs a text to compare it with", name);
+        return fail(why, ERROR_INVALID, "the claim %.100s needs a string value", name);
     }
     return strchr(text, '*') == NULL || strcmp(name, "ref") == 0
                ? OK
-               : fail(
-                     why, ERROR_INVALID,
-                     "the claim %.100s is compared as it is, and '*' is no pattern there: only ref "
-                     "takes one. A pattern for names would let in strangers who choose matching "
-                     "names",
-                     name);
+               : fail(why, ERROR_INVALID,
+                      "the claim %.100s is compared literally, so '*' is not a wildcard: only ref "
+                      "accepts a pattern. A pattern for names would admit anyone who registers a "
+                      "matching name",
+                      name);
 }
 
 static enum error fail_owner(const struct issuer_preset *preset, struct reason *why)
@@ -49,7 +48,7 @@ static enum error fail_owner(const struct issuer_preset *preset, struct reason *
         buffer_print(&names, "%s%s", i > 0 ? " or " : "", preset->owners[i]);
     }
     error = fail(why, ERROR_INVALID,
-                 "strangers can have a token of %s with these claims: name your own %s, too",
+                 "other users of %s can get a token with these claims: also specify your own %s",
                  preset->name, buffer_string(&names));
     buffer_release(&names);
     return error;
@@ -84,7 +83,7 @@ static bool claim_fits(const char *name, const char *wanted, const json_t *claim
     char text[CLAIM_TEXT_MAX];
 
     if (!claim_text(claims, name, text)) {
-        (void)fail(why, ERROR_UNAUTHORIZED, "it has no text for %.100s", name);
+        (void)fail(why, ERROR_UNAUTHORIZED, "it has no string value for %.100s", name);
         return false;
     }
     if (strcmp(text, wanted) == 0 ||
@@ -146,9 +145,10 @@ enum error rule_find(struct catalog_txn *txn, struct bytes issuer, const json_t 
     if (n_best > 0) {
         return OK;
     }
-    return n_rules == 1 ? fail(why, ERROR_UNAUTHORIZED, "no trust rule fits: %.200s", mismatch.text)
-                        : fail(why, ERROR_UNAUTHORIZED,
-                               "none of the %zu trust rules of " BYTES_FMT
-                               " fits: `caisson trust test` tells why",
-                               n_rules, BYTES_ARG(issuer));
+    return n_rules == 1
+               ? fail(why, ERROR_UNAUTHORIZED, "no trust rule matches: %.200s", mismatch.text)
+               : fail(why, ERROR_UNAUTHORIZED,
+                      "none of the %zu trust rules of " BYTES_FMT
+                      " matches: `caisson trust test` shows why",
+                      n_rules, BYTES_ARG(issuer));
 }

@@ -57,8 +57,8 @@ static bool is_anothers(struct catalog_txn *txn, struct bytes provider,
 static enum error fail_name(const struct issuer *issuer, struct reason *why)
 {
     return fail(why, ERROR_DENIED,
-                "the provider sent %s%.100s: an administrator can let it send that, or choose "
-                "another claim (--name-claim)",
+                "the provider sent %s%.100s: an administrator can configure it to send that claim, "
+                "or choose another claim (--name-claim)",
                 issuer->name_claim != NULL ? "no usable claim "
                                            : "neither preferred_username nor a verified email",
                 issuer->name_claim != NULL ? issuer->name_claim : "");
@@ -149,7 +149,7 @@ static enum error find_mapped(struct catalog_txn *txn, struct bytes provider, co
         if (out->n_groups == most) {
             return fail(why, ERROR_DENIED,
                         "more than %zu of your groups are mapped here: an administrator must "
-                        "upgrade all nodes for that",
+                        "upgrade all nodes to support this many",
                         most);
         }
         memcpy(out->groups + out->n_groups++ * EXTERNAL_GROUP_SIZE, mapping.id,
@@ -230,9 +230,9 @@ enum error sign_on_claims_read_groups(struct catalog_txn *txn, const struct issu
     if (has_overage(issuer, claims)) {
         /* Without the groups, the person could lose rights, or escape a refusal. */
         return fail(why, ERROR_DENIED,
-                    "you are in more groups than Entra ID puts into a token, so that it sent none: "
-                    "an administrator can let it send only the groups that are assigned to this "
-                    "application, or use app roles (--groups-claim roles)");
+                    "Entra ID sent no groups, because you are in more groups than fit in a token: "
+                    "an administrator can configure it to send only the groups that are assigned "
+                    "to this application, or use app roles (--groups-claim roles)");
     }
     set = sent_groups(issuer, claims, out);
     error = find_mapped(txn, bytes_of_string(client->name), set, out, why);
@@ -262,10 +262,11 @@ enum error sign_on_claims_read(struct catalog_txn *txn, const struct issuer_clie
 
 const char *sign_on_claims_trap(const struct sign_on_claims *claims)
 {
-    return !claims->has_groups ? ": the provider sent no groups claim. An administrator can let it "
-                                 "send one, or choose another claim (--groups-claim)"
+    return !claims->has_groups
+               ? ": the provider sent no groups claim. An administrator can configure it to send "
+                 "one, or choose another claim (--groups-claim)"
            : claims->n_sent == SIGN_ON_GROUPS_CUT
-               ? ": the provider sent exactly 100 groups, and Okta leaves out all others without a "
-                 "word. Let a filter choose those that this application needs"
+               ? ": the provider sent exactly 100 groups, and Okta silently omits any others. "
+                 "Configure a filter that selects the groups that this application needs"
                : ": ask an administrator for access";
 }

@@ -138,7 +138,7 @@ static enum error seal_password(struct api_call *call, bool has_user, struct buf
         return OK;
     }
     return fail(call->why, ERROR_INVALID,
-                "\"password\" is missing: that of the user who searches (in the file: "
+                "\"password\" is missing: set the password of the search account (in a file, use "
                 "password_file)");
 }
 
@@ -197,10 +197,10 @@ enum error directory_put(struct api_call *call)
     json_write(&text, kept);
     json_decref(kept);
     if (error == OK && buffer_status(&text) != OK) {
-        error = fail(call->why, ERROR_TOO_LARGE,
-                     "the settings have more than %u KiB: is \"ca\" a whole "
-                     "collection of CAs?",
-                     PROVIDER_SETTINGS_SIZE / 1024);
+        error =
+            fail(call->why, ERROR_TOO_LARGE,
+                 "the settings are larger than %u KiB: check that \"ca\" is not a whole CA bundle",
+                 PROVIDER_SETTINGS_SIZE / 1024);
     }
     if (error == OK) {
         provider.settings = buffer_view(&text);

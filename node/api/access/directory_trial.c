@@ -101,7 +101,7 @@ static void add_person(const struct directory_lookup *lookup, struct catalog_txn
     json_object_set_new(answer, "groups", groups_json(txn, lookup));
     if (why.text[0] == '\0' && lookup->person.state == PERSON_LOCKED) {
         (void)fail(&why, ERROR_UNAUTHORIZED,
-                   "the account is locked, until the directory lifts that");
+                   "the account is locked until the directory unlocks it");
     }
     if (why.text[0] == '\0') {
         return;
@@ -124,7 +124,7 @@ static json_t *warnings_json(const struct trial *trial)
         json_array_append_new(list, text_json(survey->warnings[i].text));
     }
     if (survey->n_warnings > SURVEY_WARNINGS) {
-        json_array_append_new(list, json_sprintf("%zu more mapped groups have mistakes",
+        json_array_append_new(list, json_sprintf("%zu more mapped groups have errors",
                                                  survey->n_warnings - SURVEY_WARNINGS));
     }
     if (survey->n_skipped > 0) {
@@ -132,15 +132,16 @@ static json_t *warnings_json(const struct trial *trial)
             list, json_sprintf("there was no time to check %zu mapped groups", survey->n_skipped));
     }
     if (trial->lookup.groups.is_full) {
-        json_array_append_new(
-            list, json_sprintf("the person is in more than %u mapped groups: the grants and "
-                               "refusals of the others do not count",
-                               EXTERNAL_GROUPS_MAX));
+        json_array_append_new(list,
+                              json_sprintf("the user is in more than %u mapped groups: the grants "
+                                           "and deny rules of the other groups are ignored",
+                                           EXTERNAL_GROUPS_MAX));
     }
     if (trial->rival != NULL) {
         json_array_append_new(
-            list, json_sprintf("a login with this name goes to the directory %s, which has it too",
-                               trial->rival));
+            list,
+            json_sprintf("a login with this name uses the directory %s, which also has the name",
+                         trial->rival));
     }
     return list;
 }
@@ -257,7 +258,7 @@ static void test_body_cb(struct exchange *exchange, struct bytes bytes)
         error = document_text(trial->body, "the test", "user", &lookup->typed, &why);
     }
     if (error == OK && (lookup->typed.size == 0 || lookup->typed.size > ACCOUNT_TYPED_MAX)) {
-        error = fail(&why, ERROR_INVALID, "\"user\" is the name that somebody logs in with");
+        error = fail(&why, ERROR_INVALID, "\"user\" must be a login name");
     }
     if (error == OK) {
         catalog_read(exchange_worker(exchange)->catalog, &txn);

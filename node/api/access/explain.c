@@ -80,16 +80,18 @@ static enum error explain_view(struct api_call *call)
     split_reference(api_query(call, "repository"), &decision.repository, &tag, &decision.digest);
     decision.action = action_of_name(action);
     if (identity_from_actor(&identity, user) != OK || identity.kind == IDENTITY_NODE) {
-        return fail(call->why, ERROR_INVALID, "user is the name of a user or robot, or anonymous");
+        return fail(call->why, ERROR_INVALID,
+                    "user must be the name of a user or robot, or anonymous");
     }
     if (decision.action == 0 || (decision.action & (decision.action - 1)) != 0) {
         return fail(call->why, ERROR_INVALID,
-                    "action is one of pull, push, approve, admin, add, retag, delete, attach, "
+                    "action must be one of pull, push, approve, admin, add, retag, delete, attach, "
                     "promote, audit and lease");
     }
     if (!repository_name_is_valid(decision.repository)) {
-        return fail(call->why, ERROR_INVALID,
-                    "repository is a name such as prod/shop/web, also with :TAG or @DIGEST");
+        return fail(
+            call->why, ERROR_INVALID,
+            "repository must be a name such as prod/shop/web, optionally with :TAG or @DIGEST");
     }
     snprintf(verb, sizeof verb, "%.*s", BYTES_ARG(action));
     decision.repository = exchange_repository(call->exchange, decision.repository);
@@ -117,15 +119,16 @@ static void get_explain(struct exchange *exchange)
             trace_answer(exchange, request);
         } else {
             exchange_fail(exchange, ERROR_INVALID,
-                          &(struct reason){"request is the X-Request-Id of an answer"});
+                          &(struct reason){"request must be the X-Request-Id of a response"});
         }
         return;
     }
     if (exchange_query(exchange, "user", 0, &user) &&
         !bytes_equal(user, exchange_actor(exchange)) &&
         !exchange_may(exchange, ACTION_ADMIN, BYTES_NONE)) {
-        exchange_fail(exchange, ERROR_DENIED,
-                      &(struct reason){"only administrators may ask about others"});
+        exchange_fail(
+            exchange, ERROR_DENIED,
+            &(struct reason){"only administrators may check the permissions of other users"});
         return;
     }
     api_continue(exchange, &now, NULL, NULL);

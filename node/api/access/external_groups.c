@@ -32,8 +32,8 @@ static enum error read_one(struct api_call *call, struct bytes text, struct mapp
     if (colon <= 0 || (size_t)colon + 1 == text.size ||
         text.size - (size_t)colon - 1 > MAPPING_VALUE_MAX) {
         return fail(call->why, ERROR_INVALID,
-                    "an outside group is SOURCE:GROUP, such as corp:CN=Developers,OU=Groups,"
-                    "DC=example,DC=com");
+                    "an external group must be SOURCE:GROUP, such as "
+                    "corp:CN=Developers,OU=Groups,DC=example,DC=com");
     }
     *out = (struct mapping){.provider = bytes_slice(text, 0, (size_t)colon),
                             .value = bytes_slice(text, (size_t)colon + 1, text.size)};
@@ -55,7 +55,7 @@ static enum error read_one(struct api_call *call, struct bytes text, struct mapp
     buffer_release(&name);
     return is_name ? OK
                    : fail(call->why, ERROR_INVALID,
-                          "'%.200s' is no full name of a group in a directory, such as "
+                          "'%.200s' is not the distinguished name of a group, such as "
                           "CN=Developers,OU=Groups,DC=example,DC=com",
                           (const char *)out->value.data);
 }
@@ -67,7 +67,7 @@ enum error external_groups_read(struct api_call *call, struct mapping out[EXTERN
     enum error error = OK;
 
     if (!json_is_array(list) || json_array_size(list) > EXTERNAL_GROUPS_OF_ONE) {
-        return fail(call->why, ERROR_INVALID, "\"outside\" is a list of at most %u groups",
+        return fail(call->why, ERROR_INVALID, "\"outside\" must be a list of at most %u groups",
                     EXTERNAL_GROUPS_OF_ONE);
     }
     for (*n = 0; *n < json_array_size(list) && error == OK; ++*n) {

@@ -109,7 +109,7 @@ static enum error pack_members(const json_t *list, struct buffer *out, struct re
     size_t n = json_array_size(list), used = 0, i;
 
     if (!json_is_array(list) || n > GROUP_MEMBERS_MAX) {
-        return fail(why, ERROR_INVALID, "members is a list of at most %u users and groups",
+        return fail(why, ERROR_INVALID, "members must be a list of at most %u users and groups",
                     GROUP_MEMBERS_MAX);
     }
     names = memory_zero((n + 1) * sizeof *names);
@@ -117,7 +117,7 @@ static enum error pack_members(const json_t *list, struct buffer *out, struct re
         names[i] = json_string_value(json_array_get(list, i));
         if (names[i] == NULL || names[i][0] == '\0' || strlen(names[i]) > SUBJECT_MAX) {
             free(names);
-            return fail(why, ERROR_INVALID, "a member is a user's name, or group:NAME");
+            return fail(why, ERROR_INVALID, "a member must be a user name or group:NAME");
         }
     }
     qsort(names, n, sizeof *names, compare_texts);
@@ -133,8 +133,8 @@ static enum error pack_members(const json_t *list, struct buffer *out, struct re
     free(names);
     if (buffer_status(out) != OK) {
         return fail(why, ERROR_TOO_LARGE,
-                    "the names of a group's members take at most %u KiB: put some of them into a "
-                    "group of their own, and that into this one",
+                    "the names of a group's members are limited to %u KiB in total: move some "
+                    "members into another group, and add that group to this one",
                     GROUP_MEMBERS_SIZE / 1024);
     }
     return OK;
@@ -201,8 +201,8 @@ static enum error change_members(const json_t *body, struct bytes old, struct bu
     }
     if (all != NULL || !is_text_list(more) || !is_text_list(less)) {
         return fail(why, ERROR_INVALID,
-                    "add_members and remove_members are lists of users and groups, and take the "
-                    "place of members");
+                    "add_members and remove_members must be lists of users and groups, and cannot "
+                    "be combined with members");
     }
     all = members_json(old);
     json_array_extend(all, more);
@@ -233,10 +233,16 @@ static enum error check_spelling(struct api_call *call)
 
             if (name.size > 0 && name.size <= SUBJECT_MAX && !account_name_is_plain(name) &&
                 bytes_find(name, ':') < 0 && catalog_user(call->txn, name, &user) != OK) {
+                if (bytes_find(name, ',') >= 0) {
+                    return fail(call->why, ERROR_NOT_FOUND,
+                                "there is no user " BYTES_FMT ": this looks like a list, so give "
+                                "each member separately (repeat the option on the command line)",
+                                BYTES_ARG(name));
+                }
                 (void)account_name_from_outside(name, here);
                 return fail(call->why, ERROR_NOT_FOUND,
                             "there is no user " BYTES_FMT
-                            ": a person of this name is called %s here",
+                            ": in this registry, a user with that name is called %s",
                             BYTES_ARG(name), here);
             }
         }

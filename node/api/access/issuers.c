@@ -161,14 +161,16 @@ static enum error take_keys(const json_t *body, struct buffer *out, struct reaso
         return OK;
     }
     if (!json_is_object(given)) {
-        return fail(why, ERROR_INVALID, "the issuer: jwks is a key set, {\"keys\": [...]}");
+        return fail(why, ERROR_INVALID, "the issuer: jwks must be a key set, {\"keys\": [...]}");
     }
     buffer_init(&text, JWK_SET_MAX);
     json_write(&text, given);
     error = jwk_set_read(buffer_view(&text), &keys, why);
     if (error == OK) {
         json_write(out, keys);
-        error = buffer_status(out) == OK ? OK : fail(why, ERROR_INVALID, "these are too many keys");
+        error = buffer_status(out) == OK
+                    ? OK
+                    : fail(why, ERROR_INVALID, "the key set has too many keys");
     }
     json_decref(keys);
     buffer_release(&text);
@@ -186,7 +188,7 @@ static enum error take_secret(struct api_call *call, const char *key, struct byt
     *is_changed = true;
     return secret->size > 0 && secret->size <= 1024
                ? OK
-               : fail(call->why, ERROR_INVALID, "%s is a text of 1 to 1,024 bytes", key);
+               : fail(call->why, ERROR_INVALID, "%s must be a string of 1 to 1,024 bytes", key);
 }
 
 static bool keeps_device_client(const struct identity_provider *old, const json_t *body)
@@ -221,7 +223,7 @@ static enum error take_secrets(struct api_call *call, const struct identity_prov
                         : take_secret(call, "device_client_secret", &secrets.device, &is_changed);
     if (error == OK && secrets.device.size > 0 &&
         json_member_string(call->body, "device_client_id") == NULL) {
-        error = fail(call->why, ERROR_INVALID, "device_client_secret needs its device_client_id");
+        error = fail(call->why, ERROR_INVALID, "device_client_secret requires device_client_id");
     }
     if (error == OK && is_changed) {
         error = issuer_secrets_seal(call->txn, &secrets, out);

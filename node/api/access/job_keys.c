@@ -67,7 +67,7 @@ static void answer_key(struct exchange *exchange)
                              json_pack("{s:s, s:s%, s:s}", "username", login->user, "password",
                                        (const char *)text.data, text.size, "expires", expires));
     } else {
-        exchange_fail(exchange, error, &(struct reason){"the key could not be written; try again"});
+        exchange_fail(exchange, error, &(struct reason){"the key could not be stored; try again"});
     }
     memory_wipe(text.data, text.size);
     buffer_release(&text);
@@ -83,7 +83,7 @@ static void conclude(struct request *request, enum error error)
 
     if (error == OK && request->login.life_ms == 0) {
         exchange_fail_as(exchange, 403, "DENIED", NULL,
-                         "this is a key already: exchange the token that the issuer gave");
+                         "this is already a key: send the token from the issuer instead");
     } else if (error == OK) {
         cluster_token_key_ensure(exchange, answer_key);
     } else if (error == ERROR_UNAUTHORIZED && !request->is_refreshed) {
@@ -131,7 +131,7 @@ static void post_exchange(struct exchange *exchange)
     if (exchange_query(exchange, "hours", 0, &hours) &&
         (duration_parse_count(hours, 3600000, &request->hours) != OK || request->hours < 1 ||
          request->hours > TRUST_LIFE_MAX / 3600000)) {
-        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"hours is from 1 to 6"});
+        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"hours must be from 1 to 6"});
         return;
     }
     request->login.data = request;

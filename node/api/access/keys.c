@@ -93,7 +93,7 @@ static enum error take_limits(struct api_call *call, struct buffer *out)
         grants_pack(&list, out);
         error = buffer_status(out) == OK
                     ? OK
-                    : fail(call->why, ERROR_INVALID, "the key: these are too many limits");
+                    : fail(call->why, ERROR_INVALID, "the key has too many limits");
     }
     return error;
 }
@@ -108,15 +108,15 @@ static enum error take_options(struct api_call *call, struct key_options *out)
         out->label = label_of(json_member_bytes(call->body, "name"), call->actor);
         if (!key_label_is_valid(out->label)) {
             return fail(call->why, ERROR_INVALID,
-                        "%s: name says where it is used, such as \"laptop\": 1 to %u letters, "
-                        "digits, '.', '_' and '-'",
+                        "%s: name must be 1 to %u letters, digits, '.', '_' and '-' that describe "
+                        "where the key is used, such as \"laptop\"",
                         place, KEY_LABEL_MAX);
         }
         error = document_duration(call->body, place, "expires", &out->life_ms, call->why);
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
     if (error == ERROR_RANGE || (error == OK && out->life_ms > KEY_LIFE_MAX)) {
-        return fail(call->why, ERROR_INVALID, "%s: it ends within 30 days (\"30d\")", place);
+        return fail(call->why, ERROR_INVALID, "%s: it must expire within 30 days (\"30d\")", place);
     }
     return error != OK ? error : take_limits(call, &out->limits);
 }
@@ -136,7 +136,8 @@ static enum error key_put(struct api_call *call)
     }
     robot_key_hash(bytes_of_string(secret->text), hash);
     if (error == OK && catalog_key(call->txn, key.hash, &old) == OK) {
-        error = fail(call->why, ERROR_INVALID, "this login has given a key already: log in again");
+        error = fail(call->why, ERROR_INVALID,
+                     "this login was already used to create a key: log in again");
     }
     if (error == OK) {
         key.limits = buffer_view(&options.limits);
@@ -154,8 +155,7 @@ static enum error new_key_view(struct api_call *call)
 
     robot_key_hash(bytes_of_string(secret->text), hash);
     if (catalog_key(call->txn, bytes_of(hash, sizeof hash), &key) != OK) {
-        return fail(call->why, ERROR_CONFLICT,
-                    "another request ended this key just now: try again");
+        return fail(call->why, ERROR_CONFLICT, "another request just revoked this key: try again");
     }
     exchange_set_header(call->exchange, "Cache-Control", "no-store");
     call->answer = json_pack("{s:o, s:o, s:s, s:o}", "name", json_of_text(key.name), "username",
@@ -188,14 +188,14 @@ static enum error key_check_caller(struct api_call *call)
     if (issuer.size > 0) {
         return fail(
             call->why, ERROR_DENIED,
-            "a key cannot make another one: add --source " BYTES_FMT
+            "a key cannot create another key: add --source " BYTES_FMT
             " to `caisson key create`, which then lets you log in at that provider for the new key",
             BYTES_ARG(issuer));
     }
     if (has_key || exchange_job(call->exchange) != NULL) {
-        return fail(
-            call->why, ERROR_DENIED,
-            "a key cannot make another one: log in with your password, as with --user NAME");
+        return fail(call->why, ERROR_DENIED,
+                    "a key cannot create another key: log in with your password, for example with "
+                    "--user NAME");
     }
     return exchange_check_online(call->exchange, call->why);
 }

@@ -75,7 +75,7 @@ enum error link_put(struct api_call *call)
         provider = exchange_parameter(call->exchange, "source");
     } else if (!read_name(call->name, &provider, &user)) {
         return fail(call->why, ERROR_INVALID,
-                    "a link is a directory or an issuer, and a user: \"corp:ann\"");
+                    "a link must be a directory or issuer and a user name, such as \"corp:ann\"");
     }
     command_external_link(call->command, call->id, call->actor, user, provider, id);
     return OK;

@@ -20,7 +20,7 @@ enum error name_page_view(struct api_call *call, enum table table, const char *k
         return fail(call->why, ERROR_INVALID, "n must be a number from 1 to %u", NAME_PAGE_MAX);
     }
     if (after.size > ACTOR_MAX) {
-        return fail(call->why, ERROR_INVALID, "after is the last name so far");
+        return fail(call->why, ERROR_INVALID, "after must be the last name of the previous page");
     }
     call->answer = json_object();
     items = json_array();

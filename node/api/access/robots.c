@@ -142,7 +142,7 @@ static enum error read_robot(struct api_call *call, struct bytes *person, uint64
     }
     error = error != OK ? error : take_span(body, place, "expires", life_ms, call->why);
     if (error == OK && *life_ms == 0) {
-        error = fail(call->why, ERROR_INVALID, "%s: expires is a time such as 90d", place);
+        error = fail(call->why, ERROR_INVALID, "%s: expires must be a duration such as 90d", place);
     }
     return error != OK ? error : subject_read_grants(call, NO_GRANTS, bindings);
 }

@@ -67,7 +67,7 @@ static void logged_in(struct exchange *exchange)
     /* The session could outlast the key. */
     enum error error =
         exchange_login_key(exchange).size > 0 || exchange_job(exchange) != NULL
-            ? fail(&why, ERROR_DENIED, "a key is for programs: log in with your password")
+            ? fail(&why, ERROR_DENIED, "keys are for programs: log in with your password")
             : exchange_check_online(exchange, &why);
 
     if (error != OK) {

@@ -91,8 +91,8 @@ void sign_on_pass_on(struct sign_on *login, enum error refused)
         advice = ". An administrator must check the client's id and secret, here and at the issuer";
     } else if (bytes_equal_string(client->code, "not_allowed") && refresh_wants_scope(client)) {
         /* Keycloak's answer if a person may not have a refresh token. */
-        advice = ". An administrator must give you the role offline_access there, or stop asking "
-                 "for refresh tokens with `caisson issuer update NAME --unset recheck`";
+        advice = ". An administrator must give you the role offline_access there, or stop "
+                 "requesting refresh tokens with `caisson issuer update NAME --unset recheck`";
     } else if (client->kind == FAILURE_PERSON && !login->flow->is_trial) {
         advice = ": log in again";
     } else if (!login->flow->is_trial) {
@@ -160,17 +160,17 @@ static void stored_cb(struct control_propose *propose, enum error error,
         return;
     }
     if (result->error == ERROR_CONFLICT && strstr(result->why.text, "user link") != NULL) {
-        sign_on_refuse(
-            login, FAILURE_PERSON, ERROR_DENIED,
-            "a login at %s gets no account: %s and the options --issuer %s --id " BYTES_FMT,
-            login->client.name, result->why.text, login->client.name,
-            BYTES_ARG(json_member_bytes(login->check.claims, "sub")));
+        sign_on_refuse(login, FAILURE_PERSON, ERROR_DENIED,
+                       "no account was created for a login at %s: %s and the options --issuer %s "
+                       "--id " BYTES_FMT,
+                       login->client.name, result->why.text, login->client.name,
+                       BYTES_ARG(json_member_bytes(login->check.claims, "sub")));
         return;
     }
     if (result->error != OK) {
-        sign_on_refuse(login, FAILURE_PERSON,
-                       result->error == ERROR_CONFLICT ? ERROR_DENIED : result->error,
-                       "a login at %s gets no account: %s", login->client.name, result->why.text);
+        sign_on_refuse(
+            login, FAILURE_PERSON, result->error == ERROR_CONFLICT ? ERROR_DENIED : result->error,
+            "no account was created for a login at %s: %s", login->client.name, result->why.text);
         return;
     }
     unpack_start(&in, result->body);
@@ -206,9 +206,10 @@ static enum error check_account(struct sign_on *login, struct catalog_txn *txn,
                                   person->provider, &linked) == OK) {
         return OK; /* An administrator linked the user. */
     }
-    return claims->n_groups > 0 ? OK
-                                : fail(why, ERROR_DENIED, "no group of yours is known here%s",
-                                       sign_on_claims_trap(claims));
+    return claims->n_groups > 0
+               ? OK
+               : fail(why, ERROR_DENIED, "none of your groups is mapped to this registry%s",
+                      sign_on_claims_trap(claims));
 }
 
 static void account(struct sign_on *login, const json_t *claims)
@@ -275,7 +276,7 @@ static void userinfo_cb(struct issuer_client *client, enum error error)
     if (error == OK && !sign_on_claims_add(claims, client->body)) {
         sign_on_refuse(
             login, FAILURE_SETUP, ERROR_DENIED,
-            "the userinfo endpoint of %s tells about somebody else. Tell an administrator",
+            "the userinfo endpoint of %s returned a different user. Tell an administrator",
             client->name);
         return;
     }

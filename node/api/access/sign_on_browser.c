@@ -153,9 +153,10 @@ enum error sign_on_page(struct sign_on *login, struct buffer *address, struct re
 
     buffer_init(address, 3 * ADDRESS_MAX);
     if (page == NULL) {
-        return fail(why, ERROR_UNSUPPORTED,
-                    "the issuer %s has no authorization_endpoint: it is not for browsers",
-                    client->name);
+        return fail(
+            why, ERROR_UNSUPPORTED,
+            "the issuer %s has no authorization_endpoint, so it does not support browser logins",
+            client->name);
     }
     issuer_client_field(client, "response_type", "code");
     issuer_client_field(client, "client_id", client->id);
@@ -171,7 +172,7 @@ enum error sign_on_page(struct sign_on *login, struct buffer *address, struct re
     buffer_clear(&client->form);
     return buffer_status(address) == OK && control_find(buffer_view(address)).size == 0
                ? OK
-               : fail(why, ERROR_INVALID, "the authorization_endpoint of %s is no address",
+               : fail(why, ERROR_INVALID, "the authorization_endpoint of %s is not a valid URL",
                       client->name);
 }
 
@@ -227,7 +228,7 @@ static enum error take_program(struct exchange *exchange, json_t *note, struct r
     if (bytes_to_uint(port, &number) != OK || number == 0 || number > 65535 ||
         !exchange_query(exchange, "challenge", 0, &challenge) || challenge.size != 43 ||
         !exchange_query(exchange, "state", 0, &state) || state.size == 0 || state.size > 128) {
-        return fail(why, ERROR_INVALID, "port= takes challenge= (S256) and state= beside it");
+        return fail(why, ERROR_INVALID, "port= also requires challenge= (S256) and state=");
     }
     json_object_set_new(note, "port", json_integer((json_int_t)number));
     json_object_set_new(note, "challenge",
@@ -250,7 +251,7 @@ static void start(struct exchange *exchange)
         error = sign_on_check_line(exchange, &why);
     }
     if (error == OK && !exchange_query(exchange, "source", 0, &provider)) {
-        error = fail(&why, ERROR_INVALID, "source= names the issuer to log in at");
+        error = fail(&why, ERROR_INVALID, "source= must specify the issuer to log in at");
     }
     if (error != OK) {
         answer_failure(exchange, note, error, &why);
@@ -366,10 +367,10 @@ static void take_answer(struct sign_on *login)
     if (exchange_query(login->exchange, "error", 0, &wrong)) {
         pass_on_error(login, wrong);
     } else if (code[0] == '\0') {
-        sign_on_fail(login, ERROR_INVALID, &(struct reason){"the issuer's answer has no code"});
+        sign_on_fail(login, ERROR_INVALID, &(struct reason){"the issuer's response has no code"});
     } else if (!is_from_issuer(login)) {
         sign_on_fail(login, ERROR_INVALID,
-                     &(struct reason){"this answer is another issuer's: log in again"});
+                     &(struct reason){"this response is from another issuer: log in again"});
     } else {
         sign_on_redeem(login, code, tokens_cb);
     }
@@ -388,7 +389,7 @@ static void get_callback(struct exchange *exchange)
     }
     if (error == OK && (!exchange_query(exchange, "state", 0, &state) ||
                         !password_equal(state, json_member_bytes(note, "state")))) {
-        error = fail(&why, ERROR_INVALID, "this answer belongs to another login: log in again");
+        error = fail(&why, ERROR_INVALID, "this response belongs to another login: log in again");
     }
     if (error != OK) {
         json_decref(note);
@@ -419,7 +420,7 @@ static void post_code_body(struct exchange *exchange, struct bytes bytes)
         error = error != OK ? error : keys_check_limits(body, &why);
     }
     if (error == OK) {
-        (void)fail(&why, ERROR_INVALID, "this code does not count (any more): log in again");
+        (void)fail(&why, ERROR_INVALID, "this code is not valid or has expired: log in again");
         error = sealed_note_read(exchange_worker(exchange), FOR_CODE,
                                  json_member_bytes(body, "code"), &note);
     }

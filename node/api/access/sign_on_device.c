@@ -116,7 +116,7 @@ static void codes_cb(struct issuer_client *client, enum error error)
         answer_codes(login, body, life_s > 0 && life_s < LIFE_MOST_S ? life_s : LIFE_MOST_S);
     } else if (error == OK) {
         sign_on_refuse(login, kind, ERROR_DENIED,
-                       "the issuer %s gives no codes for other devices: log in with a browser",
+                       "the issuer %s does not support device codes: log in with a browser",
                        client->name);
     } else if (sign_on_is_scope_refused(client->code, login->is_plain)) {
         login->is_plain = true;
@@ -210,7 +210,7 @@ static void post_body(struct exchange *exchange, struct bytes bytes)
         return;
     }
     if (error == OK) {
-        (void)fail(&why, ERROR_INVALID, "this login took too long: begin again");
+        (void)fail(&why, ERROR_INVALID, "this login took too long: log in again");
         error = sealed_note_read(exchange_worker(exchange), FOR_DEVICE, device, &note);
     }
     if (error == OK) {

@@ -16,10 +16,10 @@
 
 enum error sign_on_check_line(const struct exchange *exchange, struct reason *why)
 {
-    return cookie_is_safe(exchange)
-               ? OK
-               : fail(why, ERROR_DENIED,
-                      "a page can log in over HTTPS only, or on the registry's own machine");
+    return cookie_is_safe(exchange) ? OK
+                                    : fail(why, ERROR_DENIED,
+                                           "the web UI accepts logins only over HTTPS, or from the "
+                                           "registry's own machine");
 }
 
 /* Store the reason in a cookie. False: the browser cannot be told later. */

@@ -114,11 +114,11 @@ static void try_access(struct trial *trial)
     begin_step(trial, "access");
     if (trial->is_for_people && trial->n_mappings == 0 && !trial->has_people &&
         trial->n_rules == 0) {
-        end_trial(trial, "nobody gets an account, since no group here takes members from this "
-                         "issuer: caisson group create NAME --claim ISSUER:GROUP");
+        end_trial(trial, "no user can get an account, because no group is mapped to this issuer: "
+                         "caisson group create NAME --claim ISSUER:GROUP");
     } else if (!trial->is_for_people && trial->n_rules == 0) {
-        end_trial(trial, "nobody can log in: jobs need a rule (caisson trust create), people a "
-                         "client's id and secret (caisson issuer update)");
+        end_trial(trial, "nobody can log in: jobs need a trust rule (caisson trust create), and "
+                         "users need a client id and secret (caisson issuer update)");
     } else {
         end_step(trial, "mapped groups: %zu, trust rules: %zu", trial->n_mappings, trial->n_rules);
         end_trial(trial, NULL);
@@ -259,15 +259,16 @@ static void page_cb(struct outbound_request *request, enum error error, const st
 
     if (error == OK && (has_error || request->status == 400 || request->status == 404)) {
         sign_on_refuse(login, FAILURE_SETUP, ERROR_DENIED,
-                       "the issuer's page for logins refuses. Is %s among the client's redirect "
-                       "URIs, and is that how people reach this registry? It answered with %u %s",
+                       "the issuer's login page rejects the request. Check that %s is among the "
+                       "client's redirect URIs, and that users reach this registry at that "
+                       "address. It responded with %u %s",
                        callback, request->status, has_error ? location : "");
         return;
     }
     if (error != OK) {
         end_step(trial_of(login), "not tested: %s", why->text);
     } else {
-        end_step(trial_of(login), "it answers with %u for %s", request->status, callback);
+        end_step(trial_of(login), "it responds with %u for %s", request->status, callback);
     }
     try_token(login);
 }
@@ -306,8 +307,8 @@ static void try_page(struct sign_on *login)
 
 static void client_cb(struct issuer_client *client, enum error error)
 {
-    static const char *const ways[] = {[CLIENT_AUTH_BASIC] = "with its secret by basic",
-                                       [CLIENT_AUTH_POST] = "with its secret by post",
+    static const char *const ways[] = {[CLIENT_AUTH_BASIC] = "with its secret (basic)",
+                                       [CLIENT_AUTH_POST] = "with its secret (post)",
                                        [CLIENT_AUTH_NONE] = "without a secret"};
     struct sign_on *login = client->data;
     struct trial *trial = trial_of(login);
@@ -323,7 +324,7 @@ static void client_cb(struct issuer_client *client, enum error error)
             "%s. Check the client's id and secret, and that %s is among its redirect URIs",
             client->why.text, callback);
     } else if (is_unclear) {
-        end_step(trial, "not tested: the issuer may want a redirect URI that it knows");
+        end_step(trial, "not tested: the issuer may require a registered redirect URI");
         try_page(login);
     } else if (error != OK && (client->kind != FAILURE_PERSON || is_closed)) {
         sign_on_pass_on(login, error);
@@ -374,7 +375,7 @@ static void keys_cb(struct keys_wait *wait)
         end_trial(trial, problem.text);
         return;
     }
-    end_step(trial, wait->is_urgent ? "fetched" : "as they were set");
+    end_step(trial, wait->is_urgent ? "fetched" : "as configured");
     if (trial->is_for_people) {
         try_people(trial);
     } else {
@@ -415,7 +416,7 @@ static enum error look_at_issuer(struct api_call *call)
     if (catalog_provider(call->txn, call->name, &provider) != OK ||
         provider.kind != PROVIDER_ISSUER) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no such issuer; to test a directory, name a user there, too");
+                    "there is no such issuer; to test a directory, also specify one of its users");
     }
     MAPPING_FOR_EACH (mapping, call->txn, call->name) {
         trial->n_mappings++;
@@ -432,7 +433,7 @@ static enum error look_at_issuer(struct api_call *call)
     return trial->is_for_people || json_object_get(call->body, "id_token") == NULL
                ? OK
                : fail(call->why, ERROR_INVALID,
-                      "this issuer is only for jobs: `caisson trust test` takes their tokens");
+                      "this issuer is only for jobs: test their tokens with `caisson trust test`");
 }
 
 static void trial_release(void *state)

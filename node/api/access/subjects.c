@@ -73,7 +73,7 @@ enum error subject_read_grants(struct api_call *call, struct bytes old, struct b
     grants_pack(&list, out);
     return error != OK || buffer_status(out) == OK
                ? error
-               : fail(call->why, ERROR_INVALID, "these are too many grants for one");
+               : fail(call->why, ERROR_INVALID, "there are too many grants for one subject");
 }
 
 void subject_show_deny(json_t *object, struct bytes grants)
@@ -230,7 +230,7 @@ static enum error read_change(const json_t *body, struct grant_change *out, stru
         error = grants_read(body, "deny", GRANT_DENIES, &out->more, why);
     }
     return error == OK && out->more.n + out->less.n == 0
-               ? fail(why, ERROR_INVALID, "name at least one grant, in grant, revoke or deny")
+               ? fail(why, ERROR_INVALID, "specify at least one grant in grant, revoke or deny")
                : error;
 }
 
@@ -260,7 +260,7 @@ static enum error subject_post(struct api_call *call)
     buffer_init(&grants, GRANTS_SIZE_MAX);
     grants_pack(&list, &grants);
     if (error == OK && buffer_status(&grants) != OK) {
-        error = fail(call->why, ERROR_INVALID, "these are too many grants for " BYTES_FMT,
+        error = fail(call->why, ERROR_INVALID, "there are too many grants for " BYTES_FMT,
                      BYTES_ARG(text));
     }
     if (error == OK && !bytes_equal(buffer_view(&grants), old)) {
@@ -295,14 +295,14 @@ enum error everybody_put(struct api_call *call)
     static const char *const allowed[] = {"name", "bindings", "deny", NULL};
     struct subject subject;
     struct buffer grants;
-    enum error error = api_check_members(call, "the rights of everybody", allowed);
+    enum error error = api_check_members(call, "the permissions of everybody", allowed);
 
     if (error != OK) {
         return error;
     }
     if (!bytes_equal_string(call->name, SUBJECT_ANONYMOUS)) {
         return fail(call->why, ERROR_INVALID,
-                    "everybody has one entry, with the name " SUBJECT_ANONYMOUS);
+                    "everybody can have only one entry, with the name " SUBJECT_ANONYMOUS);
     }
     subject_read(call->txn, call->name, &subject);
     buffer_init(&grants, GRANTS_SIZE_MAX);

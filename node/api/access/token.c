@@ -270,7 +270,7 @@ static void answer_token(struct exchange *exchange)
         answer(exchange, buffer_view(&token), buffer_view(&refresh), now_ms);
     } else if (error == ERROR_TOO_LARGE) {
         exchange_fail_as(exchange, 400, "DENIED", NULL,
-                         "a token for so many repositories does not fit into a header: ask for "
+                         "a token for this many repositories does not fit in a header: request "
                          "fewer scopes at a time");
     } else {
         exchange_fail(exchange, error,
@@ -342,7 +342,7 @@ static void refresh_again(struct exchange *exchange)
         give_token(exchange);
     } else {
         exchange_fail(exchange, ERROR_UNAUTHORIZED,
-                      &(struct reason){"this login does not count (any more): log in again"});
+                      &(struct reason){"this login is no longer valid: log in again"});
     }
 }
 
@@ -382,7 +382,7 @@ static void post_body(struct exchange *exchange, struct bytes body)
         exchange_catch_up(exchange, refresh_again);
     } else {
         exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
-                         "grant_type is password or refresh_token, in a form");
+                         "grant_type must be password or refresh_token, sent as form data");
     }
 }
 

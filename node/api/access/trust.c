@@ -117,9 +117,11 @@ static enum error check_texts(const json_t *claims, const char *place, struct re
     {
         is_good = is_good && json_is_string(value);
     }
-    return is_good ? OK
-                   : fail(why, ERROR_INVALID,
-                          "%s: claims are names and texts: {\"repository_id\": \"1234\"}", place);
+    return is_good
+               ? OK
+               : fail(why, ERROR_INVALID,
+                      "%s: claims must map names to strings, such as {\"repository_id\": \"1234\"}",
+                      place);
 }
 
 static enum error take_rule(const json_t *body, struct trust_rule *rule, struct user_record *user,
@@ -141,7 +143,8 @@ static enum error take_rule(const json_t *body, struct trust_rule *rule, struct 
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
     if (error == OK && (rule->life_ms < 60000 || rule->life_ms > TRUST_LIFE_MAX)) {
-        error = fail(why, ERROR_INVALID, "%s: its keys end within 1m to 6h", place);
+        error =
+            fail(why, ERROR_INVALID, "%s: the lifetime of its keys must be from 1m to 6h", place);
     }
     return error;
 }

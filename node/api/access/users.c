@@ -199,12 +199,13 @@ static enum error read_password(struct api_call *call, struct bytes *out)
     *out = bytes_of(json_string_value(value), json_string_length(value));
     if (!json_is_string(value) || out->size < PASSWORD_LEAST || out->size > most) {
         return fail(call->why, ERROR_INVALID,
-                    "the password of " BYTES_FMT " is a text of %d to %zu bytes",
+                    "the password of " BYTES_FMT " must be a string of %d to %zu bytes",
                     BYTES_ARG(call->name), PASSWORD_LEAST, most);
     }
     if (strstr(json_string_value(value), "\xef\xbf\xbd") != NULL) { /* See base/json.h. */
-        return fail(call->why, ERROR_INVALID,
-                    "the password has an invalid character, or one was lost");
+        return fail(
+            call->why, ERROR_INVALID,
+            "the password contains an invalid character, or a character was lost in encoding");
     }
     return OK;
 }
@@ -215,9 +216,9 @@ static enum error password_check(struct api_call *call)
     struct user_record user;
 
     if (!bytes_equal(call->actor, call->name)) {
-        return is_admin
-                   ? OK
-                   : fail(call->why, ERROR_DENIED, "only an admin may change another's password");
+        return is_admin ? OK
+                        : fail(call->why, ERROR_DENIED,
+                               "only an administrator may change another user's password");
     }
     if (exchange_login_key(call->exchange).size > 0 || exchange_job(call->exchange) != NULL) {
         return fail(call->why, ERROR_DENIED,
@@ -226,7 +227,8 @@ static enum error password_check(struct api_call *call)
     if (!is_admin && catalog_user(call->txn, call->name, &user) == OK &&
         user_is_external(call->txn, &user)) {
         return fail(call->why, ERROR_DENIED,
-                    "you have no password here: change the one of your company");
+                    "you have no password in this registry: change it in your company's directory "
+                    "or identity provider");
     }
     return OK;
 }
@@ -266,7 +268,7 @@ static enum error read_person(struct api_call *call, struct bytes *person)
     }
     *person = bytes_of(json_string_value(value), json_string_length(value));
     if (!json_is_string(value) || person->size > ACTOR_MAX) {
-        return fail(call->why, ERROR_INVALID, "person is a name like a user's, or empty");
+        return fail(call->why, ERROR_INVALID, "person must be a valid user name, or empty");
     }
     return person->size == 0 ? OK : account_name_check(*person, call->why);
 }
@@ -277,7 +279,7 @@ static enum error check_new(struct api_call *call, struct bytes password)
 
     if (error == OK && call->exchange != NULL && password.size == 0) {
         return fail(call->why, ERROR_INVALID,
-                    "there is no user " BYTES_FMT " yet: a new one needs a password",
+                    "there is no user " BYTES_FMT " yet: a new user needs a password",
                     BYTES_ARG(call->name));
     }
     return error;
@@ -294,13 +296,13 @@ static enum error check_file(struct api_call *call, bool is_robot, const struct 
                              const struct user_record *user)
 {
     if (catalog_is_robot(call->txn, call->name) != is_robot) {
-        return fail(call->why, ERROR_CONFLICT, "there is a %s of this name",
+        return fail(call->why, ERROR_CONFLICT, "there is already a %s with this name",
                     is_robot ? "user" : "robot");
     }
     if (bytes_equal(call->name, call->actor) && is_admin(old) && !is_admin(user)) {
         return fail(call->why, ERROR_CONFLICT,
-                    "this would take the right to administer from you: add it to the files, or let "
-                    "another administrator apply them");
+                    "this would remove your admin permission: add it to the files, or let another "
+                    "administrator apply them");
     }
     return OK;
 }
@@ -381,14 +383,14 @@ static enum error user_import(struct api_call *call)
                         : document_text(call->body, place, "password_hash", &hash, call->why);
     if (error == OK && !bcrypt_is_one(hash)) {
         error = fail(call->why, ERROR_INVALID,
-                     "%s: password_hash is a bcrypt hash as `htpasswd -B` writes it, with a cost "
-                     "of 4 to %d",
+                     "%s: password_hash must be a bcrypt hash, as written by `htpasswd -B`, with a "
+                     "cost of 4 to %d",
                      place, BCRYPT_COST_MAX);
     }
     error = error != OK ? error : subject_read_grants(call, NO_GRANTS, &bindings);
     if (error == OK) {
         error = catalog_user(call->txn, user.name, &old) == OK
-                    ? fail(call->why, ERROR_EXISTS, "there is a user of this name already")
+                    ? fail(call->why, ERROR_EXISTS, "a user with this name already exists")
                     : account_name_check_in(call->txn, TABLE_USERS, user.name, call->why);
     }
     if (error == OK) {
@@ -407,9 +409,9 @@ enum error user_delete(struct api_call *call)
     if (bytes_equal(call->name, call->actor)) {
         return fail(call->why, ERROR_CONFLICT, "%s",
                     call->exchange != NULL
-                        ? "users cannot remove themselves: ask another admin"
-                        : "this would remove you: add yourself to the files, or let another "
-                          "administrator apply them");
+                        ? "you cannot delete your own user: ask another administrator"
+                        : "this would delete your own user: add yourself to the files, or let "
+                          "another administrator apply them");
     }
     command_user_delete(call->command, call->id, call->actor, call->name);
     return OK;

@@ -50,8 +50,10 @@ static enum error backup_put(struct api_call *call)
 
     error = error != OK ? error : document_duration(call->body, place, "for", &for_ms, call->why);
     if (error == ERROR_NOT_FOUND || (error == OK && for_ms == 0)) {
-        return fail(call->why, ERROR_INVALID,
-                    "%s: say for how long it may hold up the collection: {\"for\": \"1h\"}", place);
+        return fail(
+            call->why, ERROR_INVALID,
+            "%s: specify how long it may pause garbage collection, such as {\"for\": \"1h\"}",
+            place);
     }
     if (error == OK) {
         command_backup_put(call->command, call->id, call->actor, call->name, for_ms, false);
@@ -103,7 +105,7 @@ static enum error copy_sink(void *data, struct bytes piece)
         /* A stopping node does not wait for it: another node, or a later request, provides the
          * state. */
         error = self_is_draining(worker->self)
-                    ? fail(&copy->why, ERROR_UNAVAILABLE, "this node stops: ask again")
+                    ? fail(&copy->why, ERROR_UNAVAILABLE, "this node is stopping: try again")
                     : blob_store_has_room(worker->content->blobs,
                                           worker->self->config->free_space_mark, SPACE_CHECK_BYTES,
                                           &copy->why);
@@ -129,7 +131,7 @@ static enum error open_nameless(const char *directory, int *fd, struct reason *w
     }
     *fd = mkostemp(path, O_CLOEXEC);
     if (*fd < 0) {
-        return fail_errno(why, errno, "make a file in %s/uploads", directory);
+        return fail_errno(why, errno, "create a file in %s/uploads", directory);
     }
     unlink(path);
     return OK;
@@ -186,8 +188,8 @@ static void answer_state(struct exchange *exchange)
     catalog_read_end(&txn);
     if (error != OK) {
         exchange_fail(exchange, error,
-                      &(struct reason){"no such backup is being made: begin it with PUT, so that "
-                                       "its content is not collected meanwhile"});
+                      &(struct reason){"no such backup is in progress: start it with PUT, which "
+                                       "protects its content from garbage collection"});
         return;
     }
     copy = memory_zero(sizeof *copy);
@@ -260,7 +262,7 @@ static void answer_blob(struct exchange *exchange)
     if (digest_parse(exchange_parameter(exchange, "digest"), &digest) != OK ||
         !serve(exchange, &digest)) {
         exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
-                      &(struct reason){"the cluster has no such content any more"});
+                      &(struct reason){"the cluster no longer has this content"});
     }
 }
 

@@ -63,14 +63,13 @@ static enum error judge(struct catalog_txn *txn, const struct layer *layer,
     }
     catalog_setting(txn, bytes_of_string(layer->repository), &setting);
     if (setting.store == STORE_DISK) {
-        return fail(
-            why, ERROR_DENIED,
-            "%s is stored on disks only: first run `caisson replication update --store bucket`, or "
-            "set that for its pattern",
-            layer->repository);
+        return fail(why, ERROR_DENIED,
+                    "%s is stored on disks only: first run `caisson replication update --store "
+                    "bucket`, or configure this for its pattern",
+                    layer->repository);
     }
     if (layer->size <= OBJECT_SMALL_MAX) {
-        return fail(why, ERROR_BLOB_UNKNOWN, "content this small stays on the disks");
+        return fail(why, ERROR_BLOB_UNKNOWN, "content this small is always kept on the disks");
     }
     object_key(&bucket, &(struct object_name){layer->digest, OBJECT_ADOPTED}, key);
     if (catalog_blob(txn, &layer->digest, &blob) == OK && blob.object == OBJECT_ADOPTED &&
@@ -89,7 +88,7 @@ static enum error adopt(struct api_call *call)
     enum error error = judge(call->txn, layer, key, call->why);
 
     if (error == OK && strcmp(key, layer->key) != 0) {
-        error = fail(call->why, ERROR_UNAVAILABLE, "the bucket's adopt_prefix changed: ask again");
+        error = fail(call->why, ERROR_UNAVAILABLE, "the bucket's adopt_prefix changed: try again");
     }
     if (error == OK) {
         command_bucket_adopt(call->command, call->id, call->actor,
@@ -172,7 +171,7 @@ static enum error read_layer(struct exchange *exchange, const json_t *body, stru
     }
     if (!repository_name_is_valid(repository) || size < 0 ||
         digest_parse(json_member_bytes(body, "digest"), &out->digest) != OK) {
-        return fail(why, ERROR_INVALID, "name the layer's repository, digest and size in bytes");
+        return fail(why, ERROR_INVALID, "specify the layer's repository, digest and size in bytes");
     }
     snprintf(out->repository, sizeof out->repository, BYTES_FMT, BYTES_ARG(repository));
     out->size = (uint64_t)size;

@@ -102,8 +102,8 @@ enum error bucket_put(struct api_call *call)
     if (!(settings.is_forced && call->exchange != NULL) && catalog_has_bucket(call->txn) &&
         is_elsewhere(call->txn, &settings.record) && has_objects(call->txn)) {
         return fail(call->why, ERROR_INVALID,
-                    "this is another place, which must have all objects: `caisson bucket update` "
-                    "verifies that before it switches");
+                    "this is a different location, which must already have all objects: use "
+                    "`caisson bucket update`, which verifies that before it switches");
     }
     command_bucket_put(call->command, call->id, call->actor, &settings.record, false);
     return OK;
@@ -152,8 +152,8 @@ static void tried_cb(void *data, const struct trial_outcome *outcome)
         wait.cb(wait.data, ERROR_UNAVAILABLE, &outcome->why);
     } else if (outcome->owner == BUCKET_OWNER_OTHER) {
         wait.cb(wait.data, ERROR_CONFLICT,
-                &(struct reason){"this prefix belongs to another cluster, as its owner.json says: "
-                                 "choose another prefix"});
+                &(struct reason){"this prefix belongs to another cluster, according to its "
+                                 "owner.json: choose another prefix"});
     } else {
         wait.cb(wait.data, OK, &outcome->why);
     }

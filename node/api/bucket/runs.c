@@ -98,7 +98,7 @@ static enum error start(struct api_call *call, struct verify_order order)
     }
     if (order.options.prunes && !catalog_owns_bucket(call->txn)) {
         return fail(call->why, ERROR_DENIED,
-                    "this cluster only reads the bucket until it has taken it over: see "
+                    "this cluster can only read the bucket until it takes the bucket over: see "
                     "`caisson bucket take-over --help`");
     }
     order.place = order.place != NULL ? order.place : &current;

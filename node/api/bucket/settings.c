@@ -74,7 +74,7 @@ static enum error take_url(struct bytes url, struct bucket_record *record, struc
     ptrdiff_t slash = bytes_find(rest, '/');
 
     if (!bytes_starts_with(url, BYTES_LITERAL(SCHEME))) {
-        return fail(why, ERROR_INVALID, "name the bucket as s3://NAME/PREFIX");
+        return fail(why, ERROR_INVALID, "specify the bucket as s3://NAME/PREFIX");
     }
     record->name = bytes_slice(rest, 0, slash < 0 ? rest.size : (size_t)slash);
     record->prefix = bytes_slice(rest, record->name.size + 1, SIZE_MAX);
@@ -93,8 +93,8 @@ static enum error take_endpoint(const char *key, struct bytes *url, struct reaso
     buffer_release(&origin);
     return is_origin ? OK
                      : fail(why, ERROR_INVALID,
-                            PLACE ": %s is https://HOST or http://HOST, perhaps with a port, but "
-                                  "without a path or a login",
+                            PLACE ": %s must be https://HOST or http://HOST with an optional port, "
+                                  "and without a path or credentials",
                             key);
 }
 
@@ -103,7 +103,7 @@ static enum error take_networks(const json_t *list, struct bucket_settings *out,
     size_t used = 0;
 
     if (list != NULL && !json_is_null(list) && !json_is_array(list)) {
-        return fail(why, ERROR_INVALID, PLACE ": redirect_networks is a list of networks");
+        return fail(why, ERROR_INVALID, PLACE ": redirect_networks must be a list of networks");
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *text = json_string_value(json_array_get(list, i));
@@ -180,7 +180,7 @@ enum error bucket_settings_read(const json_t *object, struct bucket_settings *ou
     *record =
         (struct bucket_record){.is_path_style = true, .keep_deleted_ms = KEEP_DELETED_DEFAULT_MS};
     if (!json_is_object(object)) {
-        return fail(why, ERROR_INVALID, "the settings of the bucket are an object");
+        return fail(why, ERROR_INVALID, "the bucket's settings must be an object");
     }
     error = error != OK ? error : take_values(object, record, &url, why);
     error = error != OK ? error : take_url(url, record, why);

@@ -29,20 +29,22 @@ static void add_findings(const struct trial_outcome *outcome, json_t *warnings, 
     static const struct {
         const char *name, *what, *remedy, *warning;
     } checks[TRIAL_CHECKS] = {
-        [TRIAL_VERSIONING] = {"versioning", "whether the bucket keeps versions",
-                              "Allow s3:GetBucketVersioning, or look at the provider.",
-                              "The bucket keeps versions: deleted objects take space until they "
-                              "are removed by a rule for old versions."},
-        [TRIAL_LIFECYCLE] = {"lifecycle", "whether a lifecycle rule deletes or archives layers",
-                             "Allow s3:GetLifecycleConfiguration, or look at the provider.",
-                             "A lifecycle rule expires or archives objects below this prefix: "
-                             "those layers would be lost."},
+        [TRIAL_VERSIONING] =
+            {"versioning", "whether the bucket keeps versions",
+             "Allow s3:GetBucketVersioning, or check it in the provider's console.",
+             "The bucket has versioning enabled: deleted objects use space until a lifecycle rule "
+             "for old versions removes them."},
+        [TRIAL_LIFECYCLE] =
+            {"lifecycle", "whether a lifecycle rule deletes or archives layers",
+             "Allow s3:GetLifecycleConfiguration, or check it in the provider's console.",
+             "A lifecycle rule expires or archives objects below this prefix: "
+             "those layers would be lost."},
         [TRIAL_ADOPTED] = {"adopted", "whether adopted layers can be read",
                            "Check --adopt-prefix, and allow s3:ListBucket for it.",
                            "A lifecycle rule expires or archives objects below --adopt-prefix: "
                            "adopted layers would be lost."},
         [TRIAL_LISTS] = {"lists", "whether the bucket's lists are complete",
-                         "`caisson bucket prune` may overlook forgotten objects and uploads."},
+                         "`caisson bucket prune` may miss orphaned objects and uploads."},
     };
 
     for (size_t i = 0; i < TRIAL_CHECKS; i++) {
@@ -101,9 +103,9 @@ static enum error owner_check(struct catalog_txn *txn, const struct trial_outcom
     if (outcome->owner == BUCKET_OWNER_OTHER &&
         !bytes_equal_string(record.owner, outcome->owner_id)) {
         return fail(why, ERROR_FOREIGN,
-                    "this prefix belongs to another cluster, as its owner.json says, so nothing is "
-                    "written: choose another prefix, or run `caisson bucket take-over` if that "
-                    "cluster is gone");
+                    "this prefix belongs to another cluster, according to its owner.json, so "
+                    "nothing is written: choose another prefix, or run `caisson bucket take-over` "
+                    "if that cluster no longer exists");
     }
     if (outcome->owner != BUCKET_OWNER_MISSING) {
         return OK;
@@ -116,7 +118,7 @@ static enum error owner_check(struct catalog_txn *txn, const struct trial_outcom
     }
     json_array_append_new(warnings,
                           json_string("The bucket has no owner.json yet, so nothing is written. If "
-                                      "that lasts, run `caisson bucket take-over`."));
+                                      "this persists, run `caisson bucket take-over`."));
     return OK;
 }
 

@@ -152,8 +152,8 @@ static enum error write_bundle(struct api_call *call, const struct config_plan *
     return buffer_status(call->command) == OK
                ? OK
                : fail(call->why, ERROR_TOO_LARGE,
-                      "these changes take more than 512 KiB together, and one entry of the log has "
-                      "no room for them: take some kinds at a time (--kind)");
+                      "these changes are larger than 512 KiB in total, the limit for one Raft log "
+                      "entry: apply a few kinds at a time (--kind)");
 }
 
 static void claimed_cb(void *data, enum error error, const struct reason *why)
@@ -223,8 +223,9 @@ static enum error make_plan(struct api_call *call, struct config_plan *plan)
         return error;
     }
     if ((uint64_t)json_integer_value(revision) != plan->seen) {
-        return fail(call->why, ERROR_CONFLICT,
-                    "somebody else has changed settings meanwhile: look at the differences again");
+        return fail(
+            call->why, ERROR_CONFLICT,
+            "someone else changed the settings in the meantime: review the differences again");
     }
     error = check_bucket(call);
     return error == OK && call->wait == NULL && plan->n > 0 ? write_bundle(call, plan) : error;

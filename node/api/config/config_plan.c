@@ -124,7 +124,7 @@ static bool is_same(struct planning *planning, struct bytes name, json_t *before
 static enum error refuse_more(struct reason *why)
 {
     return fail(why, ERROR_TOO_LARGE,
-                "these are more than %u changes, the most that can be made at once: take some "
+                "there are more than %u changes, which is the limit for one request: apply a few "
                 "kinds at a time (--kind)",
                 BUNDLE_MAX);
 }
@@ -204,10 +204,11 @@ static enum error index_objects(struct planning *planning, const json_t *list, j
         struct bytes name;
 
         if (!json_is_object(object) || !setting_name(kind, object, &name)) {
-            error = fail(planning->why, ERROR_INVALID, "%s, entry %zu: it needs the text \"%s\"",
-                         kind->name, i + 1, kind->key);
+            error = fail(planning->why, ERROR_INVALID,
+                         "%s, entry %zu: the string \"%s\" is missing", kind->name, i + 1,
+                         kind->key);
         } else if (json_object_getn(*out, (const char *)name.data, name.size) != NULL) {
-            error = fail(planning->why, ERROR_INVALID, "%s: " BYTES_FMT " is there twice",
+            error = fail(planning->why, ERROR_INVALID, "%s: " BYTES_FMT " appears twice",
                          kind->name, BYTES_ARG(name));
         } else {
             json_object_update_missing(whole, defaults);
@@ -321,14 +322,15 @@ static enum error check_kinds(const json_t *wanted, struct reason *why)
         names[i] = setting_kinds[i].name;
     }
     if (!json_is_object(wanted)) {
-        return fail(why, ERROR_INVALID, "settings are lists by their kind: {\"groups\": [...]}");
+        return fail(why, ERROR_INVALID,
+                    "settings must be lists grouped by kind, such as {\"groups\": [...]}");
     }
     error = document_check_members(wanted, "the settings", names, NULL, why);
     for (size_t i = 0; i < setting_kinds_n && error == OK; i++) {
         const json_t *list = json_object_get(wanted, names[i]);
 
         if (list != NULL && !json_is_array(list)) {
-            error = fail(why, ERROR_INVALID, "%s is no list", names[i]);
+            error = fail(why, ERROR_INVALID, "%s is not a list", names[i]);
         }
     }
     return error;

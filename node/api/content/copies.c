@@ -35,21 +35,23 @@ static json_t *notice(struct catalog_txn *txn, const struct replication_setting 
     const unsigned quorum = catalog_write_quorum(txn, setting);
 
     if (quorum < now.write_quorum) {
-        return json_sprintf("a node has not finished joining, so a push is answered with %u "
-                            "durable cop%s; it follows by itself when that node has caught up",
-                            quorum, quorum == 1 ? "y" : "ies");
+        return json_sprintf(
+            "a node has not finished joining, so a push is acknowledged with %u durable cop%s; "
+            "this adjusts automatically when that node has caught up",
+            quorum, quorum == 1 ? "y" : "ies");
     }
     if (wanted < now.copies) {
-        return json_sprintf("a witness keeps no content, so content is on %zu of the %zu members; "
-                            "it follows by itself when nodes join",
+        return json_sprintf("a witness keeps no content, so content is on %zu of the %zu nodes; "
+                            "this adjusts automatically when nodes join",
                             wanted, n_members);
     }
     if (now.copies == setting->copies && now.write_quorum == setting->write_quorum) {
         return json_null();
     }
-    return json_sprintf("the cluster has %zu member%s, so content is on %u and a push is answered "
-                        "with %u durable copies; it follows by itself when nodes join",
-                        n_members, n_members == 1 ? "" : "s", now.copies, now.write_quorum);
+    return json_sprintf(
+        "the cluster has %zu node%s, so content is on %u and a push is acknowledged with %u "
+        "durable copies; this adjusts automatically when nodes join",
+        n_members, n_members == 1 ? "" : "s", now.copies, now.write_quorum);
 }
 
 /* Content on disks alone has no such member, as before there were buckets. */
@@ -171,10 +173,10 @@ static void find_lack_of_room(struct api_call *call, struct bytes glob, unsigned
             share > cached + room) {
             byte_size_format(share - cached, needed);
             byte_size_format(room, left);
-            (void)fail(
-                warning, ERROR_INVALID,
-                "up to %s would return from the bucket to each node, and one has room for only %s",
-                needed, left);
+            (void)fail(warning, ERROR_INVALID,
+                       "up to %s would move from the bucket back to each node, but one node has "
+                       "room for only %s",
+                       needed, left);
         }
     }
 }
@@ -184,7 +186,7 @@ static enum error read_store(struct api_call *call, enum content_store *store)
     bool is_given = json_object_get(call->body, "store") != NULL;
 
     if (is_given && !content_store_parse(json_member_bytes(call->body, "store"), store)) {
-        return fail(call->why, ERROR_INVALID, "store is disk, both or bucket");
+        return fail(call->why, ERROR_INVALID, "store must be disk, both or bucket");
     }
     /* Members of earlier levels cannot read such a command. */
     if (*store != STORE_DISK && catalog_level(call->txn) < LEVEL_GUARANTEES) {

@@ -36,8 +36,8 @@ static enum error write_lease(struct api_call *call, const char *place, uint64_t
 
     if (ms < USUAL_MIN_MS) {
         (void)fail(&warning, ERROR_INVALID,
-                   "with a lease of less than 10m, blobs are collected before the manifest that "
-                   "names them is there, and pushes fail: set at least 10m");
+                   "with a lease of less than 10m, blobs are deleted before their manifest "
+                   "arrives, and pushes fail: set at least 10m");
     }
     error = json_body_check_force(call, place, &warning, "gc update");
     if (error == OK) {
@@ -55,8 +55,8 @@ static enum error write_lifetime(struct api_call *call, const char *place, struc
 
     if (ms > 0 && ms < USUAL_MIN_MS) {
         (void)fail(&warning, ERROR_INVALID,
-                   "if manifests without a tag stay for less than 10m, images that are pushed or "
-                   "pulled by digest disappear meanwhile: set at least 10m");
+                   "if untagged manifests are kept for less than 10m, images can be deleted while "
+                   "they are pushed or pulled by digest: set at least 10m");
     }
     error = json_body_check_force(call, place, &warning, "gc update");
     if (error == OK) {
@@ -97,8 +97,8 @@ static enum error put_history(struct api_call *call, const char *place)
 
     if (names_any(call->body, others)) {
         return fail(call->why, ERROR_INVALID,
-                    "audit, tag_history and promotions are for the whole cluster: set them without "
-                    "lease, untagged and repositories");
+                    "audit, tag_history and promotions apply to the whole cluster: set them "
+                    "without lease, untagged and repositories");
     }
     call->answer = json_incref(call->body);
     return write_history(call, place);
@@ -108,7 +108,7 @@ enum error gc_settings_put(struct api_call *call)
 {
     static const char *const allowed[] = {
         "lease", "untagged", "repositories", "audit", "tag_history", "promotions", NULL};
-    static const char place[] = "the settings of the collection";
+    static const char place[] = "the garbage collection settings";
     struct bytes glob = BYTES_NONE;
     uint64_t lease_ms = 0, kept_ms;
     enum error untagged, lease, error = json_body_check_forcible(call, place, allowed);
@@ -128,7 +128,7 @@ enum error gc_settings_put(struct api_call *call)
     }
     if ((untagged == OK) == (lease == OK) || (lease == OK && glob.size > 0)) {
         return fail(call->why, ERROR_INVALID,
-                    "give lease (\"1h\", for the whole cluster) or untagged (\"30d\" or "
+                    "specify lease (\"1h\", for the whole cluster) or untagged (\"30d\" or "
                     "\"forever\", for the cluster or for repositories such as dev/**), or audit, "
                     "tag_history or promotions (\"365d\" or \"forever\")");
     }
@@ -175,7 +175,7 @@ enum error gc_lease_put(struct api_call *call)
 
     error = error != OK ? error : document_duration(call->body, place, "lease", &ms, call->why);
     if (error == ERROR_NOT_FOUND) {
-        return fail(call->why, ERROR_INVALID, "%s: it is a time such as 1h", place);
+        return fail(call->why, ERROR_INVALID, "%s: it must be a duration such as 1h", place);
     }
     return error != OK ? error : write_lease(call, place, ms);
 }
@@ -205,8 +205,8 @@ enum error gc_untagged_put(struct api_call *call)
     error = error != OK ? error : repositories_check(call->name, call->why);
     error = error != OK ? error : read_lifetime(call, place, "kept", &ms);
     if (error == ERROR_NOT_FOUND) {
-        return fail(call->why, ERROR_INVALID, "%s: kept is a time such as 30d, or " GC_FOREVER,
-                    place);
+        return fail(call->why, ERROR_INVALID,
+                    "%s: kept must be a duration such as 30d, or " GC_FOREVER, place);
     }
     return error != OK ? error : write_lifetime(call, place, call->name, ms);
 }

@@ -213,7 +213,8 @@ enum error gc_why_get(struct api_call *call)
     }
     if (catalog_blob(call->txn, &why.digest, &blob) != OK) {
         return fail(call->why, ERROR_BLOB_UNKNOWN,
-                    "the registry has no such content: it was never here, or was collected");
+                    "the registry has no such content: it was never pushed, or garbage collection "
+                    "deleted it");
     }
     call->answer = why_json(&why);
     return OK;

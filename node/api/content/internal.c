@@ -250,7 +250,7 @@ static void put_upload(struct exchange *exchange)
 
         session_checkin(session, &worker->loop);
         exchange_fail_as(exchange, 416, "RANGE", NULL,
-                         "the upload stands at %" PRIu64 " bytes here", size);
+                         "the upload is at %" PRIu64 " bytes on this node", size);
         return;
     }
     upload_request_body(upload_request_create(exchange, session), false, append_stored);
@@ -384,7 +384,8 @@ static void post_logins(struct exchange *exchange)
             : logins_hear(logins, news)) {
         exchange_answer(exchange, 204, NULL, BYTES_NONE);
     } else {
-        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"these are no news of logins"});
+        exchange_fail(exchange, ERROR_INVALID,
+                      &(struct reason){"this is not a valid report of logins"});
     }
 }
 
@@ -402,7 +403,8 @@ static void post_guess_vote(struct exchange *exchange)
     status = lockout_guard_answer(directory_logins_guard(logins_directory(logins)),
                                   exchange_parameter(exchange, "guess"), id, &tally, &retry_ms);
     if (status == 0) {
-        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"this is no guess"});
+        exchange_fail(exchange, ERROR_INVALID,
+                      &(struct reason){"this is not a valid report of a password attempt"});
         return;
     }
     if (retry_ms > 0) {

@@ -43,7 +43,7 @@ static bool may_end(const struct api_call *call, struct bytes repository)
 static enum error refuse_end(struct api_call *call, struct bytes repository)
 {
     return fail(call->why, ERROR_DENIED,
-                "ending or shortening a lease takes the right to push to " BYTES_FMT
+                "releasing or shortening a lease requires permission to push to " BYTES_FMT
                 " or to approve for it",
                 BYTES_ARG(repository));
 }
@@ -88,7 +88,7 @@ static enum error leases_list(struct api_call *call)
         return list_page_invalid(call);
     }
     if (repository.size > 0 && !repository_name_is_valid(repository)) {
-        return fail(call->why, ERROR_INVALID, "repository must be the name of one");
+        return fail(call->why, ERROR_INVALID, "repository must be a valid repository name");
     }
     repository = exchange_repository(call->exchange, repository);
     exchange_view_access(call->exchange, call->txn, &access);
@@ -137,7 +137,7 @@ static enum error read_request(const json_t *body, struct request *out, struct r
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
     if (error == OK && (out->is_sync ? out->for_ms == 0 : out->is_preview || out->tag[0] != '\0')) {
-        error = fail(why, ERROR_INVALID, "tag and preview need sync, which needs for");
+        error = fail(why, ERROR_INVALID, "tag and preview require sync, and sync requires \"for\"");
     }
     return error;
 }
@@ -166,8 +166,8 @@ static enum error check_right(struct api_call *call, struct bytes repository)
     return exchange_may_in(call->exchange, call->txn, ACTION_LEASE, repository)
                ? OK
                : fail(call->why, ERROR_DENIED,
-                      "leases take the right to lease in " BYTES_FMT
-                      ", to push to it or to approve for it",
+                      "a lease requires the lease permission on " BYTES_FMT
+                      ", or permission to push to it or approve for it",
                       BYTES_ARG(repository));
 }
 

@@ -54,10 +54,10 @@ static enum error read_request(const json_t *body, struct proof_request *out, st
         error = document_text(body, place, "tag", &out->tag, why);
     }
     if (error == OK && !repository_name_is_valid(out->repository)) {
-        return fail(why, ERROR_INVALID, "repository must be the name of one");
+        return fail(why, ERROR_INVALID, "repository must be a valid repository name");
     }
     if (error == OK && (digest.size > 0) == (out->tag.size > 0)) {
-        return fail(why, ERROR_INVALID, "say of which image: a digest or a tag");
+        return fail(why, ERROR_INVALID, "specify the image by digest or tag");
     }
     if (error == OK && digest.size > 0 && digest_parse(digest, &out->digest) != OK) {
         return fail(why, ERROR_INVALID, "digest must be \"sha256:\" and 64 hex digits");
@@ -96,9 +96,9 @@ static enum error proof_post(struct api_call *call)
     /* A proof reads the whole image on every node, so the right to pull is not enough. */
     if (!exchange_may(call->exchange, ACTION_PUSH, request.repository) &&
         !exchange_may(call->exchange, ACTION_APPROVE, request.repository)) {
-        return fail(call->why, ERROR_DENIED,
-                    "a proof takes the right to push to the repository, or to "
-                    "approve promotions of it");
+        return fail(
+            call->why, ERROR_DENIED,
+            "a proof requires permission to push to the repository, or to approve its promotions");
     }
     error = find_image(call, &request);
     if (error != OK) {

@@ -95,11 +95,11 @@ static void find_warning(struct catalog_txn *txn, struct bytes glob, const struc
     }
     if (quota->max_bytes < IMAGE_MIN) {
         (void)fail(warning, ERROR_INVALID,
-                   "no image fits into %llu bytes, so every push would be refused: --bytes takes "
-                   "units, such as 500GiB",
+                   "no image fits into %llu bytes, so every push would be refused: give --bytes a "
+                   "unit, such as 500GiB",
                    (unsigned long long)quota->max_bytes);
     } else if (quota->max_tags == 0) {
-        (void)fail(warning, ERROR_INVALID, "with no tags at all, every push would be refused");
+        (void)fail(warning, ERROR_INVALID, "with a limit of 0 tags, every push would be refused");
     }
 }
 
@@ -114,8 +114,8 @@ static enum error take_cache_size(struct api_call *call, int64_t *max_bytes)
     (void)!document_size(repositories_together(call, "caches"), "", "max_bytes", 0, &size, NULL);
     if (size >= 0 && *max_bytes >= 0 && size != *max_bytes) {
         return fail(call->why, ERROR_INVALID,
-                    "there is a cache of the same repositories with another max_bytes, and both "
-                    "are one limit: leave it out here");
+                    "a cache for the same repositories has a different max_bytes, and the two "
+                    "share one limit: omit max_bytes here");
     }
     if (size < 0 && *max_bytes < 0 && catalog_has_cache(call->txn, call->name) &&
         catalog_quota(call->txn, call->name, &quota) == OK) {

@@ -120,7 +120,7 @@ static void scrub_here(struct exchange *exchange)
     } else if (exchange_query(exchange, "bytes_per_second", 0, &text) &&
                (bytes_to_uint(text, &rate) != OK || rate > INT64_MAX)) {
         exchange_fail(exchange, ERROR_INVALID,
-                      &(struct reason){"bytes_per_second is a whole number"});
+                      &(struct reason){"bytes_per_second must be a whole number"});
     } else {
         scrub_start(exchange_worker(exchange)->upkeep->scrub, rate);
         exchange_answer_json(exchange, 202, scrub_json(exchange_worker(exchange)));

@@ -165,8 +165,8 @@ static void delete_upload(struct exchange *exchange)
     if (upload_uuid_owner(exchange_parameter(exchange, "id"), &owner) != OK) {
         exchange_fail(
             exchange, ERROR_UPLOAD_UNKNOWN,
-            &(struct reason){"that is not the id of an upload: `caisson upload list` lists "
-                             "those that are open"});
+            &(struct reason){
+                "this is not a valid upload id: `caisson upload list` shows the open uploads"});
     } else if (owner == peers_self(exchange_worker(exchange)->peers)) {
         cancel_here(exchange, user);
     } else {

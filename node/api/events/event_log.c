@@ -227,8 +227,9 @@ static enum error read_patterns(const struct exchange *exchange, const char *key
             size_t size = comma < 0 ? rest.size : (size_t)comma;
 
             if (n == PATTERNS_MAX || size == 0) {
-                return fail(why, ERROR_INVALID, "%s takes at most %u patterns, and no empty one",
-                            key, PATTERNS_MAX);
+                return fail(why, ERROR_INVALID,
+                            "%s accepts at most %u patterns, and none may be empty", key,
+                            PATTERNS_MAX);
             }
             items[n++] = bytes_slice(rest, 0, size);
             rest = bytes_slice(rest, size + 1, rest.size);
@@ -241,7 +242,7 @@ static enum error read_patterns(const struct exchange *exchange, const char *key
         pack_string(&packed, items[i]);
     }
     if (error == OK && buffer_status(&packed) != OK) {
-        error = fail(why, ERROR_INVALID, "the patterns of %s may have 4 KiB together", key);
+        error = fail(why, ERROR_INVALID, "the patterns of %s are limited to 4 KiB in total", key);
     } else if (error == OK) {
         out->size = packed.size;
         memcpy(out->packed, packed.data, packed.size);
@@ -296,7 +297,7 @@ static enum error read_request(const struct exchange *exchange, struct catalog_t
     /* An empty list would say that nothing has happened. */
     if (error == OK && catalog_level(txn) < LEVEL_GUARANTEES) {
         error = fail(why, ERROR_UNAVAILABLE,
-                     "the event log begins when all nodes run this version: see caisson node list");
+                     "the event log starts when all nodes run this version: see caisson node list");
     }
     return error != OK ? error : read_cursor(exchange, txn, &reader->after, why);
 }

@@ -145,9 +145,10 @@ static enum error reveal_url(struct catalog_txn *txn, struct webhook_record *rec
     json_decref(shown);
     return !is_hidden(record->url)
                ? OK
-               : fail(why, ERROR_INVALID,
-                      "url has only the host, as in an export, and this cluster does not have the "
-                      "rest: write the whole URL, or name a file with it in url_secret");
+               : fail(
+                     why, ERROR_INVALID,
+                     "url contains only the host, as in an export, and this cluster does not know "
+                     "the rest: write the whole URL, or set url_secret to a file that contains it");
 }
 
 void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
@@ -183,7 +184,7 @@ static enum error take_patterns(const json_t *body, const char *key, struct buff
     }
     return is_list && buffer_status(out) == OK
                ? OK
-               : fail(why, ERROR_INVALID, PLACE ": %s is a list of patterns", key);
+               : fail(why, ERROR_INVALID, PLACE ": %s must be a list of patterns", key);
 }
 
 static enum error take_values(const json_t *body, struct webhook_record *record, struct reason *why)
@@ -294,7 +295,7 @@ enum error webhook_put(struct api_call *call)
     if (error == OK && body.record.min_severity.size > 0 &&
         catalog_level(call->txn) < LEVEL_VERIFIED) {
         error = fail(call->why, ERROR_INVALID,
-                     "not all nodes support min_severity yet: finish the upgrade, or leave it out");
+                     "not all nodes support min_severity yet: finish the upgrade, or omit it");
     }
     /* Whoever has a gate's secret can answer in place of its service. */
     if (error == OK && body.record.secret_header.size > 0) {
@@ -329,7 +330,8 @@ static enum error webhook_resend(struct api_call *call)
     error = error != OK ? error
                         : document_text(call->body, "the resend", "after", &cursor, call->why);
     if (error == OK && cursor.size == 0) {
-        return fail(call->why, ERROR_INVALID, "the resend needs after: the id of an event, or now");
+        return fail(call->why, ERROR_INVALID,
+                    "a resend requires \"after\": the id of an event, or now");
     }
     if (bytes_equal_string(cursor, "now")) {
         after = event_log_last(call->txn);

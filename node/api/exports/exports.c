@@ -47,7 +47,7 @@ static enum error image_read(const json_t *object, struct image *out, struct rea
                         (out->tag.size > 0 && !tag_is_valid(out->tag)) ||
                         digest_parse(digest, &out->digest) != OK)) {
         error = fail(why, ERROR_INVALID,
-                     "an image has a repository, a digest, and a tag unless it has none");
+                     "each image needs a repository, a digest and, if it is tagged, a tag");
     }
     return error;
 }
@@ -62,7 +62,8 @@ static enum error check_body(const json_t *body, struct reason *why)
 
     if (error == OK &&
         (json_array_size(images) == 0 || json_array_size(images) > EXPORT_IMAGES_MAX)) {
-        error = fail(why, ERROR_INVALID, "images is a list of 1 to %d images", EXPORT_IMAGES_MAX);
+        error =
+            fail(why, ERROR_INVALID, "images must be a list of 1 to %d images", EXPORT_IMAGES_MAX);
     }
     if (error == OK) {
         error = document_list(body, "the export", "platforms", "platforms", &platforms, why);
@@ -95,7 +96,7 @@ static enum error image_check(struct exchange *exchange, struct catalog_txn *txn
     }
     if (image->tag.size > 0 && (catalog_tag(txn, repository, image->tag, &tag) != OK ||
                                 !digest_equal(&tag.digest, &image->digest))) {
-        return fail(why, ERROR_CONFLICT, BYTES_FMT ":" BYTES_FMT " is at another image meanwhile",
+        return fail(why, ERROR_CONFLICT, BYTES_FMT ":" BYTES_FMT " now points to another image",
                     BYTES_ARG(image->repository), BYTES_ARG(image->tag));
     }
     return error;

@@ -106,11 +106,12 @@ enum error signing_key_put(struct api_call *call)
     }
     if (!pipeline_name_is_valid(call->name)) {
         return fail(call->why, ERROR_INVALID,
-                    "%s: the cluster's name has letters, digits, '.', '_' and '-'", place);
+                    "%s: the cluster's name may contain only letters, digits, '.', '_' and '-'",
+                    place);
     }
     if (!hex_parse(text, key, KNOWN_KEY_SIZE)) {
-        return fail(call->why, ERROR_INVALID, "%s: key is an Ed25519 public key, 64 hex digits",
-                    place);
+        return fail(call->why, ERROR_INVALID,
+                    "%s: key must be an Ed25519 public key of 64 hex digits", place);
     }
     command_known_key_put(call->command, call->id, call->actor, call->name,
                           bytes_of(key, sizeof key));

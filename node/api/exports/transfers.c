@@ -40,17 +40,18 @@ static enum error check_body(const json_t *body, struct reason *why)
         return error;
     }
     if (!bytes_equal_string(kind, "import") && !bytes_equal_string(kind, "restore")) {
-        return fail(why, ERROR_INVALID, "kind is import or restore");
+        return fail(why, ERROR_INVALID, "kind must be import or restore");
     }
     if (source.size == 0 || source.size > TRANSFER_TEXT_MAX) {
-        return fail(why, ERROR_INVALID, "source is a text of 1 to %u bytes", TRANSFER_TEXT_MAX);
+        return fail(why, ERROR_INVALID, "source must be a string of 1 to %u bytes",
+                    TRANSFER_TEXT_MAX);
     }
     while (n < TRANSFER_ITEMS_MAX && repository_name_is_valid(name_at(list, n))) {
         n++;
     }
     return n > 0 && n == json_array_size(list)
                ? OK
-               : fail(why, ERROR_INVALID, "repositories is a list of 1 to %u names",
+               : fail(why, ERROR_INVALID, "repositories must be a list of 1 to %u names",
                       TRANSFER_ITEMS_MAX);
 }
 

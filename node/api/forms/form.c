@@ -148,7 +148,7 @@ static json_t *read_object(struct translation *translation, const struct form_fi
             json_object_set(out, key, value);
         } else if (json_object_get(out, form_api_name(field)) != NULL) {
             translation->error = fail(translation->why, ERROR_INVALID,
-                                      "%s and %s are the same: give only %s", field->name,
+                                      "%s and %s mean the same: specify only %s", field->name,
                                       form_api_name(field), field->name);
         } else {
             json_object_set_new(out, form_api_name(field), read_value(translation, field, value));

@@ -37,9 +37,9 @@ static enum error refuse_key(const struct form_field *fields, const json_t *obje
     }
     meant = nearest_name(key, names, NULL);
     if (meant != NULL) {
-        (void)fail(why, ERROR_INVALID, "%s: there is no such key; did you mean %s?", place, meant);
+        (void)fail(why, ERROR_INVALID, "%s: unknown key; did you mean %s?", place, meant);
     } else {
-        (void)fail(why, ERROR_INVALID, "%s: there is no such key; here are: %s", place,
+        (void)fail(why, ERROR_INVALID, "%s: unknown key; the valid keys are: %s", place,
                    buffer_string(&all));
     }
     buffer_release(&all);
@@ -70,9 +70,9 @@ static const char *expected(const struct form_field *field, const json_t *value)
 
     switch (field->type) {
     case FORM_TEXT:
-        return json_is_string(value) ? NULL : "a text: put it in quotes";
+        return json_is_string(value) ? NULL : "a string: put it in quotes";
     case FORM_TEXTS:
-        return json_is_string(value) || are_texts(value) ? NULL : "a list of texts";
+        return json_is_string(value) || are_texts(value) ? NULL : "a list of strings";
     case FORM_NUMBER:
         return json_is_integer(value) ? NULL : "a whole number";
     case FORM_BOOL:
@@ -91,7 +91,7 @@ static const char *expected(const struct form_field *field, const json_t *value)
         return json_is_string(value) || json_is_array(value) ? NULL
                                                              : "a list such as [\"pull:lib/**\"]";
     case FORM_OBJECT:
-        return json_is_object(value) ? NULL : "a mapping with keys of its own";
+        return json_is_object(value) ? NULL : "a mapping of keys to values";
     case FORM_OBJECTS:
     case FORM_NAMED:
     case FORM_ANY:

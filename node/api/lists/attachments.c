@@ -183,7 +183,7 @@ static void layer_cb(struct manifest_load *load, enum error error, struct bytes 
         (void)fail(&request->problem, error, "%s",
                    error == ERROR_DENIED
                        ? "a quarantine blocks it"
-                       : "no node can provide it now, with the size that it claims");
+                       : "no node can currently provide it with its declared size");
         end_layer(request);
         return;
     }
@@ -236,7 +236,7 @@ static void read_scanned(struct request *request, json_t *entry)
     buffer_append(&names, is_there ? row.result.installed : BYTES_NONE);
     catalog_read_end(&txn);
     if (!is_there) {
-        give_up(request, ERROR_NOT_FOUND, "the scanner's result is gone");
+        give_up(request, ERROR_NOT_FOUND, "the scanner's result no longer exists");
     } else if (row.result.names.algorithm != 0) {
         scan_blob_load(worker, &request->load, &row.result.names, names_cb);
     } else {
@@ -348,7 +348,7 @@ static enum error read_query(struct request *request, struct reason *why)
         return fail(why, ERROR_INVALID, "n must be a number from 1 to %d", ITEMS_PAGE_MAX);
     }
     if (last.size > 0 && bytes_to_uint(last, &request->skipped) != OK) {
-        return fail(why, ERROR_INVALID, "last must be the \"last\" of the previous answer");
+        return fail(why, ERROR_INVALID, "last must be the \"last\" of the previous response");
     }
     return OK;
 }

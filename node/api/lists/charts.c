@@ -379,7 +379,7 @@ static enum error write_index(struct api_call *call, const json_t *index)
     buffer_release(&json);
     return fits ? OK
                 : fail(call->why, ERROR_INVALID,
-                       "there are too many charts for one index: name a folder, as in "
+                       "there are too many charts for one index: specify a folder, as in "
                        "/helm/team/charts/index.yaml");
 }
 

@@ -89,7 +89,7 @@ enum error digests_get(struct api_call *call)
     if (matching.repository.size > 0) {
         if (!repository_name_is_valid(matching.repository)) {
             return fail(call->why, ERROR_INVALID,
-                        "repository must be the name of one, such as dev/web");
+                        "repository must be a valid repository name, such as dev/web");
         }
         matching.repository = exchange_repository(call->exchange, matching.repository);
     }

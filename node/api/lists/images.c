@@ -79,7 +79,7 @@ enum error images_get(struct api_call *call)
     }
     if (!repository_name_is_valid(repository)) {
         return fail(call->why, ERROR_INVALID,
-                    "repository must be the name of one, such as dev/web");
+                    "repository must be a valid repository name, such as dev/web");
     }
     if (page.last.size > 0 && digest_parse(page.last, &after) != OK) {
         return page_invalid(call);

@@ -35,7 +35,7 @@ enum error page_order(struct api_call *call, const char *const *names, size_t *o
 
 enum error page_invalid(struct api_call *call)
 {
-    return fail(call->why, ERROR_INVALID, "last must be the \"last\" of the previous answer");
+    return fail(call->why, ERROR_INVALID, "last must be the \"last\" of the previous response");
 }
 
 enum error repository_unknown(struct api_call *call, struct bytes named)

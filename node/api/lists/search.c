@@ -343,8 +343,8 @@ enum error search_get(struct api_call *call)
         return error;
     }
     if (search.page.q.size < TEXT_MIN || search.page.q.size > TEXT_MAX) {
-        return fail(call->why, ERROR_INVALID,
-                    "q must be a text of %u to %u characters to search for", TEXT_MIN, TEXT_MAX);
+        return fail(call->why, ERROR_INVALID, "q must be a search string of %u to %u characters",
+                    TEXT_MIN, TEXT_MAX);
     }
     findings->query.n = search.page.n;
     if (is_vulnerability(search.page.q)) {

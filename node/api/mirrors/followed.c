@@ -77,8 +77,8 @@ enum error followed_receipt_get(struct api_call *call)
 
     if (catalog_receipt(call->txn, call->name, &receipt) != OK ||
         receipt_read(receipt.envelope, &content, call->why) != OK) {
-        error =
-            fail(call->why, ERROR_NOT_FOUND, "there is no promotion with this id, or no longer");
+        error = fail(call->why, ERROR_NOT_FOUND,
+                     "there is no promotion with this id, or it was deleted");
     } else if (!is_visible(call->exchange, call->txn, receipt.remote, &content)) {
         error = fail(call->why, ERROR_DENIED,
                      "the receipt names images of " BYTES_FMT " that you may not see",

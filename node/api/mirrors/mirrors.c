@@ -214,7 +214,7 @@ static enum error put_remote_first(struct api_call *call, const struct mirror_bo
     if (call->exchange == NULL) {
         return api_in_same_files(call, "remotes", call->name) != NULL
                    ? OK
-                   : fail(call->why, ERROR_INVALID, "these are more than %u mirrors",
+                   : fail(call->why, ERROR_INVALID, "there are more than %u mirrors",
                           (unsigned)MIRRORS_MAX);
     }
     /* No remote for a mirror that some members do not support. */

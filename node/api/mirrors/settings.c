@@ -92,15 +92,16 @@ static enum error take_every(const json_t *body, uint64_t *out, struct reason *w
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, PLACE ": every is a time such as \"6h\"");
+        return fail(why, ERROR_INVALID, PLACE ": \"every\" must be a duration such as \"6h\"");
     }
     if (duration_parse(json_member_bytes(body, "every"), out, why) != OK) {
         reason_prefix(why, PLACE ", every");
         return ERROR_INVALID;
     }
-    return *out >= MIRROR_EVERY_MIN_MS ? OK
-                                       : fail(why, ERROR_INVALID, PLACE ": every is at least %us",
-                                              MIRROR_EVERY_MIN_MS / 1000);
+    return *out >= MIRROR_EVERY_MIN_MS
+               ? OK
+               : fail(why, ERROR_INVALID, PLACE ": \"every\" must be at least %us",
+                      MIRROR_EVERY_MIN_MS / 1000);
 }
 
 /* Read the settings of the remote; made: its body if it is created together with the mirror. False:
@@ -269,7 +270,7 @@ enum error mirror_body_read(struct catalog_txn *txn, struct bytes name, const js
                           why);
     if (error == OK && is_followed && remote.size > 0 && !bytes_equal(remote, name)) {
         error = fail(why, ERROR_INVALID,
-                     PLACE " has either a remote, or the URL of a cluster to follow");
+                     PLACE " needs either a remote or the URL of a cluster to follow");
     }
     if (error == OK && is_followed) {
         error = read_followed(txn, name, body, &out->remote, why);

@@ -278,9 +278,9 @@ static enum error check_action(struct api_call *call, struct bytes action)
     call->detail = json_pack("{s:o}", "actions", actions_json());
     buffer_init(&near, 448);
     list_near(name, &near);
-    (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; there are %s", name,
-               meant != NULL ? " (is it " : "", meant != NULL ? meant : "",
-               meant != NULL ? " that you mean?)" : "", buffer_string(&near));
+    (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; the actions are %s", name,
+               meant != NULL ? " (did you mean " : "", meant != NULL ? meant : "",
+               meant != NULL ? "?)" : "", buffer_string(&near));
     buffer_release(&near);
     return ERROR_INVALID;
 }
@@ -300,7 +300,8 @@ static enum error read_from(struct listing *listing, struct reason *why)
     snprintf(text, sizeof text, "%.*s", BYTES_ARG(*from));
     family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
     if (from->size >= sizeof text || inet_pton(family, text, address) != 1) {
-        return fail(why, ERROR_INVALID, "from is the IP address of a client, such as 192.0.2.7");
+        return fail(why, ERROR_INVALID,
+                    "from must be the IP address of a client, such as 192.0.2.7");
     }
     *from = bytes_of_string(inet_ntop(family, address, listing->from, sizeof listing->from));
     if (bytes_starts_with(*from, bytes_of_string(mapped)) && bytes_find(*from, '.') >= 0) {
@@ -317,7 +318,8 @@ static enum error read_time(struct api_call *call, const char *key, uint64_t *ms
     if (exchange_query(call->exchange, key, 0, &text) &&
         instant_parse(text, agreed_time_ms(call->worker), ms, NULL) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "%s is a time such as 2026-11-23T18:00:00Z, or a duration such as 2h", key);
+                    "%s must be a time such as 2026-11-23T18:00:00Z, or a duration such as 2h",
+                    key);
     }
     return OK;
 }
@@ -381,8 +383,8 @@ static enum error read_cut(struct api_call *call, const struct listing *listing,
     }
     if (after > 0 && !listing->is_newest_first) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "entries %llu to %llu were cut from the audit trail before you read them (see "
-                    "caisson gc show): continue after %llu",
+                    "entries %llu to %llu were deleted from the audit trail before you read them "
+                    "(see caisson gc show): continue after %llu",
                     (unsigned long long)after + 1, (unsigned long long)mark.n,
                     (unsigned long long)mark.n);
     }

@@ -25,7 +25,7 @@ static enum error add_tags(const json_t *item, const char *key, const char *plac
     }
     for (i = 0; i < json_array_size(list); i++) {
         if (out->n_tags == PROMOTION_TAGS_MAX || !json_is_string(json_array_get(list, i))) {
-            return fail(why, ERROR_INVALID, "%s: %s must be a list of at most %d tags, as text",
+            return fail(why, ERROR_INVALID, "%s: %s must be a list of at most %d tags, as strings",
                         place, key, PROMOTION_TAGS_MAX);
         }
         out->tags[out->n_tags++] = json_bytes(json_array_get(list, i));
@@ -121,7 +121,7 @@ static enum error parse_answers(struct promotion_body *out, struct reason *why)
     }
     if (!json_is_object(answers)) {
         return fail(why, ERROR_INVALID,
-                    "answers must be an object of texts, such as {\"ticket\": \"CHG-1042\"}");
+                    "answers must be an object of strings, such as {\"ticket\": \"CHG-1042\"}");
     }
     json_write(&out->answers, answers);
     if (buffer_status(&out->answers) != OK) {

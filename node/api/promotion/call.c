@@ -262,8 +262,7 @@ static void commit_applied(struct promotion_call *call, enum error error,
         /* The promotion is stored, and may still be committed; the client finds it by its id. */
         exchange_set_header(call->exchange, "Retry-After", "1");
         exchange_fail_as(call->exchange, 503, "UNAVAILABLE", json_pack("{s:s}", "id", call->id),
-                         "the outcome of promotion %s is not known yet: ask for it again",
-                         call->id);
+                         "the outcome of promotion %s is not known yet: query it again", call->id);
         promotion_call_end(call);
     } else if (result->error != OK && result->error != ERROR_CANCELED) {
         promotion_call_fail(call, result->error, &result->why);

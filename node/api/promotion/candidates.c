@@ -234,7 +234,7 @@ static enum error read_item(struct exchange *exchange, struct catalog_txn *txn,
     }
     out->repository = exchange_repository(exchange, out->repository);
     if (!exchange_may(exchange, ACTION_PROMOTE, out->repository)) {
-        return fail(why, ERROR_NOT_ELIGIBLE, "it takes the action promote on %.*s",
+        return fail(why, ERROR_NOT_ELIGIBLE, "this requires the promote permission on %.*s",
                     BYTES_ARG(out->repository));
     }
     if (digest.size > 0) {
@@ -281,7 +281,7 @@ static enum error candidate_post(struct api_call *call)
     error = error != OK ? error : document_text(call->body, place, "name", &name, call->why);
     if (error == OK && (n == 0 || n > PROMOTION_ITEMS_MAX || name.size > PIPELINE_NAME_MAX)) {
         error = fail(call->why, ERROR_INVALID,
-                     "items must be a list of 1 to %d images, name at most %d bytes",
+                     "items must be a list of 1 to %d images, and name must be at most %d bytes",
                      PROMOTION_ITEMS_MAX, PIPELINE_NAME_MAX);
     }
     for (size_t i = 0; i < n && error == OK; i++) {

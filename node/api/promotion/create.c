@@ -117,11 +117,11 @@ static bool may_request(struct promotion_call *call)
         if (!exchange_may(call->exchange, ACTION_PROMOTE, source) &&
             !(request->kind == KIND_ROLLBACK &&
               exchange_may(call->exchange, ACTION_APPROVE, source))) {
-            exchange_fail_as(call->exchange, 403, "NOT_ELIGIBLE", NULL,
-                             "%.*s may not ask for it: that takes the action promote%s on %.*s",
-                             BYTES_ARG(exchange_actor(call->exchange)),
-                             request->kind == KIND_ROLLBACK ? " or approve" : "",
-                             BYTES_ARG(source));
+            exchange_fail_as(
+                call->exchange, 403, "NOT_ELIGIBLE", NULL,
+                "%.*s may not request this promotion: it requires permission to promote%s on %.*s",
+                BYTES_ARG(exchange_actor(call->exchange)),
+                request->kind == KIND_ROLLBACK ? " or approve" : "", BYTES_ARG(source));
             return false;
         }
     }

@@ -70,7 +70,7 @@ static enum error decision_plan(const struct promotion_call *call, struct digest
         digest_parse(decision_text(call, "plan_hash"), out) != OK) {
         return fail(why, ERROR_INVALID,
                     "plan_hash must be the one that the promotion shows, \"sha256:...\"; without "
-                    "it, the decision is about the plan as it is now");
+                    "it, the decision applies to the current plan");
     }
     return OK;
 }
@@ -151,7 +151,7 @@ static enum error read_override(struct promotion_call *call, struct reason *why)
     enum error error = read_gates(call, why);
 
     if (error == OK && decision_text(call, "reason").size == 0) {
-        error = fail(why, ERROR_INVALID, "an override says why in its reason");
+        error = fail(why, ERROR_INVALID, "an override requires a reason");
     }
     if (error == OK) {
         error = document_duration(call->decision, "body", "ttl", &call->ttl_ms, why);
@@ -178,7 +178,8 @@ static enum error check_text(const struct promotion_call *call, const char *key,
     enum error error = document_text(call->decision, "body", key, &text, why);
 
     return error == OK && text.size > PROMOTION_TEXT_MAX
-               ? fail(why, ERROR_INVALID, "body: %s is at most %d bytes", key, PROMOTION_TEXT_MAX)
+               ? fail(why, ERROR_INVALID, "body: %s must be at most %d bytes", key,
+                      PROMOTION_TEXT_MAX)
                : error;
 }
 

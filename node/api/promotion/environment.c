@@ -89,7 +89,7 @@ static enum error read_repository(struct api_call *call, struct environment_part
     }
     if (!repository_name_is_valid(named)) {
         return fail(call->why, ERROR_INVALID,
-                    "repository must be the name of one, such as prod/web");
+                    "repository must be a valid repository name, such as prod/web");
     }
     part->only = exchange_repository(call->exchange, named);
     if (!repository_pattern_match(&part->stage->repos, part->only, &capture) ||

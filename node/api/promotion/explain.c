@@ -97,18 +97,18 @@ static void describe_place(const struct slowest *slowest, struct buffer *out)
 
     if (place->absent_since_ms != 0) {
         clock_format(place->absent_since_ms, time);
-        buffer_print(out, "; no worker of %s has asked since %s (SCANNER_ABSENT)", slowest->scanner,
-                     time);
+        buffer_print(out, "; no worker of %s has requested a job since %s (SCANNER_ABSENT)",
+                     slowest->scanner, time);
         return;
     }
     if (place->is_running) {
-        buffer_append_string(out, "; a worker has it now");
+        buffer_append_string(out, "; a worker is scanning it now");
     } else if (place->position > 0) {
         buffer_print(out, "; number %" PRIu64 " in the queue", place->position);
     }
     if (place->wait_ms > 0) {
         duration_format(wait_seconds(place) * 1000, wait);
-        buffer_print(out, ", about %s to go", wait);
+        buffer_print(out, ", about %s remaining", wait);
     }
 }
 

@@ -60,8 +60,8 @@ static void late_cb(uv_timer_t *timer)
     byte_size_format(fetch->done_bytes, done);
     byte_size_format(fetch->bytes, all);
     exchange_fail_as(call->exchange, 503, "FETCHING", NULL,
-                     "%s is on its way from its registry: %s of %s are here. Ask again, and it "
-                     "goes on",
+                     "%s is being fetched from its registry: %s of %s have arrived. Repeat the "
+                     "request to continue",
                      fetch->repository, done, all);
     fetching_detach(fetching);
     promotion_call_end(call);

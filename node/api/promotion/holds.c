@@ -45,8 +45,8 @@ static enum error read_end(const json_t *body, const char *place, uint64_t now_m
     }
     if (ms > 0 || clock_parse(until, &out->until_ms) != OK || out->until_ms <= now_ms) {
         return fail(why, ERROR_INVALID,
-                    "until must be a time to come, such as \"2030-12-24T18:00:00+01:00\"; or say "
-                    "\"for\": \"4h\"");
+                    "until must be a time in the future, such as \"2030-12-24T18:00:00+01:00\"; or "
+                    "use \"for\": \"4h\"");
     }
     return OK;
 }
@@ -66,7 +66,8 @@ static enum error read_reason(const json_t *body, const char *place, struct hold
     }
     return out->reason.size <= HOLD_REASON_MAX
                ? OK
-               : fail(why, ERROR_INVALID, "%s: reason is at most %d bytes", place, HOLD_REASON_MAX);
+               : fail(why, ERROR_INVALID, "%s: reason must be at most %d bytes", place,
+                      HOLD_REASON_MAX);
 }
 
 /* An empty scope, perhaps from a script with an unset variable, must not stop everything. */
@@ -88,14 +89,14 @@ static enum error read_scope(const json_t *body, const char *place, struct hold 
         empty = json_object_get(body, keys[i]) != NULL && texts[i]->size == 0 ? keys[i] : empty;
     }
     if (empty != NULL && !is_narrow) {
-        return fail(why, ERROR_INVALID, "%s: %s is empty; to freeze everything, leave it out",
-                    place, empty);
+        return fail(why, ERROR_INVALID, "%s: %s is empty; to freeze everything, omit it", place,
+                    empty);
     }
     if ((out->pipeline.size > 0 && !pipeline_name_is_valid(out->pipeline)) ||
         (out->stage.size > 0 && !pipeline_name_is_valid(out->stage))) {
         return fail(why, ERROR_INVALID,
-                    "pipeline and stage are names, repositories is a pattern such as prod/**; "
-                    "each of them that is left out means all");
+                    "pipeline and stage must be names, and repositories must be a pattern such as "
+                    "prod/**; omit any of them to match all");
     }
     return repositories_check(out->repositories, why);
 }
@@ -189,7 +190,7 @@ static enum error hold_delete(struct api_call *call)
     struct bytes reason = api_query(call, "reason");
 
     if (reason.size > HOLD_REASON_MAX) {
-        return fail(call->why, ERROR_INVALID, "reason is at most %d bytes", HOLD_REASON_MAX);
+        return fail(call->why, ERROR_INVALID, "reason must be at most %d bytes", HOLD_REASON_MAX);
     }
     if (call->name.size != PROMOTION_ID_SIZE) {
         return fail(call->why, ERROR_NOT_FOUND,

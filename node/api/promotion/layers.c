@@ -19,13 +19,12 @@ struct obstacle {
 /* NULL: none is known. */
 static const struct obstacle *obstacle_of(struct worker *worker)
 {
-    static const struct obstacle down = {
-        "this node cannot read the bucket",
-        "it continues by itself when the bucket answers again; `caisson bucket show` has the "
-        "reason"};
-    static const struct obstacle full = {
-        "the disk of this node has no room for them",
-        "make room on the disks, or promote fewer images at a time; see `caisson cluster status`"};
+    static const struct obstacle down = {"this node cannot read the bucket",
+                                         "it continues automatically when the bucket responds "
+                                         "again; `caisson bucket show` shows the reason"};
+    static const struct obstacle full = {"the disk of this node has no room for them",
+                                         "free up space on the disks, or promote fewer images at a "
+                                         "time; see `caisson cluster status`"};
     struct repair_status repair = {0};
     struct bucket_status bucket;
 

@@ -83,7 +83,7 @@ enum error pipeline_get(struct api_call *call)
                        : policy_find(call->txn, call->name, &record);
     if (error != OK) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no such pipeline; make it with caisson apply -f FILE");
+                    "there is no such pipeline; create it with caisson apply -f FILE");
     }
     set_etag(call, &record.revision);
     /* The record's text came from json_write(): if nothing is hidden, the answer has the same
@@ -161,7 +161,7 @@ static enum error read_condition(struct api_call *call, struct digest *expected)
     return digest_parse(value, expected) == OK
                ? OK
                : fail(call->why, ERROR_INVALID,
-                      "If-Match must be the pipeline's revision, as its ETag says");
+                      "If-Match must be the pipeline's revision, from its ETag");
 }
 
 /* Evaluate an open promotion with both the current and the proposed document. */
@@ -214,11 +214,11 @@ static bool is_dry_run(const struct api_call *call)
 
 enum error pipeline_check_name(struct api_call *call)
 {
-    return pipeline_name_is_valid(call->name)
-               ? OK
-               : fail(call->why, ERROR_INVALID,
-                      "a pipeline's name is lower-case letters, digits and dashes, at most %d",
-                      PIPELINE_NAME_MAX);
+    return pipeline_name_is_valid(call->name) ? OK
+                                              : fail(call->why, ERROR_INVALID,
+                                                     "a pipeline's name must consist of at most %d "
+                                                     "lower-case letters, digits and dashes",
+                                                     PIPELINE_NAME_MAX);
 }
 
 /* The caller releases *out, also after an error. */

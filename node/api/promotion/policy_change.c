@@ -246,7 +246,7 @@ enum error policy_change_get(struct api_call *call)
 
     if (wanted.size > 0 && digest_parse(wanted, &revision) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "revision must be that of a change that waits, \"sha256:...\"");
+                    "revision must identify a pending change, \"sha256:...\"");
     }
     if (policy_load(call->txn, call->name, &showing.in_force, NULL) == OK) {
         const struct people_rule *rule = &showing.in_force->changes;
@@ -280,7 +280,7 @@ static enum error read_decision(const json_t *body, struct digest *revision, boo
     }
     if (error == OK && digest_parse(json_member_bytes(body, "revision"), revision) != OK) {
         error = fail(why, ERROR_INVALID,
-                     "revision must be that of the change that you looked at, \"sha256:...\"");
+                     "revision must identify the change that you reviewed, \"sha256:...\"");
     }
     *is_approval = choice == 1;
     return error;

@@ -66,10 +66,10 @@ static enum error check_promotion(struct api_call *call, const struct promotion 
         return fail(call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
     }
     if (!promotion_is_all_visible(call->exchange, call->txn, promotion)) {
-        return fail(call->why, ERROR_DENIED,
-                    "the receipt names all images of promotion %.*s, and you may not see some "
-                    "of them",
-                    BYTES_ARG(call->name));
+        return fail(
+            call->why, ERROR_DENIED,
+            "the receipt lists all images of promotion %.*s, and you may not see some of them",
+            BYTES_ARG(call->name));
     }
     if (promotion->state != PROMOTION_COMMITTED) {
         return fail(call->why, ERROR_CONFLICT,
@@ -143,7 +143,7 @@ enum error receipt_scans_get(struct api_call *call)
 
     if (error == OK && call->answer == NULL) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "promotion %.*s has no scan evidence: no vulnerabilities gate judged it, or "
+                    "promotion %.*s has no scan evidence: no vulnerabilities gate evaluated it, or "
                     "it was committed below feature level 8",
                     BYTES_ARG(call->name));
     }
@@ -179,11 +179,10 @@ static enum error fail_unloaded(struct api_call *call, const struct digest *dige
         return fail(call->why, ERROR_UNAVAILABLE,
                     "no node can provide these findings now; try again");
     }
-    return fail(
-        call->why, ERROR_NOT_FOUND,
-        "these findings are lost: no node has a good copy. `caisson scan run IMAGE` brings them "
-        "back if the scanner still finds the same; otherwise an administrator can run `caisson "
-        "backup repair PLACE`");
+    return fail(call->why, ERROR_NOT_FOUND,
+                "these findings are lost: no node has a good copy. `caisson scan run IMAGE` "
+                "restores them if the scanner still finds the same; otherwise an administrator can "
+                "run `caisson backup repair PLACE`");
 }
 
 enum error receipt_findings_get(struct api_call *call)

@@ -68,16 +68,18 @@ static enum error survey_then(struct survey *survey, const struct stage *stage,
     } else if (effect == ROLLBACK_UNGATED) {
         digest_format(&interval->digest, digest);
         return fail(survey->call->why, ERROR_INVALID,
-                    BYTES_FMT ":" BYTES_FMT " cannot go back to %.19s, which was pushed "
-                              "there and never promoted: promote that image, and roll "
-                              "back other images one by one (--repository)",
+                    BYTES_FMT
+                    ":" BYTES_FMT
+                    " cannot be rolled back to %.19s, which was pushed there and never promoted: "
+                    "promote that image, and roll back other images one by one (--repository)",
                     BYTES_ARG(repository), BYTES_ARG(tag), digest);
     } else if (effect == ROLLBACK_FAILS) {
         digest_format(&interval->digest, digest);
         return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
-                    BYTES_FMT ":" BYTES_FMT " cannot go back to %.19s, which the stage no "
-                              "longer has (see its keep_revisions): choose a later "
-                              "revision, or roll back other images one by one (--repository)",
+                    BYTES_FMT ":" BYTES_FMT
+                              " cannot be rolled back to %.19s, which the stage no longer has (see "
+                              "its keep_revisions): choose a later revision, or roll back other "
+                              "images one by one (--repository)",
                     BYTES_ARG(repository), BYTES_ARG(tag), digest);
     }
     return OK;
@@ -106,9 +108,10 @@ static enum error survey_newer(struct survey *survey, const struct environment_p
             sample_add(&survey->newer, repository, name);
         } else {
             return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
-                        BYTES_FMT ":" BYTES_FMT " cannot go back: its image of that time is gone, "
-                                  "and was cut from the history: choose a later revision, or roll "
-                                  "back other images one by one (--repository)",
+                        BYTES_FMT ":" BYTES_FMT
+                                  " cannot be rolled back: its image from that time was deleted "
+                                  "and is no longer in the history: choose a later revision, or "
+                                  "roll back other images one by one (--repository)",
                         BYTES_ARG(repository), BYTES_ARG(name));
         }
     }

@@ -67,10 +67,10 @@ static enum error read_report(const json_t *body, struct report *out, struct rea
         return fail(why, ERROR_INVALID, "state must be pending, success, failure or error");
     }
     if (out->url.size > STATUS_URL_MAX) {
-        return fail(why, ERROR_INVALID, "url is at most %d bytes", STATUS_URL_MAX);
+        return fail(why, ERROR_INVALID, "url must be at most %d bytes", STATUS_URL_MAX);
     }
     if (out->description.size > STATUS_TEXT_MAX) {
-        return fail(why, ERROR_INVALID, "description is at most %d bytes", STATUS_TEXT_MAX);
+        return fail(why, ERROR_INVALID, "description must be at most %d bytes", STATUS_TEXT_MAX);
     }
     if (out->url.size > 0 && !is_web_address(out->url)) {
         return fail(why, ERROR_INVALID,
@@ -123,7 +123,7 @@ static enum error statuses_list(struct api_call *call)
 
     if (digest_parse(api_query(call, "digest"), &digest) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "say of which digest: ?digest=sha256:... with 64 hex digits");
+                    "specify the digest: ?digest=sha256:... with 64 hex digits");
     }
     list = json_array();
     if (digest_is_readable(call->exchange, call->txn, &digest)) {

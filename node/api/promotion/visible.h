@@ -17,7 +17,7 @@ struct promotion;
 struct promotion_item;
 
 /* The same sentence for a promotion that does not exist, and for one that is hidden. */
-#define PROMOTION_UNKNOWN "there is no promotion with this id, or no longer"
+#define PROMOTION_UNKNOWN "there is no promotion with this id, or it was deleted"
 
 /* May the caller see this image of a promotion? */
 bool promotion_item_is_visible(const struct access_view *access, const struct promotion_item *item);

@@ -112,10 +112,10 @@ static enum error webhook_post(struct api_call *call)
         }
         promotion_release(&promotion);
     }
-    return is_awaited
-               ? OK
-               : fail(call->why, ERROR_NOT_FOUND,
-                      "no gate waits for this answer: use the address from the question as it is");
+    return is_awaited ? OK
+                      : fail(call->why, ERROR_NOT_FOUND,
+                             "no gate is waiting for this response: use the callback URL from the "
+                             "request unchanged");
 }
 
 const struct route routes_webhook[] = {

@@ -141,7 +141,7 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
     *out = (struct promotion_you){.may_cancel = bytes_equal(actor, promotion->requester)};
     if (!login_lets_approve(exchange, txn, promotion)) {
         (void)fail(&out->why_not, ERROR_DENIED,
-                   "it takes the right to approve on every repository that images go to");
+                   "you need the approve permission on every target repository");
         return;
     }
     out->may_cancel = out->may_cancel || gates_may_approve(txn, promotion, actor, UINT64_MAX);
@@ -150,7 +150,7 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
         out->approval_finishes = out->is_awaited &&
                                  approval_finishes(exchange, txn, stage, promotion, evaluation);
     } else {
-        (void)fail(&out->why_not, ERROR_NOT_FOUND, "its stage is not in the pipeline any more");
+        (void)fail(&out->why_not, ERROR_NOT_FOUND, "its stage is no longer in the pipeline");
     }
 }
 

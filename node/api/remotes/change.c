@@ -90,7 +90,7 @@ static enum error write_drop(struct api_call *call, struct bytes digest, bool is
 
     if (digest_parse(digest, &drop.digest) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "the digest is written as sha256: and 64 digits in lower-case hex");
+                    "the digest must be sha256: and 64 lower-case hex digits");
     }
     error = take_reason(call, &drop.why);
     if (error == OK) {

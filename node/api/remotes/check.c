@@ -45,8 +45,9 @@ static enum error target_read(struct api_call *call, struct target *out)
     buffer_append(&given, repository);
     if (error == OK && (buffer_status(&given) != OK || !repository_name_is_valid(repository) ||
                         !repository_name_is_valid(buffer_view(&given)) || !tag_is_valid(tag))) {
-        error = fail(call->why, ERROR_INVALID,
-                     "name an image of the remote: a repository such as library/nginx, and a tag");
+        error =
+            fail(call->why, ERROR_INVALID,
+                 "specify an image of the remote: a repository such as library/nginx, and a tag");
     }
     error = error != OK ? error : remote_of_call(call, &remote);
     if (error == OK) {
@@ -196,12 +197,12 @@ static void note_manifest(struct check *check)
     bool is_index;
 
     if (json_parse(body, UPSTREAM_MANIFEST_MAX, &manifest, &why) != OK) {
-        check_note(check, false, json_sprintf("the manifest is no JSON: %.200s", why.text));
+        check_note(check, false, json_sprintf("the manifest is not valid JSON: %.200s", why.text));
         check->next.algorithm = 0;
         check->step = CHECK_REFERRERS;
         return;
     }
-    check_note(check, true, json_sprintf("%zu bytes came", body.size));
+    check_note(check, true, json_sprintf("received %zu bytes", body.size));
     is_index = find_next(manifest, &check->next);
     json_decref(manifest);
     check->step = is_index && check->step == CHECK_MANIFEST ? CHECK_IMAGE : CHECK_BLOB;

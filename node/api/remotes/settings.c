@@ -36,7 +36,8 @@ static enum error take_time(const json_t *object, const char *key, bool may_be_0
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, PLACE ": %s is a time such as \"1m\" or \"30d\"", key);
+        return fail(why, ERROR_INVALID, PLACE ": %s must be a duration such as \"1m\" or \"30d\"",
+                    key);
     }
     error = duration_parse_as(text, may_be_0 ? DURATION_OR_ZERO : 0, &ms, why);
     if (error != OK) {
@@ -60,7 +61,8 @@ static enum error take_size(const json_t *object, const char *key, json_t *out, 
         return OK;
     }
     if (!json_is_string(value)) {
-        return fail(why, ERROR_INVALID, PLACE ": %s is a number of bytes, or \"200GiB\"", key);
+        return fail(why, ERROR_INVALID,
+                    PLACE ": %s must be a number of bytes, or a size such as \"200GiB\"", key);
     }
     if (byte_size_parse(json_member_bytes(object, key), INT64_MAX, &size, why) != OK) {
         reason_prefix(why, PLACE ", %s", key);
@@ -115,7 +117,7 @@ static enum error find_preset(struct bytes name, const json_t *body, const struc
     for (size_t i = 0; preset_at(i) != NULL; i++) {
         buffer_print(&names, "%s%s", i > 0 ? ", " : "", preset_at(i)->name);
     }
-    (void)fail(why, ERROR_INVALID, PLACE ": preset \"%.60s\" is none of %s", preset,
+    (void)fail(why, ERROR_INVALID, PLACE ": preset \"%.60s\" is not one of %s", preset,
                buffer_string(&names));
     buffer_release(&names);
     return ERROR_INVALID;
@@ -227,11 +229,12 @@ static enum error check_login(struct catalog_txn *txn, struct bytes name,
     }
     if (strcmp(old.credentials, settings->credentials) == 0 &&
         !location_is_same_origin(old.upstream, settings->upstream)) {
-        error = fail(why, ERROR_INVALID,
-                     PLACE ": the login %.60s is for %.100s, and would go to %.100s: name another "
-                           "one in credentials. If it is right for both, set the upstream without "
-                           "credentials first",
-                     old.credentials, old.upstream, settings->upstream);
+        error = fail(
+            why, ERROR_INVALID,
+            PLACE
+            ": the login %.60s is for %.100s, but would be sent to %.100s: set credentials to "
+            "another login. If it is valid for both, set the upstream without credentials first",
+            old.credentials, old.upstream, settings->upstream);
     }
     remote_settings_release(&old);
     return error;
@@ -249,7 +252,7 @@ static enum error check_port(const char *upstream, struct reason *why)
     return size > 0 && host[size - 1] != ':' && location_is_same_origin(upstream, upstream)
                ? OK
                : fail(why, ERROR_INVALID,
-                      PLACE ": upstream is a URL such as https://registry-1.docker.io or "
+                      PLACE ": upstream must be a URL such as https://registry-1.docker.io or "
                             "http://10.0.0.1:5000, not %.200s",
                       upstream);
 }

@@ -208,8 +208,8 @@ static void find_health(struct exchange *exchange, void (*next)(struct exchange 
                                                     .done = next});
     } else {
         exchange_fail_as(exchange, 400, "INVALID", NULL,
-                         "nodes is \"all\" (the state known to any node), or left out "
-                         "(what this one knows)");
+                         "nodes must be \"all\" (the state known to any node) or omitted (the "
+                         "state known to this node)");
     }
 }
 

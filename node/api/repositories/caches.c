@@ -78,10 +78,11 @@ static void find_warning(struct catalog_txn *txn, struct bytes glob, struct reas
         }
     }
     if (n > 0) {
-        (void)fail(warning, ERROR_INVALID,
-                   "%zu repositor%s there, such as " BYTES_FMT
-                   ": their images would have one copy, and go when there is no room",
-                   n, n == 1 ? "y is" : "ies are", BYTES_ARG(first));
+        (void)fail(
+            warning, ERROR_INVALID,
+            "%zu repositor%s there, such as " BYTES_FMT
+            ": their images would have only one copy, and would be evicted when the cache is full",
+            n, n == 1 ? "y is" : "ies are", BYTES_ARG(first));
     }
 }
 
@@ -118,12 +119,12 @@ enum error cache_delete(struct api_call *call)
     struct bytes glob = repositories_named(call);
 
     if (glob.size == 0 || glob.size > NAME_MAX_SIZE) {
-        return fail(call->why, ERROR_INVALID, "name the pattern: ?repositories=cache/**");
+        return fail(call->why, ERROR_INVALID, "specify the pattern: ?repositories=cache/**");
     }
     if (repositories_together(call, "quotas") != NULL) {
         return fail(call->why, ERROR_CONFLICT,
-                    "its quota goes with it, and the files have one of the same repositories: "
-                    "`caisson cache delete`, then apply them");
+                    "deleting the cache also deletes its quota, but the files have a quota for the "
+                    "same repositories: run `caisson cache delete`, then apply the files");
     }
     command_cache_delete(call->command, call->id, call->actor, glob);
     return OK;

@@ -34,7 +34,7 @@ static enum error check_tag(struct api_call *call, struct bytes tag)
 {
     return tag_is_valid(tag)
                ? OK
-               : fail(call->why, ERROR_INVALID, "tag must be the name of one, such as 1.0");
+               : fail(call->why, ERROR_INVALID, "tag must be a valid tag, such as 1.0");
 }
 
 static enum error read_digest(struct api_call *call, const char *key, struct bytes text,
@@ -111,8 +111,8 @@ static enum error tag_put(struct api_call *call)
     }
     if (catalog_manifest(call->txn, call->name, &put.digest, &manifest) != OK) {
         return fail(call->why, ERROR_MANIFEST_UNKNOWN,
-                    BYTES_FMT " does not have this image, and a tag names one of its own "
-                              "repository: push or promote it there",
+                    BYTES_FMT " does not have this image, and a tag can only point to an image in "
+                              "its own repository: push or promote the image there",
                     BYTES_ARG(call->name));
     }
     write_push(call, &manifest, &put);
@@ -205,11 +205,12 @@ static enum error deletion_refused(struct api_call *call, const struct command_r
     if (result->error != ERROR_PROMOTION_ONLY) {
         return result->error;
     }
-    return fail(call->why, result->error,
-                "repository " BYTES_FMT " takes only promotions, so nothing is deleted by hand: "
-                "`caisson stage rollback` takes a release back, and a rule of `caisson retention "
-                "create --stage` removes old ones",
-                BYTES_ARG(call->name));
+    return fail(
+        call->why, result->error,
+        "repository " BYTES_FMT
+        " is promotion-only, so you cannot delete from it directly: use `caisson stage rollback` "
+        "to undo a release, or `caisson retention create --stage` to remove old releases",
+        BYTES_ARG(call->name));
 }
 
 /* Deletions wait for all members, as on /v2: pulls by digest are answered without a quorum. */

@@ -38,7 +38,7 @@ static enum error alias_delete(struct api_call *call)
     struct bytes name = api_query(call, "name");
 
     if (name.size == 0 || name.size > NAME_MAX_SIZE) {
-        return fail(call->why, ERROR_INVALID, "name the alias: ?name=dev/web");
+        return fail(call->why, ERROR_INVALID, "specify the alias: ?name=dev/web");
     }
     command_alias_delete(call->command, call->id, call->actor, name);
     return OK;
@@ -70,7 +70,7 @@ static enum error read_rename(const json_t *body, const char **from, const char 
     if (error == OK && (!repository_name_is_valid(bytes_of_string(*from)) ||
                         !repository_name_is_valid(bytes_of_string(*to)))) {
         error = fail(why, ERROR_INVALID,
-                     PLACE ": from and to are names of repositories, such as dev/web");
+                     PLACE ": from and to must be repository names, such as dev/web");
     }
     return error;
 }

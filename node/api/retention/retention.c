@@ -100,10 +100,11 @@ static enum error check_remotes(struct api_call *call, const struct retention_ru
 
     NAME_FOR_EACH (glob, rule->repositories) {
         if (remote_of_repository(call->txn, glob, &remote) && !remote.is_ending) {
-            return fail(call->why, ERROR_INVALID,
-                        BYTES_FMT
-                        " belongs to a remote, where no rule applies: use the remote's `keep`",
-                        BYTES_ARG(glob));
+            return fail(
+                call->why, ERROR_INVALID,
+                BYTES_FMT
+                " belongs to a remote, where retention rules do not apply: use the remote's `keep`",
+                BYTES_ARG(glob));
         }
     }
     return OK;
@@ -321,12 +322,12 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
         struct manifest_record manifest;
         struct deleted_manifest deleted;
         char time[CLOCK_TEXT_MAX];
-        struct reason way = {"its image is gone, too"};
+        struct reason way = {"its image was also deleted"};
 
         if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
             catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
             (void)fail(&way, explanation->error,
-                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` brings it back",
+                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
                        BYTES_ARG(repository), BYTES_ARG(tag));
         }
         by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
@@ -384,7 +385,7 @@ static enum error explain_read(struct api_call *call)
     explanation->repository = api_query(call, "repository");
     explanation->tag = api_query(call, "tag");
     if (!repository_name_is_valid(explanation->repository) || !tag_is_valid(explanation->tag)) {
-        return fail(call->why, ERROR_INVALID, "name a repository and a tag of it");
+        return fail(call->why, ERROR_INVALID, "specify a repository and one of its tags");
     }
     explanation->repository = exchange_repository(call->exchange, explanation->repository);
     return exchange_check_action(call->exchange, ACTION_PULL, explanation->repository, call->why);

@@ -76,8 +76,8 @@ static enum error read_list(const json_t *body, const char *key, const char *wha
     }
     error = document_list(body, PLACE, key, what, &list, why);
     if (error == OK && json_array_size(list) > KEEP_PATTERNS_MAX) {
-        error =
-            fail(why, ERROR_INVALID, PLACE ": %s has at most %u of them", key, KEEP_PATTERNS_MAX);
+        error = fail(why, ERROR_INVALID, PLACE ": %s can have at most %u entries", key,
+                     KEEP_PATTERNS_MAX);
     }
     pack_array(out, json_array_size(list));
     for (size_t i = 0; error == OK && i < json_array_size(list); i++) {
@@ -110,12 +110,14 @@ static enum error read_keep(const json_t *body, struct retention_rule *rule, str
 
     rule->newest = 1;
     if (!json_is_object(keep) || json_object_size(keep) == 0) {
-        return fail(why, ERROR_INVALID,
-                    PLACE ": keep says what stays, such as {\"newest\": 5, \"within\": \"30d\"}");
+        return fail(
+            why, ERROR_INVALID,
+            PLACE ": keep must specify what to keep, such as {\"newest\": 5, \"within\": \"30d\"}");
     }
     rule->counts_images = json_object_get(keep, "images") != NULL;
     if (rule->counts_images && json_object_get(keep, "newest") != NULL) {
-        return fail(why, ERROR_INVALID, "%s: newest counts tags, images counts images: give one",
+        return fail(why, ERROR_INVALID,
+                    "%s: newest counts tags and images counts images: specify only one of them",
                     place);
     }
     error = document_check_members(keep, place, allowed, NULL, why);
@@ -137,7 +139,8 @@ static enum error check_name(struct bytes name, const json_t *body, struct reaso
 
     if (error == OK && given != NULL && !bytes_equal_string(name, given)) {
         return fail(why, ERROR_INVALID,
-                    PLACE ": retention is its name, " BYTES_FMT ", and names do not change",
+                    PLACE ": retention must be the rule's name, " BYTES_FMT
+                          ", and names cannot be changed",
                     name.size > 64 ? 64 : (int)name.size, (const char *)name.data);
     }
     return error;
@@ -162,9 +165,10 @@ enum error rule_body_read(struct bytes name, const json_t *body, struct rule_bod
         error = fail(why, ERROR_INVALID, PLACE ": repositories must not be null");
     }
     if (error == OK && json_object_get(body, "repositories") == NULL) {
-        error = fail(why, ERROR_INVALID,
-                     PLACE
-                     ": repositories has patterns of names: [\"dev/**\"], or [\"**\"] for all");
+        error = fail(
+            why, ERROR_INVALID,
+            PLACE
+            ": repositories must be a list of patterns, such as [\"dev/**\"], or [\"**\"] for all");
     }
     error = error != OK ? error
                         : read_list(body, "repositories", "patterns", "**", repositories_check,

@@ -14,7 +14,7 @@
 #include "store/catalog/name.h"
 
 #define ROWS_MAX 10000u /* Without ?n=. */
-#define PLACE    "the end of the tag"
+#define PLACE    "the tag's expiration"
 
 static json_t *end_json(struct bytes repository, struct bytes tag, uint64_t until_ms)
 {
@@ -36,7 +36,7 @@ static enum error end_list(struct api_call *call)
         return error;
     }
     if (only.size > 0 && !repository_name_is_valid(only)) {
-        return fail(call->why, ERROR_INVALID, "repository must be the name of one");
+        return fail(call->why, ERROR_INVALID, "repository must be a valid repository name");
     }
     only = exchange_repository(call->exchange, only);
     list = json_array();
@@ -66,10 +66,10 @@ static enum error write_end(struct api_call *call, struct bytes named, struct by
 
     if (!repository_name_is_valid(repository)) {
         return fail(call->why, ERROR_INVALID,
-                    "repository must be the name of one, such as dev/web");
+                    "repository must be a valid repository name, such as dev/web");
     }
     if (!tag_is_valid(tag)) {
-        return fail(call->why, ERROR_INVALID, "tag must be the name of one, such as pr-42");
+        return fail(call->why, ERROR_INVALID, "tag must be a valid tag, such as pr-42");
     }
     error = exchange_check_action(call->exchange, ACTION_PUSH, repository, call->why);
     if (error != OK) {
@@ -94,7 +94,8 @@ static enum error end_put(struct api_call *call)
     error = error != OK ? error : document_string(call->body, PLACE, "tag", &tag, call->why);
     error = error != OK ? error : document_duration(call->body, PLACE, "in", &in_ms, call->why);
     if (error == ERROR_NOT_FOUND) {
-        return fail(call->why, ERROR_INVALID, "in must say when the tag ends, such as 14d");
+        return fail(call->why, ERROR_INVALID,
+                    "\"in\" must specify when the tag expires, such as 14d");
     }
     return error != OK ? error
                        : write_end(call, bytes_of_string(repository), bytes_of_string(tag), in_ms);

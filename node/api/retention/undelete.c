@@ -51,7 +51,7 @@ static enum error listing_begin(struct api_call *call, struct listing *out)
     *out = (struct listing){.txn = call->txn, .repository = api_query(call, "repository")};
     if (!repository_name_is_valid(out->repository)) {
         return fail(call->why, ERROR_INVALID,
-                    "repository must be the name of one, such as dev/web");
+                    "repository must be a valid repository name, such as dev/web");
     }
     out->repository = exchange_repository(call->exchange, out->repository);
     error = exchange_check_action(call->exchange, ACTION_PULL, out->repository, call->why);
@@ -259,15 +259,17 @@ static enum error check_undelete(const json_t *body, struct reason *why)
         return error;
     }
     if (!repository_name_is_valid(bytes_of_string(repository))) {
-        return fail(why, ERROR_INVALID, "repository must be the name of one, such as dev/web");
+        return fail(why, ERROR_INVALID,
+                    "repository must be a valid repository name, such as dev/web");
     }
     if (tag != NULL && !tag_is_valid(bytes_of_string(tag))) {
-        return fail(why, ERROR_INVALID, "tag must be the name of one, such as 1.0");
+        return fail(why, ERROR_INVALID, "tag must be a valid tag, such as 1.0");
     }
     if (digest != NULL && digest_parse(bytes_of_string(digest), &parsed) != OK) {
-        return fail(why, ERROR_INVALID, "digest must be one, such as sha256:4f1c...");
+        return fail(why, ERROR_INVALID, "digest must be a valid digest, such as sha256:4f1c...");
     }
-    return tag != NULL || digest != NULL ? OK : fail(why, ERROR_INVALID, "name a tag or a digest");
+    return tag != NULL || digest != NULL ? OK
+                                         : fail(why, ERROR_INVALID, "specify a tag or a digest");
 }
 
 /* The last image that the tag named. */
@@ -305,7 +307,7 @@ static enum error undelete(struct api_call *call)
 
         return fail(call->why, ERROR_MANIFEST_UNKNOWN, BYTES_FMT " never had a tag " BYTES_FMT "%s",
                     BYTES_ARG(repository), BYTES_ARG(tag),
-                    was_cut ? ", or its image is gone and its history was cut" : "");
+                    was_cut ? ", or its image and its history were deleted" : "");
     }
     command_undelete(call->command, call->id, call->actor, repository, tag, &digest);
     call->answer = json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "tag",
@@ -341,9 +343,10 @@ static enum error undelete_all(struct api_call *call)
         is_valid = read_undeletion(json_array_get(images, i), &items[i]);
     }
     if (error == OK && !is_valid) {
-        error = fail(call->why, ERROR_INVALID,
-                     "name a repository, and 1 to %u images by digest and perhaps a tag",
-                     UNDELETE_MAX);
+        error =
+            fail(call->why, ERROR_INVALID,
+                 "specify a repository and 1 to %u images, each with a digest and an optional tag",
+                 UNDELETE_MAX);
     }
     if (error != OK) {
         return error;

@@ -88,7 +88,7 @@ static enum error sender_find(struct exchange *exchange, struct catalog_txn *txn
                     BYTES_ARG(actor));
     }
     if (digest.size > 0 && digest_parse(digest, &out->image) != OK) {
-        return fail(why, ERROR_INVALID, "the path must have the digest of an image");
+        return fail(why, ERROR_INVALID, "the path must contain the digest of an image");
     }
     CHECK(scanner.key.size <= sizeof out->pem);
     out->tool = scanner.tool;
@@ -179,8 +179,8 @@ static void list_put(struct exchange *exchange)
     } else if (!scan_queue_is_claimed(worker->upkeep->scans, exchange_actor(exchange),
                                       &list->sender.image)) {
         exchange_fail_as(exchange, 409, "CONFLICT", NULL,
-                         "no worker has a job for this image: its time is over, or the leader has "
-                         "changed; ask for the next job");
+                         "no worker has a job for this image: the job timed out, or the leader has "
+                         "changed; request the next job");
     } else {
         exchange_read_body(exchange, SCAN_PACKAGES_MAX, list_body_cb);
     }
@@ -259,7 +259,7 @@ static void result_prepare(struct signed_state *state)
         scan_fingerprint(state->result.details, &state->result.findings);
     } else if (scan_save_prepare(&state->save, state->result.details,
                                  buffer_view(&state->installed)) != OK) {
-        state->error = fail(&state->why, ERROR_TOO_LARGE, "the findings are too long to keep");
+        state->error = fail(&state->why, ERROR_TOO_LARGE, "the findings are too large to store");
     }
 }
 
@@ -444,7 +444,7 @@ static enum error result_write(struct api_call *call)
                             &kept);
     }
     buffer_release(&details);
-    return error == OK ? OK : fail(call->why, error, "the findings are too long to keep");
+    return error == OK ? OK : fail(call->why, error, "the findings are too large to store");
 }
 
 static enum error result_change(struct api_call *call)
@@ -561,8 +561,8 @@ static enum error failure_read(struct api_call *call, char cause[SCAN_CAUSE_MAX 
     if (text == NULL || out->tool_version.size > SCAN_LABEL_MAX ||
         (time.size > 0 && clock_parse(time, &out->database_ms) != OK)) {
         return fail(call->why, ERROR_INVALID,
-                    "a failure needs a cause; tool_version may have %d characters, and "
-                    "database_time is a time of RFC 3339",
+                    "a failure needs a cause; tool_version is limited to %d characters, and "
+                    "database_time must be an RFC 3339 time",
                     SCAN_LABEL_MAX);
     }
     letters_copy(cause, SCAN_CAUSE_MAX + 1, text, strlen(text));

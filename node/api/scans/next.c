@@ -85,7 +85,7 @@ static enum error read_database(struct api_call *call, struct scan_greeting *out
         return error;
     }
     if (clock_parse(time, &out->database_ms) != OK) {
-        return fail(call->why, ERROR_INVALID, "database_time must be a time of RFC 3339");
+        return fail(call->why, ERROR_INVALID, "database_time must be an RFC 3339 time");
     }
     /* Its results would be refused, and every other worker's database would count as old. */
     if (out->database_ms > agreed_time_ms(call->worker) + FUTURE_MS) {
@@ -118,7 +118,7 @@ static enum error read_loaded(struct api_call *call, const struct scanner_record
         if (name.size == 0 || digest_parse(json_member_bytes(entry, "digest"), &digest) != OK ||
             clock_parse(json_member_bytes(entry, "time"), &built_ms) != OK) {
             return fail(call->why, ERROR_INVALID,
-                        "each entry of loaded needs a name, a digest and a time of RFC 3339");
+                        "each entry of loaded needs a name, a digest and an RFC 3339 time");
         }
         if ((is_database || bytes_equal(name, scanner->java_database)) &&
             built_ms <= agreed_time_ms(call->worker) + FUTURE_MS) {
@@ -252,7 +252,7 @@ static void take_jobs(const struct scan_desk *desk, struct scan_worker *worker, 
     out->jobs = n > 0 ? json_array() : NULL;
     for (size_t i = 0; i < n; i++) {
         if (json_array_append_new(out->jobs, job_json(desk, &jobs[i], worker->until_ms)) != 0) {
-            out->error = fail(&out->why, ERROR_UNAVAILABLE, "no key could be made for the job");
+            out->error = fail(&out->why, ERROR_UNAVAILABLE, "no key could be created for the job");
             scan_line_dismiss(&desk->roster->line, bytes_of_string(worker->name));
             return;
         }
@@ -310,7 +310,7 @@ static unsigned look(struct exchange *exchange, bool is_over)
     struct scan_visit visit;
 
     if (is_over && !question->is_leaving) {
-        exchange_fail_later(exchange, 0, &(struct reason){"this node stops"});
+        exchange_fail_later(exchange, 0, &(struct reason){"this node is stopping"});
         return 0;
     }
     if (!exchange_is_confirmed(exchange)) {
@@ -329,7 +329,8 @@ static unsigned look(struct exchange *exchange, bool is_over)
     } else if (!found.is_final && waited_ms < question->wait_ms) {
         return LOOK_MS;
     } else if (found.is_unsure && question->wait_ms == 0) {
-        exchange_fail_later(exchange, 0, &(struct reason){"the leader still looks for images"});
+        exchange_fail_later(exchange, 0,
+                            &(struct reason){"the leader is still looking for images to scan"});
     } else {
         exchange_answer(exchange, 204, NULL, BYTES_NONE);
     }

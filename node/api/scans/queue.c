@@ -342,11 +342,11 @@ static enum error read_request(struct api_call *call, struct request *out)
         return error;
     }
     if (!repository_name_is_valid(out->repository) || digest_parse(digest, &out->digest) != OK) {
-        return fail(call->why, ERROR_INVALID, "a scan needs repository and digest, of an image");
+        return fail(call->why, ERROR_INVALID, "a scan needs the repository and digest of an image");
     }
     out->since_ms = catalog_log_time(call->txn);
     if (since.size > 0 && clock_parse(since, &out->since_ms) != OK) {
-        return fail(call->why, ERROR_INVALID, "since must be that of an earlier answer");
+        return fail(call->why, ERROR_INVALID, "since must be a value from an earlier response");
     }
     out->repository = exchange_repository(call->exchange, out->repository);
     error = exchange_check_action(call->exchange, ACTION_PULL, out->repository, call->why);
@@ -390,12 +390,13 @@ static enum error request_post(struct api_call *call)
     }
     if (!is_covered) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "no scanner looks at " BYTES_FMT ": see `caisson scanner list`",
+                    "no scanner covers " BYTES_FMT ": see `caisson scanner list`",
                     BYTES_ARG(request.repository));
     }
     if (request.is_refused) {
         return fail(call->why, ERROR_DENIED,
-                    "that is too many scans at once: ask for fewer platforms, or later");
+                    "too many scans were requested at the same time: request fewer platforms, or "
+                    "try again later");
     }
     return json_array_size(request.scans) > 0
                ? OK

@@ -79,7 +79,7 @@ static enum error take_key(const json_t *body, struct put_body *out, struct reas
         return error;
     }
     if (!signature_key_of_pem(pem, key)) {
-        return fail(why, ERROR_INVALID, PLACE ": key is a public Ed25519 key, as PEM");
+        return fail(why, ERROR_INVALID, PLACE ": key must be a public Ed25519 key in PEM format");
     }
     signature_key_pem(bytes_of(key, sizeof key), &out->key);
     out->record.key = buffer_view(&out->key);
@@ -169,7 +169,7 @@ enum error scanner_put(struct api_call *call)
     if (error == OK && body.record.java_database.size > 0 &&
         catalog_level(call->txn) < LEVEL_VERIFIED) {
         error = fail(call->why, ERROR_UNSUPPORTED,
-                     "java_database needs feature level %d: upgrade all members first",
+                     "java_database needs feature level %d: upgrade all nodes first",
                      LEVEL_VERIFIED);
     }
     if (error == OK) {

@@ -38,7 +38,7 @@ void service_metrics(struct worker *worker, struct buffer *out)
                  " %" PRIu64 "\n",
                  n);
     buffer_print(out,
-                 "# HELP " FULL " Quotas of which nine tenths or more are used.\n# TYPE " FULL
+                 "# HELP " FULL " Quotas that are at least 90 percent used.\n# TYPE " FULL
                  " gauge\n" FULL " %" PRIu64 "\n",
                  n_full);
 }

@@ -184,8 +184,9 @@ static json_t *describe(const struct trace *trace)
     json_t *answer = json_object();
     char because[400];
 
-    snprintf(because, sizeof because, "%s answered %lld%s%s", json_member_string(first, "node"),
-             (long long)status, why != NULL ? ": " : "", why != NULL ? why : "");
+    snprintf(because, sizeof because, "%s responded with %lld%s%s",
+             json_member_string(first, "node"), (long long)status, why != NULL ? ": " : "",
+             why != NULL ? why : "");
     json_object_set_new(answer, "allowed", json_boolean(!is_refused));
     json_object_set_new(answer, "because", json_string(because));
     json_object_set_new(answer, "grants", json_array());
@@ -205,9 +206,9 @@ static void all_answered(struct exchange *exchange)
 
     if (trace->refusal == NULL && json_array_size(trace->handled) == 0) {
         exchange_fail(exchange, ERROR_NOT_FOUND,
-                      &(struct reason){"no node remembers this request of yours: each keeps its "
-                                       "last 10,000 refusals and some thousand other requests "
-                                       "until it is restarted"});
+                      &(struct reason){
+                          "no node has a record of this request by you: each node keeps its last "
+                          "10,000 rejected requests and a few thousand others until it restarts"});
         return;
     }
     answer = trace->refusal != NULL ? json_copy(trace->refusal) : describe(trace);

@@ -65,7 +65,7 @@ static void add_stored(const struct query *query)
 static enum error of_cluster(struct api_call *call, const struct query *query)
 {
     if (query->name.size > 0) {
-        return fail(call->why, ERROR_INVALID, "name goes with of=remote or of=pipeline");
+        return fail(call->why, ERROR_INVALID, "name requires of=remote or of=pipeline");
     }
     add_stored(query);
     add_sums(query, "pushes", STATISTIC_PUSHES);
@@ -78,11 +78,12 @@ static enum error of_remote(struct api_call *call, const struct query *query)
     struct remote_record remote;
 
     if (!exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
-        return fail(call->why, ERROR_DENIED, "only administrators see the figures of remotes");
+        return fail(call->why, ERROR_DENIED,
+                    "only administrators may see the statistics of remotes");
     }
     if (catalog_remote(call->txn, query->name, &remote) != OK) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no remote of this name: see `caisson remote list`");
+                    "there is no remote with this name: see `caisson remote list`");
     }
     add_sums(query, "hits", STATISTIC_HITS);
     add_sums(query, "misses", STATISTIC_MISSES);
@@ -165,7 +166,7 @@ static enum error read_periods(struct api_call *call, struct query *query)
     struct reason why;
 
     if (!is_hourly && step.size > 0 && !bytes_equal_string(step, statistics_days.name)) {
-        return fail(call->why, ERROR_INVALID, "step is hour or day");
+        return fail(call->why, ERROR_INVALID, "step must be hour or day");
     }
     query->step = is_hourly ? &statistics_hours : &statistics_days;
     query->last = now_ms / query->step->ms;
@@ -211,10 +212,11 @@ static enum error statistics_get(struct api_call *call)
         return of_cluster(call, &query);
     }
     if (!is_remote && !bytes_equal_string(of, "pipeline")) {
-        return fail(call->why, ERROR_INVALID, "of is cluster, remote or pipeline");
+        return fail(call->why, ERROR_INVALID, "\"of\" must be cluster, remote or pipeline");
     }
     if (query.name.size == 0 || query.name.size > STATISTIC_SUBJECT_MAX) {
-        return fail(call->why, ERROR_INVALID, "name must be that of a " BYTES_FMT, BYTES_ARG(of));
+        return fail(call->why, ERROR_INVALID, "name must be the name of a " BYTES_FMT,
+                    BYTES_ARG(of));
     }
     return is_remote ? of_remote(call, &query) : of_pipeline(call, &query);
 }

@@ -86,13 +86,14 @@ static void reason_of(const struct explanation *explanation, char *out, size_t s
         snprintf(out, size, BYTES_FMT " is the first member that has it", BYTES_ARG(member));
         return;
     case OWNER_UNSURE:
-        snprintf(out, size,
-                 BYTES_FMT
-                 " has it, but a remote did not answer whether it has the name, too. "
-                 "Requests get 503 until it answers, or an administrator decides: caisson "
-                 "virtual update " BYTES_FMT " --add-claim " BYTES_FMT "='" BYTES_FMT "'",
-                 BYTES_ARG(member), BYTES_ARG(record->name), BYTES_ARG(member),
-                 BYTES_ARG(explanation->name));
+        snprintf(
+            out, size,
+            BYTES_FMT
+            " has it, but a remote did not report whether it also has the name. Requests fail with "
+            "503 until it responds, or an administrator decides: caisson virtual update " BYTES_FMT
+            " --add-claim " BYTES_FMT "='" BYTES_FMT "'",
+            BYTES_ARG(member), BYTES_ARG(record->name), BYTES_ARG(member),
+            BYTES_ARG(explanation->name));
         return;
     case OWNER_NOBODY:
         break;
@@ -164,8 +165,9 @@ enum error virtual_explain(struct api_call *call)
         .exchange = call->exchange, .txn = call->txn, .name = api_query(call, "repository")};
 
     if (!repository_name_is_valid(explanation.name)) {
-        return fail(call->why, ERROR_INVALID,
-                    "name a repository without the virtual's own name: ?repository=acme/web");
+        return fail(
+            call->why, ERROR_INVALID,
+            "specify a repository without the virtual repository's prefix: ?repository=acme/web");
     }
     if (catalog_virtual(call->txn, call->name, &explanation.record) == OK) {
         find_owner(&explanation);

@@ -125,12 +125,12 @@ static enum error check_texts(const json_t *list, const char *what, struct reaso
     size_t i;
 
     if (!json_is_array(list)) {
-        return fail(why, ERROR_INVALID, PLACE ": %s is a list of texts", what);
+        return fail(why, ERROR_INVALID, PLACE ": %s must be a list of strings", what);
     }
     json_array_foreach(list, i, text)
     {
         if (!json_is_string(text)) {
-            return fail(why, ERROR_INVALID, PLACE ": %s is a list of texts", what);
+            return fail(why, ERROR_INVALID, PLACE ": %s must be a list of strings", what);
         }
     }
     return OK;
@@ -162,14 +162,14 @@ static enum error check_claims(const json_t *members, const json_t *claims, stru
     }
     if (!json_is_object(claims)) {
         return fail(why, ERROR_INVALID,
-                    PLACE ": claims has a list of patterns for each member: {\"apps\": "
-                          "[\"acme/**\"]}");
+                    PLACE ": claims must have a list of patterns for each member, such as "
+                          "{\"apps\": [\"acme/**\"]}");
     }
     json_object_foreach((json_t *)(uintptr_t)claims, name, list)
     {
         error = error != OK ? error : check_texts(list, "each member's claims", why);
         if (error == OK && !is_listed(members, name)) {
-            error = fail(why, ERROR_INVALID, PLACE ": %.64s, which has claims, is no member", name);
+            error = fail(why, ERROR_INVALID, PLACE ": %.64s has claims, but is not a member", name);
         }
     }
     return error;
@@ -186,7 +186,7 @@ static enum error check_body(struct bytes virtual_name, const json_t *body, stru
     error = error != OK ? error : document_text(body, PLACE, "push", &push, why);
     error = error != OK ? error : check_texts(members, "members", why);
     if (error == OK && json_array_size(members) > VIRTUAL_MEMBERS_MAX) {
-        return fail(why, ERROR_INVALID, PLACE " has at most %u members", VIRTUAL_MEMBERS_MAX);
+        return fail(why, ERROR_INVALID, PLACE " can have at most %u members", VIRTUAL_MEMBERS_MAX);
     }
     return error != OK ? error : check_claims(members, json_object_get(body, "claims"), why);
 }

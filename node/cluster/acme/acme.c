@@ -118,7 +118,7 @@ static void fail_order(struct acme *acme, const char *why, uint64_t asked_ms)
 
     acme->again_ms = clock_monotonic_ms() + pause_ms;
     duration_format(pause_ms, pause);
-    LOG_ERROR("no certificate for clients from %s: %s. The next try is in %s",
+    LOG_ERROR("could not get a TLS certificate from %s: %s. The next attempt is in %s",
               acme->config->acme_directory, why, pause);
 }
 
@@ -181,7 +181,7 @@ static void propose(struct acme *acme, enum acme_part part, struct bytes text, s
     buffer_init(&sealed, ACME_KEY_MAX);
     if (cluster_seal(acme->worker->catalog, ACME_SEAL, key, &sealed) != OK ||
         buffer_status(&sealed) != OK) {
-        fail_order(acme, "its key cannot be sealed", 0);
+        fail_order(acme, "its key cannot be encrypted", 0);
         buffer_release(&sealed);
         rest(acme);
         return;
@@ -232,7 +232,8 @@ static enum error try_pair(const struct acme *acme, const struct order_end *end,
     }
     return error == OK &&
                    acme_is_due(&fresh, NULL, directory, acme->config->acme_names, tls_clock_ms())
-               ? fail(why, ERROR_PEER, "its certificate lacks a name, or is for another time")
+               ? fail(why, ERROR_PEER,
+                      "its certificate lacks a name, or has the wrong validity period")
                : error;
 }
 
@@ -262,7 +263,7 @@ static void log_advice(const struct acme *acme, const json_t *answer)
     char when[CLOCK_TEXT_MAX];
 
     clock_format(schedule_renewal_ms(&acme->held.period, &acme->held.advice), when);
-    LOG_INFO("on the advice of %s, the certificate for clients is due for renewal at %s%s%.300s",
+    LOG_INFO("as recommended by %s, the TLS certificate is due for renewal at %s%s%.300s",
              acme->config->acme_directory, when, explanation != NULL ? ": see " : "",
              explanation != NULL ? explanation : "");
 }
@@ -280,9 +281,9 @@ static void advice_done(struct order *order, const struct order_end *end)
         uint64_t retry_ms = pause_after(held, ++held->failed_questions, end->pause_ms);
 
         pause_ms = retry_ms < pause_ms ? retry_ms : pause_ms;
-        LOG_WARN("no advice from %s when to renew the certificate for clients: %s",
+        LOG_WARN("%s did not provide a renewal time for the TLS certificate: %s",
                  acme->config->acme_directory,
-                 end->error != OK ? end->why.text : "it answered without a valid window");
+                 end->error != OK ? end->why.text : "it responded without a valid window");
     } else {
         held->failed_questions = 0;
     }

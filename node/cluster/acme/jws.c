@@ -93,12 +93,13 @@ static enum error write_head(struct bytes key, const struct jws_head *head, stru
     enum error error = OK;
 
     if (value == NULL) {
-        return fail(why, ERROR_INVALID, "the server's nonce or URL is no text");
+        return fail(why, ERROR_INVALID, "the server's nonce or URL is not a valid string");
     }
     if (head->account != NULL) {
         account = json_string(head->account);
-        error = account != NULL ? OK
-                                : fail(why, ERROR_INVALID, "the URL of the account is no text");
+        error = account != NULL
+                    ? OK
+                    : fail(why, ERROR_INVALID, "the URL of the account is not a valid string");
         if (error == OK) {
             json_object_set_new(value, "kid", account);
         }
@@ -205,7 +206,8 @@ enum error jws_bind(struct bytes key, const char *url, const char *secret_id, st
     buffer_init(&raw, SECRET_MAX);
     if (head == NULL || base64_decode(secret, BASE64_EITHER, &raw) != OK || raw.size == 0) {
         error = fail(why, ERROR_INVALID,
-                     "acme.eab_key_id is no text, or acme.eab_key_file has no key in base64");
+                     "acme.eab_key_id is not a valid string, or acme.eab_key_file does not contain "
+                     "a base64 key");
     }
     if (error == OK) {
         error = read_jwk(key, &jwk, why);

@@ -75,7 +75,7 @@ static void misunderstood(struct order *order, const char *what)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_PEER, "it answered without %s", what);
+    (void)fail(&why, ERROR_PEER, "it responded without %s", what);
     end_badly(order, ERROR_PEER, &why);
 }
 
@@ -400,7 +400,7 @@ static void refuse_name(struct order *order, const json_t *authorization)
     const char *name = json_member_string(identifier, "value");
     struct reason why;
 
-    (void)fail(&why, ERROR_DENIED, "it could not check %.100s: %.300s",
+    (void)fail(&why, ERROR_DENIED, "it could not validate %.100s: %.300s",
                name != NULL ? name : "a name", detail != NULL ? detail : "it did not say why");
     end_badly(order, ERROR_DENIED, &why);
 }
@@ -497,7 +497,7 @@ static void take_answer(struct order *order, const json_t *answer)
         take_order(order, answer);
         break;
     case ORDER_CERTIFICATE:
-        IMPOSSIBLE("a certificate is no JSON");
+        IMPOSSIBLE("a certificate is not JSON");
     }
 }
 
@@ -522,7 +522,7 @@ static void take_problem(struct order *order, const json_t *problem)
         ask_with(order, ORDER_NEW, order->new_order, order_payload(order));
         return;
     }
-    (void)fail(&with.why, with.error, "it answered with status %u: %.300s", order->request.status,
+    (void)fail(&with.why, with.error, "it responded with status %u: %.300s", order->request.status,
                detail != NULL ? detail : "it did not say why");
     end(order, &with);
 }

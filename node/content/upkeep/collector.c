@@ -81,12 +81,11 @@ static void run_over(struct collector *collector)
     uint64_t wait_ms = collector->interval_ms;
 
     if (collector->expired > 0) {
-        LOG_INFO("collected %" PRIu64 " manifests that had no tag for long enough",
-                 collector->expired);
+        LOG_INFO("garbage collection deleted %" PRIu64 " untagged manifests", collector->expired);
     }
     if (collector->run.links + collector->run.blobs > 0) {
-        LOG_INFO("collected %" PRIu64 " blobs, %" PRIu64 " bytes; %" PRIu64
-                 " links of repositories were not needed any more",
+        LOG_INFO("garbage collection deleted %" PRIu64 " blobs, %" PRIu64 " bytes, and %" PRIu64
+                 " unused repository links",
                  collector->run.blobs, collector->run.bytes, collector->run.links);
     }
     collector->run = (struct collect_result){0};

@@ -47,7 +47,7 @@ struct cutter {
 static void pass_end(struct cutter *cutter, uint64_t rest_ms)
 {
     if (cutter->n_cut > 0) {
-        LOG_INFO("cut %" PRIu64 " old records of the history", cutter->n_cut);
+        LOG_INFO("deleted %" PRIu64 " old history records", cutter->n_cut);
     }
     cutter->n_cut = 0;
     cutter->place = (struct cut_place){0};

@@ -175,8 +175,9 @@ static void record_last(struct pass *pass, enum confirmation_event event)
 
 static void lapse(struct pass *pass)
 {
-    LOG_INFO("the issuer %s has not confirmed %s for too long: access ends until the next login",
-             pass->issuer, pass->turn.user);
+    LOG_INFO(
+        "the issuer %s has not confirmed %s for too long: access is suspended until the next login",
+        pass->issuer, pass->turn.user);
     record_last(pass, CONFIRMATION_LAPSED);
 }
 
@@ -232,7 +233,7 @@ static void userinfo_cb(struct issuer_client *client, enum error error)
     if (error == ERROR_UNAVAILABLE) {
         keep_groups(pass, client->kind, client->why.text);
     } else if (error == OK && !sign_on_claims_add(pass->turn.check.claims, client->body)) {
-        keep_groups(pass, FAILURE_SETUP, "the userinfo endpoint tells about somebody else");
+        keep_groups(pass, FAILURE_SETUP, "the userinfo endpoint returned a different user");
     } else {
         pass->turn.lacks_userinfo = error == ERROR_DENIED;
         take_groups(pass);
@@ -251,7 +252,7 @@ static void checked_cb(struct issuer_check *check, enum error error)
         keep_groups(pass, error == ERROR_UNAVAILABLE ? FAILURE_SILENT : FAILURE_SETUP,
                     check->why.text);
     } else if (!bytes_equal(json_member_bytes(check->claims, "sub"), id_of(turn))) {
-        keep_groups(pass, FAILURE_SETUP, "the ID token is about somebody else");
+        keep_groups(pass, FAILURE_SETUP, "the ID token is for a different user");
     } else if (sign_on_claims_are_thin(&turn->client.issuer, check->claims)) {
         issuer_client_userinfo(&turn->client, json_member_string(turn->tokens, "access_token"),
                                userinfo_cb);
@@ -348,7 +349,7 @@ static void refreshed_cb(struct issuer_client *client, enum error error)
         json_member_bytes(client->body, "id_token").size == 0) {
         client->kind = FAILURE_SILENT;
         error =
-            fail(&client->why, ERROR_UNAVAILABLE, "its token endpoint answered without a token");
+            fail(&client->why, ERROR_UNAVAILABLE, "its token endpoint responded without a token");
     }
     if (error != OK && !is_refusal(client)) {
         go_without(pass, client->status >= 400 && client->status < 500);
@@ -469,10 +470,9 @@ static bool next_round(struct pass *pass)
         return false;
     }
     if (looks_like_outage(tally)) {
-        LOG_WARN(
-            "the issuer %s refuses nearly everybody (%zu more people), which looks like an outage: "
-            "they keep their access, and `caisson doctor` says what to do",
-            pass->issuer, n);
+        LOG_WARN("the issuer %s refuses nearly all users (%zu more), which looks like an outage: "
+                 "they keep their access, and `caisson doctor` shows what to do",
+                 pass->issuer, n);
         pass->round = ROUND_HOLD;
     } else if (tally->n_confirmed == 0 && tally->n_unanswered > 0) {
         return false; /* Nothing shows that the issuer works. */

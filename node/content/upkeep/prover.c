@@ -278,7 +278,7 @@ static void told_cb(struct control_propose *propose, enum error error,
         return;
     }
     if (error != OK || result->error != OK) {
-        LOG_WARN("proof %s: the statement did not get into the log: %s", prover->id,
+        LOG_WARN("proof %s: the statement could not be written to the Raft log: %s", prover->id,
                  error != OK ? error_text(error) : result->why.text);
         prover->has_left = error == OK && result->error == ERROR_DENIED;
     } else if (prover->is_key && goes_on) {

@@ -182,8 +182,8 @@ static void conclude(struct recheck *recheck)
     if (n > 0) {
         provider_failed(access_provider_failures(recheck->worker->access), plan->provider,
                         FAILURE_SETUP,
-                        "the directory %s does not show whether %zu of its people have left, so "
-                        "their keys go on working: %s",
+                        "the directory %s does not show whether %zu of its users have left, so "
+                        "their keys keep working: %s",
                         plan->provider, n, recheck->hidden.text);
     }
     set_hidden(recheck, plan, n > 0);
@@ -256,7 +256,7 @@ static void answered_cb(struct directory_lookup *lookup)
         return;
     }
     if (lookup->error != OK) {
-        LOG_WARN("the people of the directory %s cannot be looked up again: %s", lookup->provider,
+        LOG_WARN("the users of the directory %s cannot be rechecked: %s", lookup->provider,
                  lookup->why.text);
         end_and_tell(recheck, false, false);
         return;
@@ -270,7 +270,7 @@ static void answered_cb(struct directory_lookup *lookup)
         ask(recheck);
         return;
     }
-    LOG_INFO("the directory %s says something new about %zu people", lookup->provider, n);
+    LOG_INFO("the directory %s reports changes for %zu users", lookup->provider, n);
     command_id_make(&id);
     buffer_init(&recheck->propose.bytes, COMMAND_SIZE_MAX);
     command_external_check(&recheck->propose.bytes, &id, BYTES_LITERAL("caisson"), provider,

@@ -178,7 +178,7 @@ static void remove_work_cb(uv_work_t *work, int result)
         }
     }
     if (n_removed > 0) {
-        LOG_DEBUG("removed %zu blobs, %" PRIu64 " bytes, that other nodes hold now", n_removed,
+        LOG_DEBUG("removed %zu blobs, %" PRIu64 " bytes, that other nodes now store", n_removed,
                   releaser->bytes);
     }
     /* A tick must come between two offers, or a busy cache would hold up all else. */

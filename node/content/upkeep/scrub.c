@@ -189,7 +189,7 @@ static void pass_begin(struct scrub *scrub)
     scrub->state.pass = (struct scrub_pass){.started_ms = clock_wall_ms()};
     scrub->state.cursor = (struct digest){0};
     scrub->state.is_running = true;
-    LOG_INFO("scrub: a pass begins");
+    LOG_INFO("scrub: starting a pass");
 }
 
 static void pass_end(struct scrub *scrub)
@@ -261,7 +261,7 @@ static void step_work(uv_work_t *work)
     scrub->is_done = true;
     if (scrub->saves) {
         if (scrub_state_save(scrub->directory, &scrub->state, &why) != OK) {
-            LOG_WARN("scrub: where the pass stands could not be kept: %s", why.text);
+            LOG_WARN("scrub: the progress could not be saved: %s", why.text);
         }
         scrub->error = OK;
         return;
@@ -433,7 +433,7 @@ void scrub_open(const struct scrub_options *options, struct scrub **out)
     scrub->default_rate = options->bytes_per_second;
     scrub_state_load(scrub->directory, &scrub->state);
     if (scrub->state.is_running) {
-        LOG_INFO("scrub: goes on after %" PRIu64 " blobs", scrub->state.pass.blobs);
+        LOG_INFO("scrub: resuming after %" PRIu64 " blobs", scrub->state.pass.blobs);
     } else {
         scrub->state.rate = scrub->default_rate;
     }

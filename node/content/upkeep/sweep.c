@@ -127,7 +127,7 @@ static void drops_work(uv_work_t *work)
             sweep->files++;
             sweep->bytes += size;
         } else if (error != ERROR_NOT_FOUND && error != ERROR_EXISTS) {
-            LOG_WARN("a collected blob stays on the disk until the next start: %s", why.text);
+            LOG_WARN("a deleted blob remains on the disk until the next start: %s", why.text);
         }
     }
 }
@@ -244,7 +244,7 @@ static void quarantine_sweep(struct walk *walk)
     if (n > 0) {
         LOG_INFO("removed %u damaged files from quarantine/: %s", n,
                  sweep->is_short ? "the disk has no room for them"
-                                 : "they were there for quarantine_days");
+                                 : "they are older than quarantine_days");
     }
 }
 
@@ -258,7 +258,7 @@ static void walk_work(uv_work_t *work)
     catalog_read(sweep->worker->catalog, &walk.txn);
     if (blob_shard_visit(sweep->worker->content->blobs, sweep->shard, walk_visit, &walk, &why) !=
         OK) {
-        LOG_WARN("the walk over the disk passes over a directory: %s", why.text);
+        LOG_WARN("the disk sweep skipped a directory: %s", why.text);
     }
     if (sweep->seeks_lost) {
         lost_seek(&walk);
@@ -278,7 +278,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     sweep->is_proposing = false;
     periodic_end(&sweep->job);
     if (error != OK || result->error != OK) {
-        LOG_DEBUG("files that the catalog does not know are left for the next walk");
+        LOG_DEBUG("files that are not in the metadata database are left for the next sweep");
     }
     sweep_next(sweep);
 }

@@ -54,7 +54,7 @@ static void proposed_cb(struct proposal *proposal, enum error error, uint64_t in
     announcer->is_proposing = false;
     announcer->not_before_ms = clock_monotonic_ms() + PAUSE_MS;
     if (error == OK && command_result_read(result, &decoded) == OK && decoded.error != OK) {
-        LOG_WARN("this member could not be announced: %s", decoded.why.text);
+        LOG_WARN("this node could not be announced: %s", decoded.why.text);
     }
 }
 
@@ -118,8 +118,8 @@ static bool is_too_new(struct announcer *announcer, struct catalog_txn *txn)
                       catalog_level(txn) < LEVEL_OPERATIONS;
 
     if (is_too_new && !announcer->has_warned) {
-        LOG_WARN("this node has a name as its address: the others are told once all of them run a "
-                 "version that looks names up");
+        LOG_WARN("this node's address is a host name: it is announced to the other nodes when all "
+                 "of them run a version that supports host names");
     }
     announcer->has_warned = is_too_new;
     return is_too_new;

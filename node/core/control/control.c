@@ -71,7 +71,7 @@ static size_t list_members(struct catalog *catalog, struct member out[CONSENSUS_
     catalog_read(catalog, &txn);
     MEMBER_FOR_EACH (record, &txn) {
         if (n == CONSENSUS_MEMBERS_MAX || record.raft_address.size >= sizeof out->address) {
-            LOG_ERROR("member %016llx does not fit the member table; ignored",
+            LOG_ERROR("node %016llx does not fit in the member table and is ignored",
                       (unsigned long long)record.id);
             continue;
         }
@@ -209,11 +209,11 @@ void control_status(struct control *control, struct consensus_status *out)
 /* --- proposing -------------------------------------------------------------------------------- */
 
 static const struct reason why_stuck = {
-    "this node got no answer from its log in time, probably because its disk hangs. The change may "
-    "or may not take effect: look at another node before you repeat it"};
+    "this node's Raft log did not respond in time, probably because its disk hangs. The change may "
+    "or may not take effect: check on another node before you repeat it"};
 static const struct reason why_unseen = {
-    "the change was made, but this node is behind and cannot show its result: look at another node "
-    "before you repeat it"};
+    "the change was made, but this node is behind and cannot show its result: check on another "
+    "node before you repeat it"};
 static const struct reason why_behind = {
     "the change was not made, and this node is behind: send the request to another node"};
 

@@ -60,7 +60,7 @@ void leader_room_init(struct leader_room *room, struct consensus *consensus,
 static void say_change(struct leader_room *room, bool is_full, const char *why)
 {
     if (is_full && !room->is_full) {
-        LOG_ERROR("this node takes no uploads: %s; make room", why);
+        LOG_ERROR("this node is not accepting uploads: %s; free up disk space", why);
     } else if (!is_full && room->is_full) {
         LOG_INFO("there is room for uploads again");
     }
@@ -83,12 +83,14 @@ static void hand_over(struct leader_room *room, const struct placement *members,
     }
     if (consensus_transfer(room->consensus, to, &why) != OK) {
         LOG_WARN("%s, but: %s",
-                 room->is_full ? "the disk here is full" : "a witness should not lead", why.text);
+                 room->is_full ? "this node's disk is full" : "a witness should not lead",
+                 why.text);
         return;
     }
     room->again_ms = now + AGAIN_MS;
     if (room->is_full) {
-        LOG_WARN("the disk here is full, so a node with more room takes over as the leader");
+        LOG_WARN(
+            "this node's disk is full, so a node with more free space takes over as the leader");
     } else {
         LOG_INFO("this node is a witness, so another node takes over as the leader");
     }

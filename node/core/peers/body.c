@@ -110,7 +110,7 @@ void peer_write_piece(struct peer_request *request, struct piece *piece)
     PRE(!request->ended);
     piece_queue_add(&request->queue, piece);
     if (request->queue.size > PEER_QUEUE_MAX) {
-        request->error = fail(&request->why, ERROR_TOO_LARGE, "too much waits for a peer");
+        request->error = fail(&request->why, ERROR_TOO_LARGE, "too much data is queued for a peer");
         request->failed_idle = true;
     }
     peer_kick(request);

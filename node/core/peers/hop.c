@@ -123,11 +123,11 @@ static void hop_free(struct hop *hop)
 static enum error judge_end(const struct hop *hop, CURLcode code, struct reason *why)
 {
     if (hop->is_late && hop->has_header) {
-        return fail(why, ERROR_TIMEOUT, "nothing came for %" PRIu64 " s",
+        return fail(why, ERROR_TIMEOUT, "no data arrived for %" PRIu64 " s",
                     hop->hops->idle_ms / 1000);
     }
     if (hop->is_late) {
-        return fail(why, ERROR_TIMEOUT, "no answer for %" PRIu64 " s", hop->header_ms / 1000);
+        return fail(why, ERROR_TIMEOUT, "no response for %" PRIu64 " s", hop->header_ms / 1000);
     }
     return code == CURLE_OK || hop->is_enough
                ? outbound_way_judge(&hop->way, hop->easy, why)

@@ -123,7 +123,7 @@ static enum error judge_end(const struct outbound_request *request, CURLcode cod
 
     if (code != CURLE_OK) {
         return way->refused == OK && buffer_status(&request->answer) != OK
-                   ? fail(why, ERROR_TOO_LARGE, "its answer is longer than %zu bytes",
+                   ? fail(why, ERROR_TOO_LARGE, "its response is longer than %zu bytes",
                           request->answer_max)
                    : outbound_way_explain(way, request->easy, code, why);
     }
@@ -169,7 +169,7 @@ bool outbound_header(const struct outbound_request *request, const char *name, c
 void outbound_status_explain(const struct outbound_request *request, const struct reason *why,
                              struct reason *out)
 {
-    (void)fail(out, ERROR_PEER, "it%s%.150s answered with status %u%s",
+    (void)fail(out, ERROR_PEER, "it%s%.150s responded with status %u%s",
                why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
                request->status / 100 == 3 ? ", and redirects are not followed" : "");
 }
@@ -310,12 +310,12 @@ static enum error judge_host(const struct outbound_rules *rules, const char *hos
         return is_listed(rules, (const struct sockaddr *)&address)
                    ? outbound_judge(rules, (const struct sockaddr *)&address, why)
                    : fail(why, ERROR_DENIED,
-                          "a proxy is used, and then an address must be in %s of the nodes: use a "
-                          "public name",
+                          "when a proxy is used, an IP address must be in %s of the nodes: use a "
+                          "public host name",
                           rules->setting);
     }
     if (host[0] == '\0' || ends_with_number(host)) {
-        return fail(why, ERROR_DENIED, "'%.100s' is no name of a host", host);
+        return fail(why, ERROR_DENIED, "'%.100s' is not a valid host name", host);
     }
     return rules->is_own_name(rules->data, bytes_of_string(host), (unsigned)strtoul(port, NULL, 10))
                ? fail(why, ERROR_DENIED, "this is a port of the cluster itself")
@@ -342,7 +342,7 @@ static enum error judge_name(const struct outbound_rules *rules, const char *url
         *has_proxy = !is_direct(rules->direct, host);
         error = *has_proxy ? judge_host(rules, host, port, why) : OK;
     } else {
-        error = fail(why, ERROR_DENIED, "its URL names no host");
+        error = fail(why, ERROR_DENIED, "its URL has no host name");
     }
     curl_free(host);
     curl_free(port);

@@ -33,7 +33,7 @@ static enum error log_in(const struct outbound_proxy *proxy, CURL *easy, struct 
     ptrdiff_t colon = error == OK ? bytes_find(buffer_view(&login), ':') : -1;
 
     if (error == OK && colon <= 0) {
-        error = fail(why, ERROR_INVALID, "%s must hold user:password", proxy->login_file);
+        error = fail(why, ERROR_INVALID, "%s must contain user:password", proxy->login_file);
     }
     if (error == OK) {
         struct bytes text = buffer_view(&login);
@@ -83,9 +83,9 @@ void outbound_proxy_explain(const struct outbound_proxy *proxy, CURL *easy, CURL
     curl_easy_getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &is_untrusted);
     if (answered == 407) {
         (void)fail(why, ERROR_UNAVAILABLE,
-                   "the proxy %s wants another login (407): see outbound_proxy_login", name);
+                   "the proxy %s requires valid credentials (407): see outbound_proxy_login", name);
     } else if (answered != 0 && answered / 100 != 2) {
-        (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s does not let it through: it answered %ld",
+        (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s rejected the request with status %ld",
                    name, answered);
     } else if (code == CURLE_PEER_FAILED_VERIFICATION && is_untrusted != 0) {
         (void)fail(why, ERROR_UNAVAILABLE,

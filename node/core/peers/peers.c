@@ -297,7 +297,7 @@ enum error peers_address(struct peers *peers, uint64_t member, char address[RESO
     if (error == OK && record.data_address.size > 0 && record.data_address.size < sizeof text) {
         snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(record.data_address));
     } else {
-        error = fail(why, ERROR_UNAVAILABLE, "member %016" PRIx64 " is not in the cluster", member);
+        error = fail(why, ERROR_UNAVAILABLE, "node %016" PRIx64 " is not in the cluster", member);
     }
     catalog_read_end(&txn);
     /* The log's connections have usually resolved the name before. */

@@ -248,7 +248,7 @@ static enum error error_of(struct peer_request *request, CURLcode code)
     curl_off_t connected_us = 0;
 
     if (request->canceled) {
-        return fail(&request->why, ERROR_CANCELED, "the request to a peer was canceled");
+        return fail(&request->why, ERROR_CANCELED, "the request to a peer was cancelled");
     }
     if (!request->started) { /* This says nothing about the member. */
         return fail(&request->why, ERROR_UNAVAILABLE,
@@ -266,7 +266,7 @@ static enum error error_of(struct peer_request *request, CURLcode code)
         return fail(&request->why, ERROR_TIMEOUT, "%s made no progress for %" PRIu64 " ms",
                     peer_name_of(request).text, clock_monotonic_ms() - request->progress_ms);
     }
-    return fail(&request->why, ERROR_PEER, "the request to %s broke: %s",
+    return fail(&request->why, ERROR_PEER, "the request to %s failed: %s",
                 peer_name_of(request).text, curl_easy_strerror(code));
 }
 

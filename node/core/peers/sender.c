@@ -230,7 +230,7 @@ static struct bytes take_head(struct sender *sender, struct bytes bytes)
 
     buffer_append(&sender->head, bytes);
     if (buffer_status(&sender->head) != OK) {
-        stream_fail(&sender->stream, ERROR_PEER, "the answer's header is too long");
+        stream_fail(&sender->stream, ERROR_PEER, "the response's header is too long");
         return BYTES_NONE;
     }
     found = memmem(sender->head.data, sender->head.size, end, 4);
@@ -240,7 +240,7 @@ static struct bytes take_head(struct sender *sender, struct bytes bytes)
     size = (size_t)(found - sender->head.data) + 4;
     bytes = bytes_slice(bytes, bytes.size - (sender->head.size - size), bytes.size);
     if (read_head(sender, bytes_of(sender->head.data, size)) != OK) {
-        stream_fail(&sender->stream, ERROR_PEER, "the answer is not one of ours");
+        stream_fail(&sender->stream, ERROR_PEER, "the response is not from a Caisson node");
     }
     buffer_clear(&sender->head);
     sender->has_head = sender->request->status >= 200; /* 100 only means "continue". */
@@ -252,7 +252,7 @@ static void take_body(struct sender *sender, struct bytes bytes)
     struct peer_request *request = sender->request;
 
     if (bytes.size > sender->left) {
-        stream_fail(&sender->stream, ERROR_PEER, "more came than the answer");
+        stream_fail(&sender->stream, ERROR_PEER, "unexpected data followed the response");
         return;
     }
     sender->left -= bytes.size;
@@ -349,7 +349,7 @@ void senders_make_room(struct peers *peers)
 
 static void ended(struct stream *stream)
 {
-    stream_fail(stream, ERROR_PEER, "the other side hung up");
+    stream_fail(stream, ERROR_PEER, "the other side closed the connection");
 }
 
 /* True if the member closed an idle connection just as the request took it, and all of the body is
@@ -381,7 +381,7 @@ static void closed(struct stream *stream, enum error why, const char *text)
         }
         request->error =
             fail(&request->why, sender->is_ready ? ERROR_PEER : ERROR_UNAVAILABLE,
-                 sender->is_ready ? "the request to %s broke: %s" : "%s cannot be reached: %s",
+                 sender->is_ready ? "the request to %s failed: %s" : "%s cannot be reached: %s",
                  peers_name(peers, request->member).text, text);
         peers_finish(request, CURLE_OK);
     }

@@ -107,13 +107,13 @@ const char *system_cas_missing(CURLcode code)
         return NULL;
     }
     if (named != NULL && !is_bundle(named)) {
-        return "its certificate cannot be verified, and SSL_CERT_FILE names no readable file with "
-               "CA certificates: correct that variable";
+        return "its certificate cannot be verified, and SSL_CERT_FILE does not point to a readable "
+               "file with CA certificates: correct that variable";
     }
     place = choose(CAS_FOR_COMMAND);
     if (place.bundle == NULL && place.directory == NULL) {
         return "its certificate cannot be verified, because this machine has no CA certificates: "
-               "install the package ca-certificates, or name a PEM file in SSL_CERT_FILE";
+               "install the package ca-certificates, or set SSL_CERT_FILE to a PEM file";
     }
     return NULL;
 }

@@ -72,7 +72,7 @@ static void cut_torn_line(int fd, struct bytes written)
     }
     if (torn > 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) &&
         status.st_size >= (off_t)torn && ftruncate(fd, status.st_size - (off_t)torn) != 0) {
-        LOG_DEBUG("access_log: half a line stays");
+        LOG_DEBUG("access_log: an incomplete line remains in the file");
     }
 }
 

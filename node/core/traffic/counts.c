@@ -102,7 +102,7 @@ static void heading(struct buffer *out, const char *name, const char *type, cons
 
 static void print_requests(const struct traffic_counts *counts, struct buffer *out)
 {
-    heading(out, REQUESTS, "counter", "Requests of clients, by kind and status.");
+    heading(out, REQUESTS, "counter", "Client requests, by kind and status.");
     for (int kind = 0; kind < REQUEST_KINDS; kind++) {
         for (unsigned status = STATUS_MIN; status <= STATUS_MAX; status++) {
             uint64_t n = read_counter(&counts->kinds[kind].by_status[status - STATUS_MIN]);
@@ -118,7 +118,7 @@ static void print_requests(const struct traffic_counts *counts, struct buffer *o
 /* Requests may end meanwhile: read the total last, so that no bucket exceeds it. */
 static void print_times(const struct traffic_counts *counts, struct buffer *out)
 {
-    heading(out, SECONDS, "histogram", "From a request's head to the end of its answer.");
+    heading(out, SECONDS, "histogram", "Time from the request header to the end of the response.");
     for (int i = 0; i < REQUEST_KINDS; i++) {
         const struct kind_counts *kind = &counts->kinds[i];
         const char *name = request_kind_name((enum request_kind)i);
@@ -140,13 +140,13 @@ static void print_times(const struct traffic_counts *counts, struct buffer *out)
 
 static void print_bytes(const struct traffic_counts *counts, struct buffer *out)
 {
-    heading(out, RECEIVED, "counter", "Bytes of the bodies of clients' requests.");
+    heading(out, RECEIVED, "counter", "Bytes received in the bodies of client requests.");
     for (int kind = 0; kind < REQUEST_KINDS; kind++) {
         buffer_print(out, RECEIVED "{kind=\"%s\"} %" PRIu64 "\n",
                      request_kind_name((enum request_kind)kind),
                      read_counter(&counts->kinds[kind].received));
     }
-    heading(out, SENT, "counter", "Bytes of the bodies of answers to clients.");
+    heading(out, SENT, "counter", "Bytes sent in the bodies of responses to clients.");
     for (int kind = 0; kind < REQUEST_KINDS; kind++) {
         buffer_print(out, SENT "{kind=\"%s\"} %" PRIu64 "\n",
                      request_kind_name((enum request_kind)kind),
@@ -167,11 +167,12 @@ void traffic_counts_print(const struct traffic_counts *counts, struct buffer *ou
         buffer_print(out, LOGINS "{result=\"%s\"} %" PRIu64 "\n", outcomes[i],
                      read_counter(&counts->logins[i]));
     }
-    heading(out, COPIES, "counter", "Copies for other members that pushes waited for, by result.");
+    heading(out, COPIES, "counter", "Copies for other nodes that pushes waited for, by result.");
     buffer_print(
         out, COPIES "{result=\"made\"} %" PRIu64 "\n" COPIES "{result=\"failed\"} %" PRIu64 "\n",
         read_counter(&counts->copies[true]), read_counter(&counts->copies[false]));
-    heading(out, LIMITED, "counter", "Requests refused because their client sends too many.");
+    heading(out, LIMITED, "counter",
+            "Requests rejected because the client exceeded its rate limit.");
     buffer_print(out,
                  LIMITED "{by=\"user\"} %" PRIu64 "\n" LIMITED "{by=\"network\"} %" PRIu64 "\n",
                  read_counter(&counts->limited[true]), read_counter(&counts->limited[false]));

@@ -185,11 +185,13 @@ void traffic_print(struct traffic *traffic, struct buffer *out)
 {
     traffic_counts_print(traffic->counts, out);
     buffer_print(out,
-                 "# HELP " LOST " Lines that the access log could not take.\n# TYPE " LOST
+                 "# HELP " LOST " Access log lines that were dropped.\n# TYPE " LOST
                  " counter\n" LOST " %" PRIu64 "\n",
                  access_log_lost(traffic->log));
-    buffer_print(out,
-                 "# HELP " LOG_LOST " Lines that standard error did not take.\n# TYPE " LOG_LOST
-                 " counter\n" LOG_LOST " %" PRIu64 "\n",
-                 log_writer_lost());
+    buffer_print(
+        out,
+        "# HELP " LOG_LOST
+        " Log lines that were dropped because standard error was blocked.\n# TYPE " LOG_LOST
+        " counter\n" LOG_LOST " %" PRIu64 "\n",
+        log_writer_lost());
 }

@@ -11,11 +11,12 @@ void cut_upload_answer(struct exchange *exchange, enum error cause)
     if (cause == ERROR_TIMEOUT) {
         exchange_fail_as(exchange, 408, "BLOB_UPLOAD_INVALID", NULL,
                          "the upload stalled: no data arrived for %u s (upload_stall_seconds). The "
-                         "bytes of this request were taken back, send it again",
+                         "bytes of this request were discarded; send it again",
                          exchange_worker(exchange)->self->config->upload_stall_seconds);
     } else {
-        exchange_fail(exchange, ERROR_INVALID,
-                      &(struct reason){"the request's body ended early; its bytes were taken back, "
-                                       "send it again"});
+        exchange_fail(
+            exchange, ERROR_INVALID,
+            &(struct reason){
+                "the request's body ended early, so its bytes were discarded; send it again"});
     }
 }

@@ -175,9 +175,9 @@ void event_stream_start(struct exchange *exchange, event_stream_poll poll, void 
     if (worker->followers >= STREAMS_MAX) {
         free(data_taken);
         exchange_set_header(exchange, "Retry-After", "10");
-        exchange_fail_as(
-            exchange, 503, "UNAVAILABLE", NULL,
-            "too many clients listen for events here: poll instead, or try again later");
+        exchange_fail_as(exchange, 503, "UNAVAILABLE", NULL,
+                         "too many clients are listening for events on this node: poll instead, or "
+                         "try again later");
         return;
     }
     stream = memory_zero(sizeof *stream);

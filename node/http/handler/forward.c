@@ -108,7 +108,7 @@ static void proxy_done(struct peer_request *request, enum error error, const str
         cut_upload_answer(exchange, proxy->cut);
     } else if (error == ERROR_UNAVAILABLE && proxy->has_session) {
         exchange_fail_as(exchange, 404, "BLOB_UPLOAD_UNKNOWN", NULL,
-                         "the node that has this upload is not there; start the blob again (%s)",
+                         "the node that has this upload is unreachable; upload the blob again (%s)",
                          why->text);
     } else {
         exchange_fail(exchange, ERROR_PEER, why);

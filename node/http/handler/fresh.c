@@ -23,9 +23,9 @@ void exchange_read_fresh(struct exchange *exchange, enum freshness freshness,
     if ((exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0 &&
         exchange_query(exchange, "consistency", 0, &consistency)) {
         if (!bytes_equal_string(consistency, "stale")) {
-            exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
-                             "consistency is \"stale\" (what this node has), or left out (the "
-                             "newest)");
+            exchange_fail_as(
+                exchange, 400, "UNSUPPORTED", NULL,
+                "consistency must be \"stale\" (this node's data) or omitted (the newest data)");
             return;
         }
         exchange_accept_stale(exchange);

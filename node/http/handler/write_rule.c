@@ -20,7 +20,8 @@ static void refuse_for_remote(struct exchange *exchange, struct bytes repository
     json_t *detail = json_pack("{s:s%}", "repository", repository.data, repository.size);
 
     exchange_fail_as(exchange, 403, "DENIED", detail,
-                     BYTES_FMT " only has images of a remote: push to a repository of your own",
+                     BYTES_FMT
+                     " contains only images of a remote: push to a repository of your own",
                      BYTES_ARG(repository));
 }
 
@@ -95,7 +96,7 @@ bool write_rule_allows(struct exchange *exchange)
         is_remote = rule.mode == WRITE_REMOTE;
         (void)fail(&why, ERROR_PROMOTION_ONLY,
                    "repository " BYTES_FMT " is stage " BYTES_FMT " of pipeline " BYTES_FMT
-                   " and takes only promotions: push to the pipeline's first stage, then run "
+                   " and accepts only promotions: push to the pipeline's first stage, then run "
                    "\"caisson promote\"",
                    BYTES_ARG(repository), BYTES_ARG(rule.stage), BYTES_ARG(rule.pipeline));
         has_receipts = write_rule_is_of_receipts(&rule, repository, &why);

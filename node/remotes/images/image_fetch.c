@@ -266,7 +266,8 @@ static void manifest_next(struct image_fetch *fetch)
     if (!has_manifest(fetch, &part.digest)) {
         fetch->is_spent = fetch->pulls == fetch->pulls_max;
         if (fetch->is_spent) {
-            fetch_fail(fetch, ERROR_BUSY, &(struct reason){"it needs more pulls than are left"}, 0);
+            fetch_fail(fetch, ERROR_BUSY,
+                       &(struct reason){"it needs more pulls than the limit has left"}, 0);
             return;
         }
         fetch->pulls++;
@@ -286,12 +287,12 @@ static enum error check_parts(const struct image_fetch *fetch, struct catalog_tx
 
     for (size_t i = 0; i < fetch->n_manifests; i++) {
         if (catalog_manifest(txn, repository, &fetch->manifests[i].digest, &manifest) != OK) {
-            return fail(why, ERROR_MANIFEST_UNKNOWN, "a manifest is not there yet");
+            return fail(why, ERROR_MANIFEST_UNKNOWN, "a manifest has not been fetched yet");
         }
     }
     for (size_t i = 0; i < fetch->n_blobs; i++) {
         if (catalog_link(txn, repository, &fetch->blobs[i].digest) != OK) {
-            return fail(why, ERROR_BLOB_UNKNOWN, "a layer is not there yet");
+            return fail(why, ERROR_BLOB_UNKNOWN, "a layer has not been fetched yet");
         }
     }
     return OK;
@@ -324,7 +325,8 @@ static enum error check_recorded(struct image_fetch *fetch, struct reason *why)
     if (error == OK) {
         if (fetch->tag[0] != '\0' &&
             catalog_tag(&txn, repository, bytes_of_string(fetch->tag), &tag) != OK) {
-            error = fail(why, ERROR_MANIFEST_UNKNOWN, "the tag %s is not there yet", fetch->tag);
+            error = fail(why, ERROR_MANIFEST_UNKNOWN, "the tag %s has not been fetched yet",
+                         fetch->tag);
         }
     }
     catalog_read_end(&txn);
@@ -521,5 +523,5 @@ void image_fetch_start_slowly(struct worker *worker, struct image_fetch *fetch,
 
 void image_fetch_give_up(struct image_fetch *fetch)
 {
-    note_error(fetch, ERROR_CANCELED, &(struct reason){"nobody waits for the image"}, 0);
+    note_error(fetch, ERROR_CANCELED, &(struct reason){"no client is waiting for the image"}, 0);
 }

@@ -177,14 +177,13 @@ enum error choice_check(const struct mirror_settings *settings, struct bytes rep
     size_t n_matching = 0;
 
     if (choice->is_cut && has_only_attestations(list)) {
-        return fail(
-            why, ERROR_TOO_LARGE,
-            "only %u of its %zu attestations are mirrored: the others come with their first "
-            "pull",
-            MIRROR_TAGS_MAX, json_array_size(list));
+        return fail(why, ERROR_TOO_LARGE,
+                    "only %u of its %zu attestations are mirrored: the others are fetched on their "
+                    "first pull",
+                    MIRROR_TAGS_MAX, json_array_size(list));
     }
     if (choice->is_cut) {
-        return fail(why, ERROR_TOO_LARGE, "more than %u match: say which in `tags`",
+        return fail(why, ERROR_TOO_LARGE, "more than %u tags match: narrow them down with `tags`",
                     MIRROR_TAGS_MAX);
     }
     if (choice->n > 0 || !is_named_itself(settings, repository)) {
@@ -195,11 +194,11 @@ enum error choice_check(const struct mirror_settings *settings, struct bytes rep
     }
     if (n_matching == 0) {
         return fail(why, ERROR_NOT_FOUND,
-                    "nothing is chosen: the registry lists %zu, and none matches `tags`",
+                    "no tag is selected: the registry lists %zu, and none matches `tags`",
                     json_array_size(list));
     }
     return fail(why, ERROR_NOT_FOUND,
-                "nothing is chosen: %zu match, but none is a version%s" BYTES_FMT, n_matching,
+                "no tag is selected: %zu match, but none is a version%s" BYTES_FMT, n_matching,
                 settings->from.size > 0 ? " from " : "", BYTES_ARG(settings->from));
 }
 
@@ -273,7 +272,7 @@ enum error choose_repositories(const struct mirror_settings *settings,
         }
         if (*n == MIRROR_REPOSITORIES_MAX) {
             return fail(why, ERROR_TOO_LARGE,
-                        "the patterns name more than %u repositories: make several mirrors",
+                        "the patterns match more than %u repositories: create several mirrors",
                         MIRROR_REPOSITORIES_MAX);
         }
         if (!repository_name_is_valid(name) ||
@@ -282,7 +281,7 @@ enum error choose_repositories(const struct mirror_settings *settings,
 
             letters_copy(text, sizeof text, (const char *)name.data, name.size);
             error = fail(why, ERROR_INVALID,
-                         "%s is left out: its name is invalid here, or too long. Put it into the "
+                         "%s is skipped: its name is invalid here, or too long. Add it to the "
                          "remote's `deny`",
                          text);
             continue;

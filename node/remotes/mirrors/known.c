@@ -51,7 +51,7 @@ uint64_t known_pulls_left(struct worker *worker, const struct mirror_settings *s
                    (unsigned long long)settings->budget);
     } else if (remote_is_short(worker, settings->remote)) {
         (void)fail(why, ERROR_BUSY,
-                   "the last fifth of the pulls that the registry allows is for people");
+                   "the last 20 percent of the registry's pull limit is reserved for clients");
         return 0;
     }
     return left;

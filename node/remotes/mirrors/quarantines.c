@@ -28,7 +28,7 @@ static void proposed_cb(struct control_propose *request, enum error error,
     struct quarantines_fetch *fetch = request->data;
 
     if (error != OK) {
-        fetch->error = fail(&fetch->why, error, "the log does not take them now");
+        fetch->error = fail(&fetch->why, error, "the Raft log cannot accept them now");
         fetch_over(fetch);
         return;
     }
@@ -65,7 +65,7 @@ static void listed_cb(struct upstream_request *request, enum error error, const 
     fetch->is_asking = false;
     fetch->why = *why;
     if (error == ERROR_NOT_FOUND || error == ERROR_UNAUTHORIZED) {
-        LOG_INFO("%s: no list of quarantines: %s", fetch->follower.mirror, why->text);
+        LOG_INFO("%s: cannot get the list of quarantines: %s", fetch->follower.mirror, why->text);
         fetch_over(fetch);
         return;
     }

@@ -58,7 +58,7 @@ static enum error read_payload(const json_t *envelope, struct bytes payload,
     if (type == NULL || strcmp(type, PREDICATE_TYPE) != 0 || !json_is_object(out->promotion)) {
         json_decref(out->statement);
         out->statement = NULL;
-        return fail(why, ERROR_INVALID, "the statement is about something else than a promotion");
+        return fail(why, ERROR_INVALID, "the statement is not about a promotion");
     }
     return OK;
 }

@@ -85,7 +85,7 @@ static void proposed_cb(struct control_propose *request, enum error error,
 
     if (error != OK) {
         fetch_fail(fetch, ERROR_UNAVAILABLE,
-                   &(struct reason){"the log does not take the receipt now"});
+                   &(struct reason){"the Raft log cannot accept the receipt now"});
         return;
     }
     if (result->error != OK) {
@@ -123,7 +123,7 @@ static enum error check(const struct receipts_fetch *fetch, const struct read_re
 
     return id != NULL && strcmp(id, current(fetch)) == 0
                ? OK
-               : fail(why, ERROR_INVALID, "it is that of another promotion");
+               : fail(why, ERROR_INVALID, "it belongs to another promotion");
 }
 
 static void receipt_cb(struct upstream_request *request, enum error error, const struct reason *why)
@@ -149,8 +149,8 @@ static void receipt_cb(struct upstream_request *request, enum error error, const
     if (error == OK) {
         propose(fetch, &content, request->answer.body);
     } else {
-        LOG_INFO("%s: the receipt of promotion %s stays there: %s", fetch->remote, current(fetch),
-                 problem.text);
+        LOG_INFO("%s: the receipt of promotion %s was not copied: %s", fetch->remote,
+                 current(fetch), problem.text);
         fetch->next++;
         promotion_next(fetch);
     }
@@ -211,7 +211,7 @@ static void image_cb(struct upstream_request *request, enum error error, const s
         fetch->promotions = json_incref(json_object_get(about, "promotions"));
         promotion_next(fetch);
     } else if (is_refusal(error)) {
-        LOG_INFO("%s: no receipts: %s", fetch->remote, problem.text);
+        LOG_INFO("%s: cannot get the receipts: %s", fetch->remote, problem.text);
         fetch_over(fetch);
     } else {
         fetch_fail(fetch, error, &problem);

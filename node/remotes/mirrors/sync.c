@@ -210,7 +210,7 @@ static void repositories_cb(struct upstream_request *request, enum error error,
         } else if (request->answer.is_cut) {
             note_trouble(sync, "",
                          &(struct reason){"the registry has more repositories than can be listed: "
-                                          "name some without a pattern"});
+                                          "list them without a pattern"});
         }
         report_repositories(sync, error == OK ? list : NULL);
     }
@@ -242,7 +242,7 @@ static void report_tags(struct sync *sync)
     if (sync->n_failed == 0 && known_lacks_platforms(sync->worker, &sync->settings,
                                                      sync->plan.repository, tags, report.n_tags)) {
         note_trouble(sync, "",
-                     &(struct reason){"nothing is chosen: no tag has one of `platforms`"});
+                     &(struct reason){"no tag is selected: no tag has one of `platforms`"});
     }
     if (sync->n_failed > 1) {
         reason_prefix(&sync->trouble, "%u failures, the first", sync->n_failed);
@@ -363,7 +363,7 @@ static void image_cb(struct image_fetch *fetch)
     }
     if (!digest_equal(&fetch->root, &sync->digest)) {
         /* Or the registry was so slow that the fetch still got the older image. */
-        tag_fail(sync, &(struct reason){"the tag has moved meanwhile"});
+        tag_fail(sync, &(struct reason){"the tag was moved in the meantime"});
         return;
     }
     keep_image(sync, fetch->pulls);

@@ -237,13 +237,13 @@ static void take_manifest(struct upstream_transfer *transfer)
         return;
     }
     if (!is_object(body)) {
-        answer_refuse(transfer, ERROR_UNAVAILABLE, "sends something else than a manifest");
+        answer_refuse(transfer, ERROR_UNAVAILABLE, "sent a response that is not a manifest");
         return;
     }
     digest_of(is_told ? (enum digest_algorithm)wanted.algorithm : DIGEST_SHA256, body,
               &answer->digest);
     if (is_told && !digest_equal(&wanted, &answer->digest)) {
-        (void)fail(&why, ERROR_DIGEST, "%s's manifest has another digest than it should",
+        (void)fail(&why, ERROR_DIGEST, "%s's manifest does not match the expected digest",
                    registry_who(transfer->registry));
         transfer_end(transfer, ERROR_DIGEST, 0, &why);
         return;
@@ -258,8 +258,7 @@ static void take_document(struct upstream_transfer *transfer)
     if (!transfer->is_api && !transfer->is_cut && is_object(buffer_view(&transfer->body))) {
         transfer_end(transfer, OK, 0, NULL);
     } else if (!transfer->is_api || !api_take_page(transfer)) {
-        answer_refuse(transfer, ERROR_UNAVAILABLE,
-                      "sends something else than a document of its API");
+        answer_refuse(transfer, ERROR_UNAVAILABLE, "sent a response that is not an API document");
     }
 }
 
@@ -350,13 +349,13 @@ static void judge_good(struct upstream_transfer *transfer)
             fall_back(transfer, 200);
             return;
         }
-        answer_refuse(transfer, ERROR_UNAVAILABLE, "sends something else than a list");
+        answer_refuse(transfer, ERROR_UNAVAILABLE, "sent a response that is not a list");
         return;
     case UPSTREAM_BLOB:
     case UPSTREAM_REPOSITORIES:
     case UPSTREAM_KINDS:
         answer_refuse(transfer, ERROR_UNAVAILABLE,
-                      "sends something else than the rest of the blob");
+                      "sent a response that is not the rest of the blob");
         return;
     }
 }

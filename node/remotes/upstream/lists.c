@@ -38,7 +38,7 @@ static void add_tag(void *data, struct bytes tag)
     if (!answer->is_cut) {
         json_t *item = json_stringn((const char *)tag.data, tag.size);
 
-        json_array_append_new(answer->list, item != NULL ? item : json_string("(not a text)"));
+        json_array_append_new(answer->list, item != NULL ? item : json_string("(not a string)"));
     }
 }
 

@@ -111,7 +111,8 @@ static enum error judge(const char *from, CURLU *to, struct reason *why)
     enum error error = OK;
 
     if (host == NULL || (!has_scheme(to, "https") && !has_scheme(to, "http"))) {
-        error = fail(why, ERROR_DENIED, "the registry redirects to something else than http(s)");
+        error =
+            fail(why, ERROR_DENIED, "the registry redirects to a URL that is not http or https");
     } else if (strncasecmp(from, "https:", 6) == 0 && !has_scheme(to, "https")) {
         error =
             fail(why, ERROR_DENIED, "the registry redirects from https to http, at %.200s", host);
@@ -129,8 +130,9 @@ enum error location_follow(const char *from, struct bytes location, struct buffe
                            struct reason *why)
 {
     CURLU *to = resolve(from, location);
-    enum error error = to != NULL ? judge(from, to, why)
-                                  : fail(why, ERROR_DENIED, "the registry redirects to no address");
+    enum error error =
+        to != NULL ? judge(from, to, why)
+                   : fail(why, ERROR_DENIED, "the registry sent a redirect without a location");
 
     if (error == OK) {
         error = write_url(to, out, why);
@@ -155,7 +157,7 @@ enum error location_page(const char *from, struct bytes link, struct buffer *out
     curl_free(query);
     curl_url_cleanup(to);
     curl_url_cleanup(page);
-    return error != OK ? fail(why, ERROR_INVALID, "the registry's list has a link to no next page")
+    return error != OK ? fail(why, ERROR_INVALID, "the registry's link to the next page is invalid")
                        : OK;
 }
 

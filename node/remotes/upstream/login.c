@@ -224,7 +224,7 @@ static enum error take_token(struct cached_token *cached, struct reason *why)
         cached_token_make(cached, "Bearer", bytes_of_string(token), (uint64_t)life_s * 900);
         error = OK;
     } else {
-        error = fail(why, ERROR_UNAVAILABLE, "%s's token service gave no token",
+        error = fail(why, ERROR_UNAVAILABLE, "%s's token service returned no token",
                      registry_who(cached->registry));
     }
     json_decref(answer);
@@ -269,21 +269,19 @@ static enum error judge_answer(struct cached_token *cached, unsigned status, uin
     if (denies_repository(cached, status)) {
         return fail(why, ERROR_NOT_FOUND, "%s has no such repository, or hides it from %s (%u): %s",
                     registry_who(cached->registry),
-                    cached->is_own ? registry_login_name(cached->registry)
-                                   : "callers without a login",
+                    cached->is_own ? registry_login_name(cached->registry) : "anonymous clients",
                     status, text);
     }
     if (status == 400 || status == 401 || status == 403) {
         return fail(why, ERROR_UNAUTHORIZED, "%s's token service refuses %s (%u)%s%s",
                     registry_who(cached->registry),
-                    cached->is_own ? registry_login_name(cached->registry)
-                                   : "callers without a login",
+                    cached->is_own ? registry_login_name(cached->registry) : "anonymous clients",
                     status, text[0] != '\0' ? ": " : "", text);
     }
     if (status < 500) { /* The service may have moved: the next request asks the registry. */
         cached->registry->challenge = (struct challenge){0};
     }
-    return fail(why, ERROR_UNAVAILABLE, "%s's token service answered %u%s%s",
+    return fail(why, ERROR_UNAVAILABLE, "%s's token service responded with status %u%s%s",
                 registry_who(cached->registry), status, text[0] != '\0' ? ": " : "", text);
 }
 
@@ -376,14 +374,15 @@ static void ask_service(struct cached_token *cached, const char *login)
         cached->url = token_url(&registry->challenge, cached->repository, cached->scope);
     }
     if (cached->url == NULL) {
-        (void)fail(&why, ERROR_UNAVAILABLE, "%s names no usable token service",
+        (void)fail(&why, ERROR_UNAVAILABLE, "%s does not specify a usable token service",
                    registry_who(cached->registry));
         cached_token_end(cached, ERROR_UNAVAILABLE, 0, &why);
         return;
     }
     if (login[0] != '\0' && !may_get_login(registry, cached->url)) {
         location_host(cached->url, host);
-        (void)fail(&why, ERROR_DENIED, "%s's token service redirects to %s, which may not get %s",
+        (void)fail(&why, ERROR_DENIED,
+                   "%s's token service redirects to %s, which may not receive %s",
                    registry_who(cached->registry), host, registry_login_name(cached->registry));
         registry->challenge = (struct challenge){0};
         cached_token_end(cached, ERROR_DENIED, 0, &why);
@@ -412,11 +411,11 @@ static void cached_token_ask(struct cached_token *cached, struct bytes login, bo
     base64_encode(login, &text);
     if (!has_bearer && login.size == 0) {
         if (cached->registry->upstream->command != NULL) {
-            (void)fail(&why, ERROR_UNAUTHORIZED, "%s wants a login",
+            (void)fail(&why, ERROR_UNAUTHORIZED, "%s requires a login",
                        registry_who(cached->registry));
         } else {
             (void)fail(&why, ERROR_UNAUTHORIZED,
-                       "the upstream wants a login, and the remote has no credentials");
+                       "the upstream requires a login, and the remote has no credentials");
         }
         cached_token_end(cached, ERROR_UNAUTHORIZED, 0, &why);
     } else if (strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||

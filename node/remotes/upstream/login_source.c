@@ -23,8 +23,8 @@ enum error login_source_check(struct bytes text, const char *name, struct reason
     }
     return is_login ? OK
                     : fail(why, ERROR_INVALID,
-                           "%s in remote_credentials must hold one line user:password, or be an "
-                           "executable program, a script with its #! line, that prints it",
+                           "%s in remote_credentials must contain one line user:password, or be an "
+                           "executable that prints that line (a script needs its #! line)",
                            name);
 }
 
@@ -36,7 +36,8 @@ static void program_cb(void *data, enum error error, struct bytes text,
 
     registry->program = NULL;
     if (registry->program_revision != registry->revision) {
-        error = fail(&why, ERROR_UNAVAILABLE, "the remote's settings changed meanwhile: try again");
+        error = fail(&why, ERROR_UNAVAILABLE,
+                     "the remote's settings changed in the meantime: try again");
     } else if (error == OK) {
         error = login_source_check(text, registry->settings.credentials, &why);
     }
@@ -86,7 +87,7 @@ enum error login_source_read(struct registry *registry, struct buffer *out, stru
     }
     if (directory[0] == '\0') {
         return fail(why, ERROR_NOT_FOUND,
-                    "this node has no remote_credentials, the directory in which %s would be",
+                    "remote_credentials is not configured on this node, so it cannot read %s",
                     name);
     }
     if (registry->login.size > 0 && clock_monotonic_ms() < registry->login_until_ms) {

@@ -144,7 +144,7 @@ static void waits_cb(void *data, bool is_limit, uint64_t wait_ms)
     const struct reader *reader = data;
 
     reader->note("%s %s; continuing in %" PRIu64 " s", reader->who,
-                 is_limit ? "limits requests (429)" : "does not answer as it should",
+                 is_limit ? "limits requests (429)" : "sent an unexpected response",
                  (wait_ms + 999) / 1000);
 }
 

@@ -27,7 +27,7 @@ enum error reader_call_result(const struct reader_call *call, struct reason *why
     }
     buffer_init(&text, 4 * sizeof call->why.text);
     if (call->is_unanswered) {
-        buffer_print(&text, "%s does not answer: ", reader->who);
+        buffer_print(&text, "%s does not respond: ", reader->who);
     }
     buffer_append_string(&text, call->why.text);
     if (reader->login.size == 0 && (error == ERROR_UNAUTHORIZED || error == ERROR_UNSUPPORTED)) {

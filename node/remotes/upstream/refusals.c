@@ -25,8 +25,7 @@ static void end_hidden(struct upstream_transfer *transfer)
 
     (void)fail(&why, ERROR_NOT_FOUND, "%s has no such repository, or hides it from %s",
                registry_who(transfer->registry),
-               transfer->is_own ? registry_login_name(transfer->registry)
-                                : "callers without a login");
+               transfer->is_own ? registry_login_name(transfer->registry) : "anonymous clients");
     transfer_end_hidden(transfer, &why);
 }
 
@@ -109,7 +108,7 @@ static void judge_last(struct upstream_transfer *transfer, const struct challeng
     } else if (may_hide(transfer, challenge)) {
         end_hidden(transfer);
     } else {
-        answer_refuse(transfer, ERROR_UNAUTHORIZED, "refuses callers without a login");
+        answer_refuse(transfer, ERROR_UNAUTHORIZED, "refuses anonymous clients");
     }
 }
 

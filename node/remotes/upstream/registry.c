@@ -167,8 +167,8 @@ static enum error explain_pause(const struct registry *registry, uint64_t now, u
                                 struct reason *why)
 {
     *retry_ms = registry->down_until_ms - now;
-    return fail(why, ERROR_UNAVAILABLE, "%s; it is asked again in %" PRIu64 " s",
-                registry->failure.text, *retry_ms / 1000 + 1);
+    return fail(why, ERROR_UNAVAILABLE, "%s; retrying in %" PRIu64 " s", registry->failure.text,
+                *retry_ms / 1000 + 1);
 }
 
 enum error registry_judge_queued(const struct registry *registry, enum upstream_kind kind,
@@ -196,10 +196,10 @@ enum error registry_judge_again(const struct registry *registry, enum upstream_k
     uint64_t pause_ms = registry_pause_ms(registry, kind);
 
     *retry_ms = pause_ms > REGISTRY_SHORT_MS ? pause_ms : 0;
-    return *retry_ms == 0 ? OK
-                          : fail(why, ERROR_BUSY,
-                                 "%s limits requests (429); it is asked again in %" PRIu64 " s",
-                                 registry_who(registry), *retry_ms / 1000 + 1);
+    return *retry_ms == 0
+               ? OK
+               : fail(why, ERROR_BUSY, "%s limits requests (429); retrying in %" PRIu64 " s",
+                      registry_who(registry), *retry_ms / 1000 + 1);
 }
 
 enum error registry_judge(struct registry *registry, enum upstream_kind kind, uint64_t *retry_ms,
@@ -209,7 +209,7 @@ enum error registry_judge(struct registry *registry, enum upstream_kind kind, ui
 
     *retry_ms = 0;
     if (registry->settings.is_offline) {
-        return fail(why, ERROR_UNAVAILABLE, "the remote is offline: its upstream is not asked");
+        return fail(why, ERROR_UNAVAILABLE, "the remote is offline: its upstream is not contacted");
     }
     if (registry->failures >= REGISTRY_FAILURES) {
         if (now < registry->down_until_ms) {
@@ -230,7 +230,7 @@ void registry_asked(struct registry *registry)
 void registry_answered(struct registry *registry)
 {
     if (registry->failures >= REGISTRY_FAILURES) {
-        LOG_INFO("remote %s: its upstream answers again", registry->status.name);
+        LOG_INFO("remote %s: its upstream is responding again", registry->status.name);
     }
     registry->failures = 0;
     registry->asked_ms = 0;
@@ -245,7 +245,7 @@ void registry_failed(struct registry *registry, const struct reason *why)
     if (registry->upstream->command == NULL && ++registry->failures >= REGISTRY_FAILURES) {
         registry->down_until_ms = clock_monotonic_ms() + registry->upstream->times.down_ms;
         if (registry->failures == REGISTRY_FAILURES) {
-            LOG_WARN("remote %s: its upstream does not answer: %s", registry->status.name,
+            LOG_WARN("remote %s: its upstream does not respond: %s", registry->status.name,
                      why->text);
         }
     }
@@ -458,7 +458,7 @@ struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
     if (!registry_knows(registry, ask.url)) {
         location_host(ask.url, host);
         (void)fail(&why, ERROR_DENIED,
-                   "with a proxy, only hosts that the remote names are asked: add %s to its "
+                   "with a proxy, only hosts in the remote's settings are contacted: add %s to its "
                    "auth_hosts if it belongs to %s",
                    host, registry_who(registry));
         ask.no_proxy = &why;
@@ -474,8 +474,8 @@ enum error registry_explain_distrust(const struct registry *registry, struct rea
     char host[LOCATION_HOST_MAX];
 
     location_host(realm, host);
-    return fail(why, ERROR_UNAUTHORIZED, "%s wants a login from the token service at %s: %s",
+    return fail(why, ERROR_UNAUTHORIZED, "%s requires a login from the token service at %s: %s",
                 registry_who(registry), host,
-                lacks_tls ? "let it name an https URL, or the password would be sent in the clear"
-                          : "add it to auth_hosts, if it may have the password");
+                lacks_tls ? "it must use an https URL, or the password would be sent unencrypted"
+                          : "add it to auth_hosts if you trust it with the password");
 }

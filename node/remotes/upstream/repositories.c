@@ -333,8 +333,9 @@ static void try_next_api(struct listing *listing)
     }
     listing->transfer->is_well = true;
     (void)fail(&why, ERROR_UNSUPPORTED, "%s",
-               listing->told.size > 0 ? buffer_string(&listing->told)
-                                      : "it only lists those of one owner, which has to be named");
+               listing->told.size > 0
+                   ? buffer_string(&listing->told)
+                   : "it lists only the repositories of one owner, which you must specify");
     end(listing, ERROR_UNSUPPORTED, &why);
 }
 

@@ -75,7 +75,7 @@ void transfer_aim(struct upstream_transfer *transfer, const char *path)
     buffer_release(&url);
     if (!registry_trusts(transfer->registry, transfer->start)) {
         location_host(transfer->start, host);
-        (void)fail(&why, ERROR_DENIED, "%s may not get %s", host,
+        (void)fail(&why, ERROR_DENIED, "%s may not receive %s", host,
                    registry_login_name(transfer->registry));
         transfer_end(transfer, ERROR_DENIED, 0, &why);
     }
