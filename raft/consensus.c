@@ -63,11 +63,11 @@ static void log_move(const struct consensus *consensus, uint64_t leader)
 
     switch (consensus->raft.state) {
     case RAFT_LEADER:
-        LOG_INFO("term %" PRIu64 ": this member leads, log at %llu", term,
+        LOG_INFO("term %" PRIu64 ": this node is the leader, log at %llu", term,
                  (unsigned long long)consensus->raft.last_stored);
         break;
     case RAFT_CANDIDATE:
-        LOG_INFO("term %" PRIu64 ": no leader heard, standing for election", term);
+        LOG_INFO("term %" PRIu64 ": no contact with a leader, starting an election", term);
         break;
     default:
         if (leader != 0) {
@@ -92,7 +92,7 @@ static void moved(void *data)
             contradiction_stop(consensus->directory);
         }
         if (consensus->life != LIFE_CLOSING) {
-            fail_stop("libraft has given up: %s", raft_errmsg(&consensus->raft));
+            fail_stop("libraft failed: %s", raft_errmsg(&consensus->raft));
         }
         return;
     }
@@ -193,10 +193,9 @@ static void space_changed(struct consensus *consensus)
     bool is_low = consensus->is_log_full || consensus->is_machine_full;
 
     if (is_low != consensus->is_low_space) {
-        LOG_WARN("%s",
-                 is_low ? "no space for the log or the catalog: handing leadership over, taking no "
-                          "commands"
-                        : "there is space for the log and the catalog again");
+        LOG_WARN("%s", is_low ? "no space for the log or the metadata database: transferring "
+                                "leadership and rejecting writes"
+                              : "there is space for the log and the metadata database again");
         consensus->is_low_space = is_low;
         consensus->low_space_ms = core_now(consensus);
     }
@@ -272,8 +271,8 @@ static void look_for_first_leader(struct consensus *consensus)
     if (core_voters(consensus) > 0) {
         consensus->alone_ms = 0;
     } else if (consensus->alone_ms != 0 && core_now(consensus) - consensus->alone_ms >= ALONE_MS) {
-        LOG_WARN("no leader has contacted this new member: the other nodes must reach it at %s, "
-                 "and `caisson cluster status` there must list it as %016" PRIx64,
+        LOG_WARN("no leader has contacted this new node: the other nodes must reach it at %s, and "
+                 "`caisson cluster status` there must list it as %016" PRIx64,
                  consensus->address, consensus->id);
         consensus->alone_ms = 0;
     }
@@ -454,7 +453,7 @@ enum error consensus_bootstrap(struct consensus *consensus, struct reason *why)
 
     PRE(consensus->life == LIFE_OPEN);
     if (!storage_is_empty(consensus->io.storage)) {
-        return fail(why, ERROR_EXISTS, "the log is not empty: a cluster was made here before");
+        return fail(why, ERROR_EXISTS, "the log is not empty: a cluster was created here before");
     }
     io_member_address(address, consensus->id, consensus->address);
     raft_configuration_init(&configuration);
@@ -467,7 +466,7 @@ enum error consensus_bootstrap(struct consensus *consensus, struct reason *why)
         return fail(why, ERROR_IO, "the first configuration cannot be written: %s",
                     raft_strerror(rv));
     }
-    LOG_INFO("cluster made, member %016" PRIx64 " at %s", consensus->id, consensus->address);
+    LOG_INFO("cluster created, node %016" PRIx64 " at %s", consensus->id, consensus->address);
     return OK;
 }
 
@@ -484,7 +483,7 @@ static enum error check_machine(const struct consensus *consensus, struct reason
     }
     return fail(why, ERROR_CORRUPT,
                 "the log ends at index %" PRIu64 ", but %" PRIu64
-                " entries were applied here: the log was lost or replaced. Wipe this member's data "
+                " entries were applied here: the log was lost or replaced. Wipe this node's data "
                 "directory and let it join again",
                 disk.last_index, applied);
 }
@@ -573,7 +572,7 @@ static void raft_closed_cb(struct raft *raft)
 
 static void close_raft(struct consensus *consensus)
 {
-    LOG_INFO("log closes at %llu", (unsigned long long)raft_last_index(&consensus->raft));
+    LOG_INFO("log closed at %llu", (unsigned long long)raft_last_index(&consensus->raft));
     consensus->life = LIFE_CLOSING;
     consensus_cancel(consensus);
     raft_close(&consensus->raft, raft_closed_cb);

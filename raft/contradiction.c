@@ -12,10 +12,10 @@
 #define MARK "contradicted"
 
 static const char explanation[] =
-    "the other nodes lack changes that the cluster had acknowledged, so the disk of one was "
-    "probably restored from an old image. Do not empty this node's data directory: it may have the "
-    "only copy. Stop the others, and run `caisson cluster recover` here. Keep their directories, "
-    "because what they have accepted since is lost then";
+    "the other nodes lack changes that the cluster had acknowledged, so the disk of one of them "
+    "was probably restored from an old image. Do not empty this node's data directory: it may have "
+    "the only copy. Stop the others, and run `caisson cluster recover` here. Keep their "
+    "directories, because the recovery discards the changes that they have accepted since";
 
 _Noreturn void contradiction_stop(const char *directory)
 {

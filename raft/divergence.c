@@ -153,18 +153,19 @@ static void differ(struct consensus *consensus, struct gossip_state *member,
     size_t against = voters_for(consensus, theirs);
 
     if (against > core_voters(consensus) / 2) {
-        fail_stop(
-            "the state of this node is not the cluster's: at entry %" PRIu64
-            " its hash is %.16s..., %zu of %zu voters have %.16s.... Its answers could be wrong. "
-            "Its next start builds the catalog anew from snapshot and log; if it stops again, keep "
-            "a copy of the data directory to find out why, empty it, and let the node join again",
-            ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
+        fail_stop("the state of this node differs from the cluster's: at entry %" PRIu64
+                  " its hash is %.16s..., %zu of %zu voters have %.16s.... Its responses could be "
+                  "wrong. Its next start rebuilds the metadata from the snapshot and log; if it "
+                  "stops again, keep a copy of the data directory to find out why, empty it, and "
+                  "let the node join again",
+                  ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
     }
     if (theirs->index > member->told.differs_at && theirs->index > member->told.agrees_at) {
-        LOG_ERROR("%s has another state than this node at entry %" PRIu64
-                  ": hash %.16s... there, %.16s... here; no majority tells yet who is wrong",
-                  member_name(&consensus->io.names, member->id).text, theirs->index, theirs->hash,
-                  ours->hash);
+        LOG_ERROR(
+            "%s has a different state from this node at entry %" PRIu64
+            ": hash %.16s... there, %.16s... here; no majority has confirmed either state yet",
+            member_name(&consensus->io.names, member->id).text, theirs->index, theirs->hash,
+            ours->hash);
         member->told.differs_at = theirs->index;
     }
 }

@@ -193,7 +193,7 @@ static int guard_truncate(struct raft_io *io, raft_index index)
     }
     guard_configuration_cut(guard, index);
     if (guard->inner->truncate(guard->inner, index) != 0) {
-        fail_stop("log cannot be cut at %llu: %s", index, guard->inner->errmsg);
+        fail_stop("log cannot be truncated at %llu: %s", index, guard->inner->errmsg);
     }
     return 0;
 }

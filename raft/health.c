@@ -19,14 +19,14 @@ _Static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS
 static const struct {
     const char *name, *text;
 } words[HEALTH_N] = {
-    [HEALTH_UNKNOWN] = {"unknown", "it has not reported its health lately"},
+    [HEALTH_UNKNOWN] = {"unknown", "it has not reported its health recently"},
     [HEALTH_UNTOLD] = {"not_reported", "its version does not report its health"},
-    [HEALTH_GOOD] = {"good", "it stores and applies changes"},
+    [HEALTH_GOOD] = {"good", "it is storing and applying changes"},
     [HEALTH_DISK_SLOW] = {"disk_slow", "its disk is slow"},
     [HEALTH_BEHIND] = {"behind", "it is catching up with the log"},
     [HEALTH_DISK_HANGS] = {"disk_hangs", "its disk hangs or is very slow"},
     [HEALTH_DISK_FAILS] = {"disk_fails", "its disk fails to write or to read"},
-    [HEALTH_STUCK] = {"stuck", "its log has stopped moving, probably because its disk hangs"},
+    [HEALTH_STUCK] = {"stuck", "its log has stopped advancing, probably because its disk hangs"},
 };
 
 const char *health_name(enum member_health health)
@@ -196,7 +196,7 @@ static void log_change(const struct health *health, enum member_health before,
                   "%" PRIu64 " ms for a write or a read",
                   health->disk_wait_ms);
     } else if (health->own == HEALTH_DISK_SLOW) {
-        LOG_WARN("the disk here is slow: a write or a read has taken %" PRIu64 " ms",
+        LOG_WARN("this node's disk is slow: a write or a read has taken %" PRIu64 " ms",
                  health->disk_wait_ms);
     } else if (health->own == HEALTH_BEHIND) {
         LOG_WARN("this node is not ready until it has caught up with the log");

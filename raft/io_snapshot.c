@@ -156,7 +156,7 @@ void io_send_snapshot(struct io *io, struct raft_io_send *request,
     transfer->to = message->server_id;
     transfer->index = message->install_snapshot.last_index;
     list_append(&io->sends, &transfer->link);
-    LOG_INFO("snapshot %llu goes to %s", transfer->index,
+    LOG_INFO("snapshot %llu is being sent to %s", transfer->index,
              member_name(&io->names, transfer->to).text);
     transport_send_snapshot(io->transport, &transfer->send, message, send_cb);
 }
@@ -190,7 +190,7 @@ static void *reader_open(void *data, struct bytes token, uint64_t *size, struct 
     uint64_t index, term;
 
     if (snapshot_token_parse(&buf, &index, &term) != OK) {
-        (void)fail(why, ERROR_INVALID, "not the token of a snapshot");
+        (void)fail(why, ERROR_INVALID, "not a valid snapshot token");
         return NULL;
     }
     if (storage_snapshot_open(io->storage, index, term, &file, why) != OK) {

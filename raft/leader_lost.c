@@ -47,7 +47,8 @@ void leader_lost(struct consensus *consensus)
     if (replay_is_behind(consensus)) { /* As a leader, it would first have to catch up. */
         place += (unsigned)core_voters(consensus) - 1;
     }
-    LOG_INFO("term %llu: the link to the leader broke, place %u to stand for election",
+    LOG_INFO("term %llu: lost the connection to the leader; this node is number %u in line to "
+             "start an election",
              (unsigned long long)raft->current_term, place);
     consensus->lost_ms = core_now(consensus);
     waited = consensus->lost_ms - raft->election_timer_start;

@@ -164,7 +164,7 @@ static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n
     }
     io_view_make(view, *bufs);
     *n_bufs = 1;
-    LOG_INFO("snapshot at index %llu begins",
+    LOG_INFO("snapshot at index %llu started",
              (unsigned long long)raft_last_applied(&consensus->raft));
     return 0;
 }
@@ -183,7 +183,7 @@ static int snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer **bufs, un
         *bufs = NULL;
         *n_bufs = 0;
     }
-    LOG_INFO("snapshot at index %llu ends",
+    LOG_INFO("snapshot at index %llu finished",
              (unsigned long long)consensus->raft.snapshot.pending.index);
     return 0;
 }

@@ -206,11 +206,11 @@ static bool raise_wanted(struct consensus *consensus, const struct member *membe
 
     if (server == NULL) {
         if (consensus->raft.configuration.n >= CONSENSUS_MEMBERS_MAX) {
-            log_refusal(consensus, "as many members as there can be; remove one first");
+            log_refusal(consensus, "the cluster has the maximum number of nodes; remove one first");
             return false;
         }
         if (!membership_address_fits(member->id, member->address)) {
-            log_refusal(consensus, "a member to be added has too long an address");
+            log_refusal(consensus, "the address of the new node is too long");
             return false;
         }
         add(consensus, member);
@@ -224,9 +224,9 @@ static bool raise_wanted(struct consensus *consensus, const struct member *membe
         return false;
     }
     if (!keeps_quorum(consensus, member->id, 0)) {
-        log_refusal(consensus,
-                    "a learner has caught up, but with one voter more no quorum would be "
-                    "reachable");
+        log_refusal(
+            consensus,
+            "a learner has caught up, but with one more voter no quorum would be reachable");
         return false;
     }
     assign(consensus, member->id, RAFT_VOTER);
@@ -240,15 +240,14 @@ static bool remove_unwanted(struct consensus *consensus, const struct raft_serve
     }
     if (server->role == RAFT_VOTER && !keeps_quorum(consensus, 0, server->id)) {
         log_refusal(consensus,
-                    "a member is to be removed, but without it no quorum would be reachable");
+                    "a node is to be removed, but without it no quorum would be reachable");
         return false;
     }
     if (server->id == consensus->id) {
         struct reason why;
 
         if (consensus_transfer(consensus, 0, &why) != OK) {
-            log_refusal(consensus,
-                        "this leader is to be removed, and no other member can take over");
+            log_refusal(consensus, "this leader is to be removed, and no other node can take over");
         }
         return true;
     }
@@ -354,36 +353,38 @@ enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct r
 
     if (consensus->raft.state != RAFT_LEADER || membership->is_transferring) {
         return fail(why, ERROR_UNAVAILABLE, "%s",
-                    membership->is_transferring ? "leadership is being handed over already"
-                                                : "this member does not lead; ask the leader");
+                    membership->is_transferring
+                        ? "a leadership transfer is already in progress"
+                        : "this node is not the leader; send the request to the leader");
     }
     if (id != 0 && (server == NULL || server->role != RAFT_VOTER || id == consensus->id)) {
         return fail(why, ERROR_NOT_FOUND, "%s is not another voter",
                     member_name(&consensus->io.names, id).text);
     }
     if (id != 0 && !membership_is_linked(consensus, id)) {
-        return fail(why, ERROR_UNAVAILABLE, "%s cannot be reached: it cannot lead now",
+        return fail(why, ERROR_UNAVAILABLE,
+                    "%s cannot become the leader, because it is unreachable",
                     member_name(&consensus->io.names, id).text);
     }
     if (id != 0 && !can_take_over(consensus, id)) {
-        return fail(why, ERROR_UNAVAILABLE, "%s cannot lead now, because %s",
+        return fail(why, ERROR_UNAVAILABLE, "%s cannot become the leader now, because %s",
                     member_name(&consensus->io.names, id).text,
                     health_text(health_of(consensus, id)));
     }
     id = id != 0 ? id : successor(consensus);
     if (id == 0) {
-        return fail(why, ERROR_UNAVAILABLE, "no other voter can be reached and is healthy");
+        return fail(why, ERROR_UNAVAILABLE, "no other voter is reachable and healthy");
     }
     membership->transfer.data = consensus;
     rv = raft_transfer(&consensus->raft, &membership->transfer, id, transfer_cb);
     if (rv != 0) {
-        return fail(why, ERROR_UNAVAILABLE, "leadership cannot be handed over: %s",
+        return fail(why, ERROR_UNAVAILABLE, "leadership cannot be transferred: %s",
                     raft_strerror(rv));
     }
     FAILPOINT("transfer.after_start");
     membership->is_transferring = true;
     membership->transfer_ms = core_now(consensus);
-    LOG_INFO("handing leadership over to %s", member_name(&consensus->io.names, id).text);
+    LOG_INFO("transferring leadership to %s", member_name(&consensus->io.names, id).text);
     return OK;
 }
 
@@ -436,7 +437,7 @@ static void hand_over_again(struct consensus *consensus)
         membership->handover_next_ms = now + consensus->election_timeout_ms;
     } else if (now >= membership->handover_next_ms &&
                consensus_transfer(consensus, membership->handover_to, &why) != OK) {
-        LOG_DEBUG("leadership is not handed over yet: %s", why.text);
+        LOG_DEBUG("leadership has not been transferred yet: %s", why.text);
     }
 }
 
@@ -525,7 +526,7 @@ static void hand_over_if_full(struct consensus *consensus)
     struct reason why;
 
     if (to == 0) {
-        log_refusal(consensus, "the leader's disk is full, and no other voter has room");
+        log_refusal(consensus, "the leader's disk is full, and no other voter has free space");
     } else if (now >= membership->full_again_ms && consensus_transfer(consensus, to, &why) == OK) {
         membership->full_again_ms = now + FULL_AGAIN_MS;
     }

@@ -34,11 +34,11 @@ static void hand_over(struct consensus *consensus, uint64_t waited_ms)
     struct reason why = {""};
 
     if (consensus_transfer(consensus, 0, &why) == OK) {
-        LOG_WARN("the disk here answers late: the others waited %llu ms for the log's last sync, "
-                 "and for others before it; another member is to lead",
+        LOG_WARN("this node's disk is slow: the other nodes waited %llu ms for the last log sync, "
+                 "and also for earlier ones; transferring leadership",
                  (unsigned long long)waited_ms);
     } else {
-        LOG_WARN("the disk here answers late, but: %s", why.text);
+        LOG_WARN("this node's disk is slow, but leadership cannot be transferred: %s", why.text);
     }
 }
 
@@ -71,7 +71,7 @@ static void hand_over_if_sick(struct consensus *consensus, uint64_t now)
         health->is_dispensable && now >= consensus->slow_disk.again_ms &&
         consensus_transfer(consensus, 0, &why) == OK) {
         consensus->slow_disk.again_ms = now + 2 * (uint64_t)consensus->election_timeout_ms;
-        LOG_WARN("this node gives up leadership, because %s", health_text(health->own));
+        LOG_WARN("this node is stepping down as leader, because %s", health_text(health->own));
     }
 }
 

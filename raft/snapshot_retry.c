@@ -30,7 +30,7 @@ void snapshot_retry(struct consensus *consensus)
             io_snapshot_is_in_flight(&consensus->io, id)) {
             *wait = (struct snapshot_wait){.id = id, .since_ms = now};
         } else if (now - wait->since_ms >= RETRY_MS) {
-            LOG_WARN("%s has not confirmed its snapshot: asking again",
+            LOG_WARN("%s has not confirmed its snapshot: retrying",
                      member_name(&consensus->io.names, id).text);
             progress->state = PROGRESS_PROBE;
             progress->snapshot_index = 0;

@@ -160,7 +160,7 @@ static enum error take_command(struct reading *reading, const struct log_loaded 
     if (error != OK) {
         return fail(why, error, "entry %llu of the log cannot be read: %s",
                     (unsigned long long)entry.index,
-                    error == ERROR_UNSUPPORTED ? "a newer version wrote it: use that one"
+                    error == ERROR_UNSUPPORTED ? "a newer version wrote it: use that version"
                                                : "it is damaged");
     }
     reading->out->last_ms = envelope.time_ms;

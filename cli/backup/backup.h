@@ -4,6 +4,6 @@
 /* The --help text about PLACE, which all of these commands share. */
 #define BACKUP_PLACE_USAGE                                                                         \
     "PLACE is a directory, or rclone:REMOTE:PATH for a bucket or other storage that\n"             \
-    "rclone supports: 'rclone config' creates a REMOTE.\n"
+    "rclone supports. Create a REMOTE with 'rclone config'.\n"
 
 #endif

@@ -216,7 +216,8 @@ static enum error lacks(const struct backup_source *source, const char *path, st
     has_bucket = catalog_has_bucket(&txn);
     catalog_read_end(&txn);
     return fail(why, ERROR_NOT_FOUND, "the backup lacks %s%s", path,
-                has_bucket ? ": if it was made with --without-bucket, take a complete one" : "");
+                has_bucket ? ": if it was created with --without-bucket, use a complete backup"
+                           : "");
 }
 
 static enum error open_content(struct backup_source *source, const struct digest *digest,

@@ -71,15 +71,13 @@ static enum error set_root(struct backup_store *store, const char *path, struct 
     }
     if (size == 0 || size >= sizeof store->root) {
         return fail(why, ERROR_INVALID,
-                    "the place of a backup is a directory, or "
-                    "rclone:REMOTE:PATH");
+                    "the backup location must be a directory or rclone:REMOTE:PATH");
     }
     if (is_elsewhere(path)) {
-        return fail(
-            why, ERROR_INVALID,
-            "%.200s is not a directory: for a bucket, write rclone:REMOTE:PATH, where `rclone "
-            "config` makes a REMOTE; for a directory of this name, ./%.200s",
-            path, path);
+        return fail(why, ERROR_INVALID,
+                    "%.200s is not a directory: for a bucket, write rclone:REMOTE:PATH, and create "
+                    "the REMOTE with `rclone config`; for a directory of this name, write ./%.200s",
+                    path, path);
     }
     memcpy(store->root, path, size);
     store->root[size] = '\0';
@@ -93,7 +91,7 @@ static enum error set_remote(struct backup_store *store, const char *remote, str
 
     if (remote[0] == '-' || strchr(remote, ':') == NULL) {
         return fail(why, ERROR_INVALID,
-                    "%.200s is not a place that rclone knows: write rclone:REMOTE:PATH", remote);
+                    "%.200s is not a valid rclone location: write rclone:REMOTE:PATH", remote);
     }
     error = scratch_make(temporary, why);
     if (error == OK) {
@@ -181,7 +179,7 @@ static enum error check_directory(const struct backup_store *store, struct reaso
     closedir(directory);
     return is_ours || is_empty ? OK
                                : fail(why, ERROR_FOREIGN,
-                                      "%s has other files in it: name an empty directory, or one "
+                                      "%s contains other files: specify an empty directory, or one "
                                       "with earlier backups",
                                       store->root);
 }

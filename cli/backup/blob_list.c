@@ -74,7 +74,7 @@ enum error blob_list_read(int fd, struct digest_set *out, struct reason *why)
     size_t size = 0;
 
     if (fstat(fd, &status) != 0) {
-        return fail_errno(why, errno, "look at the list of the backup's content");
+        return fail_errno(why, errno, "inspect the list of the backup's content");
     }
     text = memory_alloc((size_t)status.st_size + 1);
     error = durable_read_at(fd, text, (size_t)status.st_size, 0, &size, why);

@@ -65,7 +65,7 @@ static enum bucket_check verify(const struct cli_client *client, bool reads_cont
         code = cli_bucket_run(client, "verify", json_pack("{s:b}", "content", reads_content), &run);
     }
     if (code == CLI_OK && cli_text(run, "error")[0] != '\0') {
-        code = cli_fail(CLI_FAILED, "the verify of the bucket did not finish: %s",
+        code = cli_fail(CLI_FAILED, "the bucket verification did not finish: %s",
                         cli_text(run, "error"));
     }
     code = code != CLI_OK ? code : check_unreadable(client, json_object_get(run, "findings"));
@@ -94,8 +94,7 @@ enum bucket_check backup_check_bucket(const struct cli_client *client, bool read
 
 int backup_fail_unchecked(void)
 {
-    return cli_fail(CLI_FAILED,
-                    "it is unknown whether the bucket still has all layers. Run this command again "
-                    "when `caisson bucket verify` works. If the bucket is gone for good, first run "
-                    "`caisson bucket delete --force`");
+    return cli_fail(CLI_FAILED, "it is unknown whether the bucket still has all layers. Run this "
+                                "command again when `caisson bucket verify` works. If the bucket "
+                                "is permanently gone, first run `caisson bucket delete --force`");
 }

@@ -54,22 +54,25 @@ static struct {
 static const char *const create_usage =
     "Usage: caisson backup create PLACE [OPTIONS]\n"
     "\n"
-    "  --keep N          afterwards, remove all but the newest N backups of this kind\n"
-    "                    (with or without bucket), and content that only those had\n"
-    "  --rate RATE       limit in bytes a second, such as 50MB\n"
-    "  --without-bucket  leave out what is in the cluster's bucket; such a backup\n"
-    "                    needs the bucket, and is only good for its --keep-deleted\n"
+    "  --keep N          afterwards, delete all but the newest N backups of this kind\n"
+    "                    (with or without the bucket), and any content that only the\n"
+    "                    deleted backups used\n"
+    "  --rate RATE       bandwidth limit in bytes per second, such as 50MB\n"
+    "  --without-bucket  skip content that is in the cluster's bucket; such a backup\n"
+    "                    depends on the bucket, and expires after the bucket's\n"
+    "                    --keep-deleted period\n"
     "\n"
-    "Copies a running cluster as of one moment: users, rights, settings, promotions,\n"
-    "history, and every image. Copies only content that PLACE does not have yet. If\n"
-    "it is interrupted, run it again: it continues where it stopped. Only\n"
-    "administrators may do this.\n"
+    "Creates a point-in-time backup of a running cluster, including users,\n"
+    "permissions, settings, promotions, history and all images. The backup is\n"
+    "incremental: it copies only content that is not yet in PLACE. If it is\n"
+    "interrupted, run the command again to resume. Only administrators can create\n"
+    "backups.\n"
     "\n" BACKUP_PLACE_USAGE
-    "It must be empty, or have earlier backups. Protect it like a password: it holds\n"
-    "the hashes of all passwords, and the cluster's keys.\n"
+    "PLACE must be empty or contain earlier backups. Protect it like a password,\n"
+    "because it contains all password hashes and the cluster's keys.\n"
     "\n"
-    "Exit codes: 0, or 1 if the cluster has lost some content, or only nodes or a\n"
-    "bucket that do not answer have it; the backup then has everything else.\n"
+    "Exit codes: 0 on success; 1 if some content is lost, or is only on unreachable\n"
+    "nodes or in an unreachable bucket. The backup then contains everything else.\n"
     "\n"
     "Examples:\n"
     "  caisson backup create /mnt/backup\n"
@@ -145,7 +148,7 @@ static enum error take_state(struct creation *creation, struct reason *why)
     creation->has_state = true;
     error = server_save_state(creation->server, draft->fd, why);
     if (error == OK && lseek(draft->fd, 0, SEEK_SET) != 0) {
-        error = fail(why, ERROR_IO, "the file of the state cannot be read");
+        error = fail(why, ERROR_IO, "the metadata snapshot cannot be read");
     }
     if (error == OK) {
         error = restore_point_state_open(draft->fd, &state, why);
@@ -156,7 +159,7 @@ static enum error take_state(struct creation *creation, struct reason *why)
                     &creation->contents);
     }
     if (error == OK && given.is_without_bucket && !creation->has_bucket) {
-        error = fail(why, ERROR_NOT_FOUND, "the cluster has no bucket: leave out --without-bucket");
+        error = fail(why, ERROR_NOT_FOUND, "the cluster has no bucket: omit --without-bucket");
     }
     restore_point_state_close(&state);
     return error;
@@ -416,7 +419,7 @@ static enum error remove_old(struct creation *creation, struct reason *why)
     note_take_back(creation->store, &creation->note);
     error = prune(creation->store, &order, why);
     if (error == ERROR_BUSY) { /* The next run will remove them. */
-        cli_note("older backups stay this time: %s", why->text);
+        cli_note("older backups were not removed: %s", why->text);
         return OK;
     }
     if (error != OK) {
@@ -480,13 +483,13 @@ static int report(const struct creation *creation)
                  creation->contents.n, cli_plural((int64_t)creation->contents.n),
                  CLI_SIZE(creation->contents.bytes), CLI_SIZE(creation->progress.done));
         if (given.is_without_bucket) {
-            cli_line("It leaves %s to the bucket, and is good until %s",
+            cli_line("It depends on the bucket for %s, and is valid until %s",
                      CLI_SIZE(creation->contents.bytes_in_bucket),
                      CLI_TIME(creation->good_until_ms));
         }
         if (creation->n_cached > 0) {
-            cli_line("%zu were left out that are gone and not needed: evicted content of caches, "
-                     "or lost parts of scan results",
+            cli_line("%zu were skipped because they no longer exist and are not needed: evicted "
+                     "cache content, or lost parts of scan results",
                      creation->n_cached);
         }
     }
@@ -498,7 +501,7 @@ static int report(const struct creation *creation)
     }
     if (creation->n_away > 0) {
         (void)cli_fail(CLI_FAILED,
-                       "%zu of them are only at nodes%s that do not answer: run this command "
+                       "%zu of them are only on nodes%s that cannot be reached: run this command "
                        "again when `caisson status` shows %s. No older backup was removed",
                        creation->n_away, creation->has_bucket ? " or in a bucket" : "",
                        creation->has_bucket ? "them as up" : "these nodes");
@@ -506,10 +509,10 @@ static int report(const struct creation *creation)
     return n_missing == 0
                ? CLI_FAILED
                : cli_fail(CLI_FAILED,
-                          "no node has a good copy of %zu of them; `caisson gc why DIGEST` says "
-                          "which images or receipts need them. Push these images again (for scan "
-                          "findings: `caisson scan run IMAGE`), or run `caisson backup "
-                          "repair` with a place that has older backups",
+                          "no node has an intact copy of %zu of them; `caisson gc why DIGEST` "
+                          "shows which images or receipts need them. Push these images again (for "
+                          "scan findings: `caisson scan run IMAGE`), or run `caisson backup "
+                          "repair` with a location that has older backups",
                           n_missing);
 }
 
@@ -520,14 +523,14 @@ static int read_options(struct creation *creation)
     if (given.keep != NULL &&
         (bytes_to_uint(bytes_of_string(given.keep), &creation->n_kept) != OK ||
          creation->n_kept == 0)) {
-        return cli_fail(CLI_USAGE, "--keep is a number of backups, at least 1");
+        return cli_fail(CLI_USAGE, "--keep must be a number of at least 1");
     }
     if (given.rate_text != NULL && cli_size_parse(given.rate_text, &creation->rate, &why) != OK) {
         return cli_fail(CLI_USAGE, "--rate, in bytes per second: %s", why.text);
     }
     if (given.rate_text != NULL && creation->rate < RATE_MIN) {
         return cli_fail(CLI_USAGE,
-                        "--rate is a number of bytes a second, such as 50MB; 1MB at least");
+                        "--rate must be at least 1MB, in bytes per second, such as 50MB");
     }
     return CLI_OK;
 }
@@ -580,7 +583,7 @@ static int run_create(const struct cli_args *args)
 }
 
 const struct cli_command cli_backup_commands[] = {
-    {"backup create", CLI_KEPT, "copy a running cluster, or what is new in it", create_usage,
-     CLI_ACTION(run_create, {0, 1, "name one place for the backup"}, options, .changes = true)},
+    {"backup create", CLI_KEPT, "create an incremental backup of a running cluster", create_usage,
+     CLI_ACTION(run_create, {0, 1, "specify one backup location"}, options, .changes = true)},
     {0},
 };

@@ -41,7 +41,7 @@ static int check_page(const struct cli_client *client, const json_t *member,
         }
         uv_sleep(POLL_MS);
     }
-    return cli_fail(CLI_FAILED, "%s lacks files, and has not reported them to the cluster",
+    return cli_fail(CLI_FAILED, "%s is missing files, and has not reported them to the cluster",
                     cli_text(member, "name"));
 }
 

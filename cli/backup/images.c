@@ -171,8 +171,8 @@ static int copy_images(const struct job *job, const struct copy_options *options
     if (error == OK && job->fills_stages) {
         release_finish(job->args->client, target, &plan);
         plan_remark(&plan, NULL,
-                    "a stage takes only tagged images: if it had others, restore them elsewhere "
-                    "with --into",
+                    "a stage accepts only tagged images: if it had untagged images, restore them "
+                    "elsewhere with --into",
                     false);
     }
     if (!job->args->is_dry_run) {

@@ -27,11 +27,11 @@ static struct {
 static const char *const list_usage =
     "Usage: caisson backup list PLACE\n"
     "\n"
-    "Lists the finished backups in PLACE, the newest first. Their kind is complete,\n"
-    "partial (made with --without-bucket), or expired (partial, and past its time).\n"
-    "To create a cluster from one, use `backup restore --data-dir`.\n"
+    "Lists the finished backups in PLACE, newest first. KIND is complete, partial\n"
+    "(created with --without-bucket), or expired (a partial backup past its expiry\n"
+    "date). To create a cluster from a backup, use `backup restore --data-dir`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0, or 1 if one of them is damaged.\n"
+    "Exit codes: 0 on success; 1 if a backup is damaged.\n"
     "\n"
     "Example:\n"
     "  caisson backup list /mnt/backup\n";
@@ -68,8 +68,8 @@ static void print_list(const json_t *list)
 {
     struct cli_column columns[] = {
         {"BACKUP", "backup"},
-        {"TAKEN", "taken", cli_cell_time, .absent = "?"},
-        {"BLOBS", "blobs", cli_cell_number},
+        {"TAKEN", "taken", cli_cell_time, .absent = "?", .is_minor = true},
+        {"BLOBS", "blobs", cli_cell_number, .is_minor = true},
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},
         {"AGE", "taken", cli_cell_age},
@@ -120,7 +120,8 @@ static int run_list(const struct cli_args *args)
 static const char *const show_usage =
     "Usage: caisson backup show PLACE [--backup NAME]\n"
     "\n"
-    "  --backup NAME  as `backup list` shows it, or its start (default: the newest)\n"
+    "  --backup NAME  a name from `backup list`, or a prefix of it (default: the\n"
+    "                 newest)\n"
     "\n"
     "Shows when a backup was taken, and its repositories. With -o json or yaml, it\n"
     "also lists their tags.\n"
@@ -185,7 +186,7 @@ static void print_backup(const json_t *about)
         {"Blobs", "blobs", cli_cell_number},
         {"Size", "bytes", cli_cell_size},
         {"Missing", "missing", cli_cell_count},
-        {"Left to the bucket", "bytes", cli_cell_size, ABOUT_WITHOUT_BUCKET, ""},
+        {"Only in the bucket", "bytes", cli_cell_size, ABOUT_WITHOUT_BUCKET, ""},
         {"Good until", "good_until", cli_cell_time, ABOUT_WITHOUT_BUCKET, ""},
         {0},
     };
@@ -229,17 +230,17 @@ static int run_show(const struct cli_args *args)
 static const char *const delete_usage =
     "Usage: caisson backup delete PLACE --backup NAME\n"
     "\n"
-    "  --backup NAME  as `backup list` shows it, or its start\n"
+    "  --backup NAME  a name from `backup list`, or a prefix of it\n"
     "\n"
-    "Deletes a backup for good, with the content that no other backup needs. While a\n"
-    "backup is being written to PLACE, it fails and deletes nothing.\n"
+    "Permanently deletes a backup, and any content that no other backup needs. While\n"
+    "a backup is being written to PLACE, the command fails and deletes nothing.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
     "Example:\n"
     "  caisson backup delete /mnt/backup --backup 20261224T180000123Z\n";
 
 static void print_deletion(FILE *to, const struct prune_order *order)
 {
-    fprintf(to, "%s the backup %s, and %zu blob%s that no other has (%s).\n",
+    fprintf(to, "%s the backup %s, and %zu blob%s that no other backup uses (%s).\n",
             order->is_dry_run ? "This would delete" : "Deleted", order->name, order->n_blobs,
             cli_plural((int64_t)order->n_blobs), CLI_SIZE(order->bytes));
     if (order->n_left == 0) {
@@ -309,21 +310,21 @@ static int run_delete(const struct cli_args *args)
     if (cli_asks(args)) {
         print_deletion(stderr, &trial);
     }
-    code = cli_confirm(args, "Delete it for good?");
+    code = cli_confirm(args, "Delete it permanently?");
     return code == CLI_OK ? delete_backup(args->items[0], name) : code;
 }
 
 static const struct cli_option options[] = {CLI_OPTION("--backup", given.backup), {0}};
 
-#define NAME_THE_PLACE "name the place of the backups"
+#define NAME_THE_PLACE "specify the backup location"
 
 const struct cli_command cli_backups_commands[] = {
-    {"backup list", CLI_KEPT, "list the backups in a place", list_usage,
+    {"backup list", CLI_KEPT, "list the backups in a location", list_usage,
      CLI_ACTION(run_list, {1, 1, NAME_THE_PLACE}, .is_standalone = true)},
     {"backup show", CLI_NEW, "show a backup and its repositories", show_usage,
      CLI_ACTION(run_show, {1, 1, NAME_THE_PLACE}, options, .is_standalone = true)},
-    {"backup delete", CLI_NEW, "delete a backup, and keep what others need", delete_usage,
-     CLI_ACTION(run_delete, {1, 1, NAME_THE_PLACE ", and one of them with --backup NAME"}, options,
+    {"backup delete", CLI_NEW, "delete a backup and the content that only it uses", delete_usage,
+     CLI_ACTION(run_delete, {1, 1, NAME_THE_PLACE ", and a backup with --backup NAME"}, options,
                 .is_standalone = true, .changes = true)},
     {0},
 };

@@ -88,8 +88,7 @@ static enum error check_others(struct backup_store *store, struct note_search *s
         clock_format(search->until_ms, until);
         error = fail(why, ERROR_BUSY,
                      "another `caisson backup create` or `delete` is running there, or was "
-                     "interrupted; that counts "
-                     "until %s at the latest",
+                     "interrupted; its lock expires by %s",
                      until);
     }
     return error;
@@ -128,7 +127,7 @@ void note_take_back(struct backup_store *store, struct note *note)
     }
     memcpy(paths[0], note->path, sizeof paths[0]);
     if (backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1, &why) != OK) {
-        cli_note("%s stays there: %s", note->path, why.text);
+        cli_note("%s could not be removed: %s", note->path, why.text);
     }
     note->path[0] = '\0';
 }

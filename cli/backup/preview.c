@@ -36,7 +36,7 @@ static enum error read_state(struct server *server, struct preview *preview, str
     snprintf(path, sizeof path, "%s/caisson-state-XXXXXX", cli_scratch_directory());
     fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0) {
-        return fail_errno(why, errno, "make a temporary file in %s", cli_scratch_directory());
+        return fail_errno(why, errno, "create a temporary file in %s", cli_scratch_directory());
     }
     unlink(path);
     error = server_save_state(server, fd, why); /* It leaves the file's position at the start. */

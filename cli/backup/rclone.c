@@ -95,9 +95,9 @@ static enum error wait_for(pid_t pid, struct reason *why)
         return OK;
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == NO_DIRECTORY) {
-        return fail(why, ERROR_NOT_FOUND, "rclone finds no such directory");
+        return fail(why, ERROR_NOT_FOUND, "rclone cannot find the directory");
     }
-    return fail(why, ERROR_IO, "rclone failed with %s %d; what it said is above",
+    return fail(why, ERROR_IO, "rclone failed with %s %d; see its output above",
                 WIFEXITED(status) ? "exit code" : "signal",
                 WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 }
@@ -117,7 +117,7 @@ static enum error run(const char *const *arguments, line_taker take, void *data,
     if (rv != 0) {
         close(ends[0]);
         return rv == ENOENT ? fail(why, ERROR_UNSUPPORTED,
-                                   "rclone is not installed; Debian has it: apt install rclone")
+                                   "rclone is not installed; on Debian, run apt install rclone")
                             : fail_errno(why, rv, "run rclone");
     }
     read_lines(ends[0], take, data);

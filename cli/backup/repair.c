@@ -39,16 +39,18 @@ static const char *const usage =
     "Usage: caisson backup repair PLACE [--content]\n"
     "\n"
     "  --content  also read every object in the cluster's bucket, to find damaged\n"
-    "             ones; this may cost money\n"
+    "             ones; your provider may charge for this\n"
     "\n"
-    "Sends the blobs and manifests that the running cluster has lost, from any\n"
-    "backup in PLACE. It works for every repository, changes no tag, and brings\n"
-    "back nothing that was deleted. First, also in a dry run, the cluster verifies\n"
-    "its bucket and looks for missing files. A damaged file counts as lost once a\n"
-    "pull or `caisson scrub run` has found it. Only administrators may do this.\n"
+    "Restores the blobs and manifests that a running cluster has lost, from any\n"
+    "backup in PLACE. The command covers all repositories. It does not change tags or\n"
+    "restore anything that was deleted. Only administrators can run it.\n"
+    "\n"
+    "The cluster first verifies its bucket and checks for missing files, even in a\n"
+    "dry run. A damaged file is treated as lost only after a pull or `caisson scrub\n"
+    "run` has detected it.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0 if nothing is lost afterwards; 1 if something still is, or if the\n"
-    "bucket or a node could not be checked.\n"
+    "Exit codes: 0 if nothing is lost afterwards; 1 if content is still lost, or if\n"
+    "the bucket or a node could not be checked.\n"
     "\n"
     "Example:\n"
     "  caisson backup repair /mnt/backup\n";
@@ -59,16 +61,16 @@ static const struct {
 } causes[REPAIR_STATES] = {
     [REPAIR_NOT_SENT] = {"not-sent", "not sent", "run this command again"},
     [REPAIR_SENT] = {"lost-again", "lost again after it was sent",
-                     "look at `caisson cluster status`, and run this command again"},
-    [REPAIR_ABSENT] = {"absent", "in no backup of this place",
-                       "repair from another place, or push the images again. Backups made with "
-                       "--without-bucket lack the layers that were in the bucket"},
+                     "check `caisson cluster status`, and run this command again"},
+    [REPAIR_ABSENT] = {"absent", "not in any backup at this location",
+                       "repair from another location, or push the images again. Backups created "
+                       "with --without-bucket lack the layers that were in the bucket"},
     [REPAIR_DAMAGED] = {"damaged", "damaged in the backup",
-                        "repair from another place, or push the images again"},
-    [REPAIR_NO_ROOM] = {"no-room", "refused, because the nodes' disks have no room",
-                        "make room, or let layers pass into a bucket that works (`caisson bucket "
-                        "show`, `caisson replication update --store bucket`), and run this "
-                        "command again"},
+                        "repair from another location, or push the images again"},
+    [REPAIR_NO_ROOM] =
+        {"no-room", "rejected because the nodes' disks are full",
+         "free some space, or move layers to a working bucket (`caisson bucket show`, `caisson "
+         "replication update --store bucket`), and run this command again"},
 };
 
 struct repair {
@@ -250,7 +252,7 @@ static void print_text(const struct repair *repair)
     }
     if (n_left == 0 && repair->bucket == BUCKET_CHECK_DONE && !given.content) {
         cli_line("The bucket's objects were listed, but not read: --content also finds damaged and "
-                 "refused ones.");
+                 "unreadable objects.");
     }
     for (size_t i = 0; i < n_left && i < TOLD_MAX; i++) {
         const json_t *blob = json_array_get(repair->left, i);
@@ -291,9 +293,8 @@ static int report(const struct repair *repair)
         }
     }
     if (!repair->are_disks_checked) {
-        code = cli_fail(CLI_FAILED,
-                        "it is unknown whether all nodes still have their files. Bring back or "
-                        "remove the nodes named above, and run this command again");
+        code = cli_fail(CLI_FAILED, "it is unknown whether all nodes still have their files. Start "
+                                    "or remove the nodes listed above, and run this command again");
     }
     return repair->bucket == BUCKET_CHECK_NO_BUCKET || repair->bucket == BUCKET_CHECK_DONE
                ? code
@@ -321,7 +322,7 @@ static int repair_from(struct repair *repair, struct backup_store *store, struct
     target_pretend(target, repair->args->is_dry_run);
     error = repair_send(&repair->lost, store, target, repair->states, &why);
     if (error != OK) {
-        cli_note("the repair ended early: %s", why.text);
+        cli_note("the repair stopped early: %s", why.text);
     }
     for (size_t i = 0; i < repair->lost.n; i++) {
         if (repair->states[i] == REPAIR_SENT) {
@@ -360,7 +361,7 @@ static int run_repair(const struct cli_args *args)
 static const struct cli_option options[] = {CLI_OPTION("--content", given.content), {0}};
 
 const struct cli_command cli_backup_repair_commands[] = {
-    {"backup repair", CLI_NEW, "send the cluster the content that it has lost", usage,
-     CLI_ACTION(run_repair, {1, 1, "name the place of the backups"}, options, .changes = true)},
+    {"backup repair", CLI_NEW, "restore lost content to a running cluster", usage,
+     CLI_ACTION(run_repair, {1, 1, "specify the backup location"}, options, .changes = true)},
     {0},
 };

@@ -124,7 +124,7 @@ static enum error send_item(struct sender *sender, const struct content_item *it
         return error;
     }
     if (!atomic_exchange(&sender->is_tight, true)) {
-        cli_note("%s; the rest is sent one by one, as room becomes free", why->text);
+        cli_note("%s; the rest is sent one by one, as space becomes available", why->text);
     }
     uv_mutex_lock(&sender->turn);
     wait.since_ms = clock_monotonic_ms();

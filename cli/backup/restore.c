@@ -51,23 +51,27 @@ static struct {
 static const char *const restore_usage =
     "Usage: caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
-    "  --backup NAME               as `backup list` shows it (default: the newest)\n"
+    "  --backup NAME               a name from `backup list` (default: the newest)\n"
     "  --data-dir DIR              an empty directory\n"
-    "  --name NAME                 of the first node\n"
-    "  --listen ADDRESS            clients, host:port (default 127.0.0.1:5000)\n"
-    "  --advertise ADDRESS         where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS       other nodes, for the log (default 127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS       other nodes, for content (default 127.0.0.1:5200)\n"
-    "  --admin-password-file FILE  give 'admin' this password ('-': standard input)\n"
-    "  --token-ttl DURATION        how long the join token works (default 24h; 0:\n"
-    "                              always)\n"
+    "  --name NAME                 the name of the first node\n"
+    "  --listen ADDRESS            host:port for clients (default 127.0.0.1:5000)\n"
+    "  --advertise ADDRESS         the address that clients use (default: --listen)\n"
+    "  --raft-listen ADDRESS       host:port for Raft traffic (default\n"
+    "                              127.0.0.1:5100)\n"
+    "  --data-listen ADDRESS       host:port for content transfers between nodes\n"
+    "                              (default 127.0.0.1:5200)\n"
+    "  --admin-password-file FILE  set the admin password from this file ('-' for\n"
+    "                              stdin)\n"
+    "  --token-ttl DURATION        lifetime of the join token; 0 never expires\n"
+    "                              (default 24h)\n"
     "\n"
-    "Creates a new cluster from a backup, with everything in it, and its first node\n"
-    "in DIR. It has its own certificates, and never contacts the old nodes. Users and\n"
-    "passwords are those of the backup. Further nodes join as usual. To copy images\n"
-    "into a running cluster instead, see `caisson help image import`.\n"
+    "Creates a new cluster from a backup, with its first node in DIR. The new cluster\n"
+    "has all the data of the backup, including its users and passwords. It gets its\n"
+    "own certificates and never contacts the old nodes. Additional nodes join as\n"
+    "usual. To copy images into a running cluster instead, see `caisson help image\n"
+    "import`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0, 1 if some content is missing, 4 if DIR is not empty.\n"
+    "Exit codes: 0 on success; 1 if some content is missing; 4 if DIR is not empty.\n"
     "\n"
     "Example:\n"
     "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1\n";
@@ -169,8 +173,8 @@ static enum error check_room(const struct backup_restoring *restoring,
         return OK;
     }
     return fail(why, ERROR_FULL,
-                "%s: %s are needed, and the disk has room for %s; make room, and run the same "
-                "command again",
+                "%s: %s are needed, and the disk has only %s free; free some space, and run the "
+                "same command again",
                 restoring->cluster.files.directory, CLI_SIZE(needed), CLI_SIZE(space.free_bytes));
 }
 
@@ -191,10 +195,11 @@ static void warn_if_expired(const struct backup_restoring *restoring)
 
     if (restore_point_about(restoring->store, restoring->name, &about, &why) == OK &&
         restore_point_kind(about) == RESTORE_POINT_EXPIRED) {
-        cli_note("warning: backup %s was made with --without-bucket, and expired at %s. The bucket "
-                 "may have deleted layers that it needs. When the new cluster runs, `caisson "
-                 "backup repair` finds these, and sends those that a complete backup has",
-                 restoring->name, CLI_TIME(restore_point_good_until(about)));
+        cli_note(
+            "warning: backup %s was created with --without-bucket, and expired at %s. The bucket "
+            "may have deleted layers that it needs. When the new cluster runs, `caisson backup "
+            "repair` finds the missing layers and restores them from a complete backup",
+            restoring->name, CLI_TIME(restore_point_good_until(about)));
     }
     json_decref(about);
 }
@@ -237,22 +242,22 @@ enum error backup_restoring_run(struct backup_restoring *restoring, uint64_t *n_
 static void print_bucket(const struct cluster_restore *cluster)
 {
     if (cluster->has_bucket) {
-        cli_line(
-            "%s are only in the bucket, and were not copied, even if the backup has them. With "
-            "bucket_credentials or bucket_role, this cluster reads them, and finds out which "
-            "are gone; it writes and deletes nothing there until `caisson bucket take-over`.",
-            CLI_SIZE(cluster->bytes_in_bucket));
+        cli_line("%s are only in the bucket, and were not copied, even if the backup has them. "
+                 "With bucket_credentials or bucket_role, this cluster reads them, and detects "
+                 "which are missing. It does not write to or delete from the bucket until you run "
+                 "`caisson bucket take-over`.",
+                 CLI_SIZE(cluster->bytes_in_bucket));
     }
     if (cluster->bytes_in_bucket > 0) {
-        cli_line("If the bucket is gone, too: start the node, and run `caisson bucket delete "
+        cli_line("If the bucket is also lost, start the node, and run `caisson bucket delete "
                  "--force`, then `caisson backup repair PLACE` with a complete backup.");
     }
 }
 
 void backup_restoring_print_notes(const struct backup_restoring *restoring)
 {
-    cli_line("For 7 days, retention rules remove no tags, unless you run `caisson retention run`; "
-             "with --dry-run, it shows what they would remove.");
+    cli_line("For 7 days, retention rules do not remove tags unless you run `caisson retention "
+             "run`. Add --dry-run to see what they would remove.");
     cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
     print_bucket(&restoring->cluster);
 }
@@ -327,14 +332,14 @@ static int run_new(struct backup_restoring *restoring)
         return cli_fail_with(error, &why);
     }
     print_cluster(restoring, n_missing);
-    return n_missing == 0
-               ? CLI_OK
-               : cli_fail(CLI_FAILED,
-                          "content is missing: %" PRIu64 " blob%s, of which the backup has %zu "
-                          "damaged. `caisson status` counts them; push their images "
-                          "again, or send them from another place with `caisson backup repair`",
-                          n_missing, cli_plural((int64_t)n_missing),
-                          atomic_load(&restoring->n_damaged));
+    return n_missing == 0 ? CLI_OK
+                          : cli_fail(CLI_FAILED,
+                                     "content is missing: %" PRIu64
+                                     " blob%s, of which the backup has %zu damaged. `caisson "
+                                     "status` counts them; push their images again, or restore "
+                                     "them from another location with `caisson backup repair`",
+                                     n_missing, cli_plural((int64_t)n_missing),
+                                     atomic_load(&restoring->n_damaged));
 }
 
 static int start_new(struct backup_restoring *restoring, bool is_dry_run)
@@ -369,19 +374,18 @@ static int start_new(struct backup_restoring *restoring, bool is_dry_run)
 static int check_options(void)
 {
     if (given.repository == NULL && given.place.data_dir == NULL) {
-        return cli_fail(CLI_USAGE, "name the new cluster's --data-dir; `caisson image import "
+        return cli_fail(CLI_USAGE, "specify the new cluster's --data-dir; `caisson image import "
                                    "--from-backup` copies images into a running one");
     }
     if (given.repository != NULL &&
         (!cli_place_is_empty(&given.place) || given.password_file != NULL || given.ttl != NULL)) {
         return cli_fail(CLI_USAGE, "--repository is for a running cluster, --data-dir and its "
-                                   "options for a new one: use either");
+                                   "options for a new one: use only one of them");
     }
     if (given.repository == NULL &&
         (given.images.into != NULL || given.images.is_overwriting || given.images.is_release)) {
-        return cli_fail(
-            CLI_USAGE, "--into, --overwrite and --as-release belong to --repository: a new cluster "
-                       "gets everything as it was");
+        return cli_fail(CLI_USAGE, "--into, --overwrite and --as-release require --repository: a "
+                                   "new cluster is always restored in full");
     }
     return CLI_OK;
 }
@@ -441,7 +445,7 @@ static int run_restore(const struct cli_args *args)
 
 const struct cli_command cli_restore_commands[] = {
     {"backup restore", CLI_KEPT, "create a new cluster from a backup", restore_usage,
-     CLI_ACTION(run_restore, {1, 1, "name the place of the backup"}, options, .is_standalone = true,
+     CLI_ACTION(run_restore, {1, 1, "specify the backup location"}, options, .is_standalone = true,
                 .changes = true)},
     {0},
 };

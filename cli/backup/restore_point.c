@@ -107,7 +107,7 @@ enum error restore_point_find(struct backup_store *store, const char *wanted,
         error = fail(why, ERROR_NOT_FOUND, "there is no backup %.40s: see `caisson backup list`",
                      wanted);
     } else if (error == OK && n > 1) {
-        error = fail(why, ERROR_INVALID, "%.40s fits several backups: see `caisson backup list`",
+        error = fail(why, ERROR_INVALID, "%.40s matches several backups: see `caisson backup list`",
                      wanted);
     }
     restore_points_release(&points);
@@ -200,7 +200,7 @@ enum error restore_point_about_lent(const struct backup_store_loan *loan, const 
     buffer_release(&text);
     if (error == OK && json_member_int(*out, "version", 0) != ABOUT_VERSION) {
         error = fail(why, ERROR_UNSUPPORTED,
-                     "backup %s is from a newer version of Caisson: restore it with that one",
+                     "backup %s is from a newer version of Caisson: restore it with that version",
                      name);
         json_decref(*out);
         *out = NULL;
@@ -325,7 +325,7 @@ enum error restore_point_index(int fd, uint64_t *index, struct reason *why)
 
     if (error == OK &&
         (catalog_snapshot_index(bytes_of(head, n), index) != OK || lseek(fd, 0, SEEK_SET) != 0)) {
-        error = fail(why, ERROR_CORRUPT, "the backup's state is damaged: its head");
+        error = fail(why, ERROR_CORRUPT, "the header of the backup's metadata snapshot is damaged");
     }
     return error;
 }
@@ -363,12 +363,11 @@ enum error restore_point_refused(const char *name, enum error error, struct reas
 {
     const struct reason found = *why;
 
-    return error != ERROR_CORRUPT
-               ? error
-               : fail(why, error,
-                      "backup %s is damaged: take an earlier one with --at; `caisson backup list` "
-                      "shows them (%s)",
-                      name, found.text);
+    return error != ERROR_CORRUPT ? error
+                                  : fail(why, error,
+                                         "backup %s is damaged: choose an earlier one with "
+                                         "--backup; `caisson backup list` shows them (%s)",
+                                         name, found.text);
 }
 
 void restore_point_state_close(struct restore_point_state *state)

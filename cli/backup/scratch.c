@@ -73,7 +73,8 @@ static enum error make_own(struct reason *why)
     }
     if (mkdtemp(own) == NULL) {
         own[0] = '\0';
-        return fail_errno(why, errno, "make a temporary directory in %s (TMPDIR names another one)",
+        return fail_errno(why, errno,
+                          "create a temporary directory in %s (set TMPDIR to use another location)",
                           parent);
     }
     (void)atexit(remove_own);
@@ -95,7 +96,7 @@ enum error scratch_make(char path[PATH_MAX], struct reason *why)
     }
     if (mkdtemp(path) == NULL) {
         path[0] = '\0';
-        return fail_errno(why, errno, "make a directory in %s", own);
+        return fail_errno(why, errno, "create a directory in %s", own);
     }
     return OK;
 }

@@ -182,7 +182,7 @@ static enum error judge(const struct server *server, const struct saving *saving
     return code == CURLE_OK && status == 200
                ? OK
                : fail(why, ERROR_UNAVAILABLE,
-                      "the download of the cluster's state was interrupted: %s",
+                      "the download of the metadata snapshot was interrupted: %s",
                       curl_easy_strerror(code));
 }
 
@@ -200,7 +200,7 @@ enum error server_save_state(struct server *server, int fd, struct reason *why)
         struct saving saving = {.fd = fd};
 
         if (ftruncate(fd, 0) != 0) {
-            return fail(why, ERROR_IO, "the file of the state cannot be written");
+            return fail(why, ERROR_IO, "the metadata snapshot cannot be written");
         }
         buffer_init(&saving.refusal, REFUSAL_MAX);
         /* Slow: the node writes the whole state to its disk before it answers. */

@@ -23,14 +23,14 @@ static struct {
 static const char *const verify_usage =
     "Usage: caisson backup verify PLACE [--backup NAME]\n"
     "\n"
-    "  --backup NAME  as `backup list` shows it (default: the newest)\n"
+    "  --backup NAME  a name from `backup list` (default: the newest)\n"
     "\n"
-    "Reads a whole backup, as `backup restore --data-dir` does, and compares every\n"
-    "digest. Moves damaged content to damaged/ in PLACE, so that the next\n"
-    "`backup create` copies it again.\n"
+    "Reads a whole backup, as `backup restore --data-dir` does, and verifies every\n"
+    "digest. Moves damaged content to damaged/ in PLACE, so that the next `backup\n"
+    "create` copies it again.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0 if all is good, 1 if something is damaged or missing, or if the\n"
-    "backup was made with --without-bucket and has expired.\n"
+    "Exit codes: 0 if the backup is intact; 1 if something is damaged or missing, or\n"
+    "if the backup was created with --without-bucket and has expired.\n"
     "\n"
     "Example:\n"
     "  caisson backup verify /mnt/backup\n";
@@ -79,7 +79,7 @@ static enum error check_item(void *data, const struct content_item *item, int fd
     if (error == ERROR_DIGEST) {
         content_path(&item->digest, path);
         if (backup_store_set_aside(verification->store, path, &aside) != OK) {
-            cli_note("%s stays where it is: %s", path, aside.text);
+            cli_note("%s could not be moved: %s", path, aside.text);
         }
     }
     uv_mutex_lock(&verification->lock);
@@ -135,13 +135,13 @@ static void print_text(const struct verification *verification, enum restore_poi
     print_digests("missing", verification->missing);
     if (n_bad == 0 && kind != RESTORE_POINT_EXPIRED) {
         cli_line("Backup %s is %s: %zu blobs and manifests, %s", verification->name,
-                 kind == RESTORE_POINT_COMPLETE ? "good" : "partial, and what it has is good",
+                 kind == RESTORE_POINT_COMPLETE ? "good" : "partial, and its content is intact",
                  contents->n, CLI_SIZE(contents->bytes));
     }
     if (kind == RESTORE_POINT_PARTIAL && contents->n_in_bucket > 0) {
-        cli_line("Not checked: %s that it leaves to the bucket. It does not protect them against "
-                 "the loss of the bucket, and expires at %s, or earlier if --keep-deleted has "
-                 "been shortened",
+        cli_line("Not checked: %s stored only in the bucket. The backup does not protect that "
+                 "content against the loss of the bucket, and expires at %s, or earlier if "
+                 "--keep-deleted has been shortened",
                  CLI_SIZE(contents->bytes_in_bucket),
                  CLI_TIME(restore_point_good_until(verification->about)));
     }
@@ -172,8 +172,8 @@ static int report(const struct verification *verification, bool is_json)
     }
     if (kind == RESTORE_POINT_EXPIRED) {
         code = cli_fail(CLI_FAILED,
-                        "backup %s expired at %s: it leaves %s to the bucket, which may have "
-                        "deleted them since. Make a new one with `caisson backup create`",
+                        "backup %s expired at %s: it depends on the bucket for %s, which may have "
+                        "been deleted since. Create a new one with `caisson backup create`",
                         verification->name, CLI_TIME(restore_point_good_until(verification->about)),
                         CLI_SIZE(verification->contents.bytes_in_bucket));
     }
@@ -216,8 +216,7 @@ static int run_verify(const struct cli_args *args)
 }
 
 const struct cli_command cli_verify_commands[] = {
-    {"backup verify", CLI_KEPT, "read a backup again and compare every digest", verify_usage,
-     CLI_ACTION(run_verify, {1, 1, "name the place of the backups"}, options,
-                .is_standalone = true)},
+    {"backup verify", CLI_KEPT, "read a backup and verify every digest", verify_usage,
+     CLI_ACTION(run_verify, {1, 1, "specify the backup location"}, options, .is_standalone = true)},
     {0},
 };

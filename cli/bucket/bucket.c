@@ -62,8 +62,8 @@ static int find_none(const struct cli_client *client, const char *name, json_t *
     (void)name;
     return *out == NULL ? code
                         : cli_fail(CLI_CONFLICT,
-                                   "the cluster has the bucket %s already: change it with "
-                                   "`caisson bucket update`",
+                                   "the cluster already has the bucket %s: change it with `caisson "
+                                   "bucket update`",
                                    cli_text(*out, "url"));
 }
 
@@ -111,12 +111,14 @@ static void warn(struct setting_call *call)
 
     if (changes(call, "delete_adopted") &&
         json_is_true(json_object_get(call->change.call.body, "delete_adopted"))) {
-        edit_warn(call, "Collections then delete layers of the old registry, which must not run "
-                        "any more. This cannot be undone, and nothing more can be adopted.");
+        edit_warn(call,
+                  "Garbage collection will then delete layers of the old registry, which must no "
+                  "longer run. This cannot be undone, and nothing more can be adopted.");
     }
     if (call->current != NULL && keep != NULL &&
         edit_is_shorter(keep, cli_text(call->current, "keep_deleted"))) {
-        edit_warn(call, "Backups made --without-bucket are then only good for %s.", keep);
+        edit_warn(call, "Backups created with --without-bucket will then be valid for only %s.",
+                  keep);
     }
 }
 
@@ -152,8 +154,8 @@ static int prepare_put(struct setting_call *call)
     }
     if (call->verb == SETTING_CREATE) {
         edit_done(call,
-                  "Created the bucket %s. Content goes there after `caisson replication "
-                  "update --store both` or `--store bucket`.",
+                  "Created the bucket %s. Content is stored there after you run `caisson "
+                  "replication update --store both` or `--store bucket`.",
                   call->name);
     }
     warn(call);
@@ -259,7 +261,7 @@ static bool is_url(const char *text)
     return strncmp(text, "s3://", 5) == 0;
 }
 
-#define ONE_URL {1, 1, "name the bucket as s3://NAME/PREFIX", is_url}
+#define ONE_URL {1, 1, "specify the bucket as s3://NAME/PREFIX", is_url}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--endpoint", given.endpoint), CLI_OPTION("--region", given.region),                \
         CLI_OPTION("--path-style", given.path_style),                                              \
@@ -272,21 +274,26 @@ static bool is_url(const char *text)
         CLI_OPTION("--adopt-prefix", given.adopt_prefix),                                          \
         CLI_OPTION("--delete-adopted", given.delete_adopted), CLI_OPTION("--force", given.force)
 #define OPTIONS_HELP                                                                               \
-    "  --endpoint URL                   the service: https://HOST\n"                               \
-    "  --region REGION                  its region, such as us-east-1\n"                           \
-    "  --path-style yes|no              yes, the default: HOST/NAME; no: NAME.HOST\n"              \
-    "  --storage-class CLASS            for new objects; default: the bucket's\n"                  \
-    "  --encryption KIND                server-side, for new objects: AES256, aws:kms\n"           \
-    "                                   or aws:kms:dsse; default: the bucket's\n"                  \
-    "  --kms-key KEY                    the id, alias or ARN of the key for aws:kms\n"             \
-    "  --keep-deleted TIME              how long collected content stays; default 7d\n"            \
-    "  --read-only yes|no               yes: write and delete nothing\n"                           \
-    "  --redirect-networks CIDR         clients there fetch large cold layers from\n"              \
-    "                                   the bucket themselves; repeatable\n"                       \
-    "  --public-endpoint URL            the service's address for those clients\n"                 \
+    "  --endpoint URL                   the S3 endpoint, as https://HOST\n"                        \
+    "  --region REGION                  the region, such as us-east-1\n"                           \
+    "  --path-style yes|no              yes for HOST/NAME (default), no for NAME.HOST\n"           \
+    "  --storage-class CLASS            storage class of new objects (default: the\n"              \
+    "                                   bucket's)\n"                                               \
+    "  --encryption KIND                server-side encryption of new objects:\n"                  \
+    "                                   AES256, aws:kms or aws:kms:dsse (default: the\n"           \
+    "                                   bucket's)\n"                                               \
+    "  --kms-key KEY                    the ID, alias or ARN of the key for aws:kms\n"             \
+    "  --keep-deleted TIME              how long to keep objects after garbage\n"                  \
+    "                                   collection (default 7d)\n"                                 \
+    "  --read-only yes|no               whether to block writes and deletes\n"                     \
+    "  --redirect-networks CIDR         redirect clients in this network to the\n"                 \
+    "                                   bucket for large layers that are not cached;\n"            \
+    "                                   repeatable\n"                                              \
+    "  --public-endpoint URL            the S3 endpoint for redirected clients\n"                  \
     "  --adopt-prefix PREFIX            the root directory of an old registry in this\n"           \
     "                                   bucket, for `image import --in-place`\n"                   \
-    "  --delete-adopted yes|no          yes: collect its layers too; this is final\n"
+    "  --delete-adopted yes|no          whether garbage collection also deletes\n"                 \
+    "                                   adopted layers; yes cannot be undone\n"
 
 static const struct cli_option create_options[] = {OPTIONS, {0}};
 static const struct cli_option update_options[] = {
@@ -299,44 +306,49 @@ static const struct cli_option update_options[] = {
 static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.force), {0}};
 
 const struct cli_command cli_bucket_commands[] = {
-    {"bucket show", CLI_NEW, "show the bucket, and how much is in it",
+    {"bucket show", CLI_NEW, "show the bucket's settings and usage",
      "Usage: caisson bucket show\n\nExample:\n  caisson bucket show\n", CLI_ACTION(run_show)},
-    {"bucket create", CLI_NEW, "give the cluster an S3-compatible bucket",
+    {"bucket create", CLI_NEW, "add an S3-compatible bucket to the cluster",
      "Usage: caisson bucket create s3://NAME/PREFIX --endpoint URL --region REGION\n"
      "\n" OPTIONS_HELP
-     "  --force                          skip the test; only read a foreign prefix\n"
+     "  --force                          skip the test; a prefix that belongs to\n"
+     "                                   another cluster is used read-only\n"
      "\n"
      "The bucket must exist, and each node needs bucket_credentials or bucket_role in\n"
-     "its configuration. Every node first tests it. A prefix belongs to one cluster.\n"
+     "its configuration. Every node tests the bucket first. A prefix belongs to one\n"
+     "cluster.\n"
      "\n"
      "Example:\n"
      "  caisson bucket create s3://images/prod --region eu-central-1 \\\n"
      "    --endpoint https://s3.example.com\n",
      CLI_SETTING(create, created, ONE_URL, create_options)},
-    {"bucket update", CLI_NEW, "change the bucket's settings, or move to a copy of it",
+    {"bucket update", CLI_NEW, "change the bucket's settings, or move to a copy",
      "Usage: caisson bucket update [OPTIONS]\n"
      "\n"
      "  --url s3://NAME/PREFIX           another bucket or prefix\n" OPTIONS_HELP
-     "  --add-redirect-networks CIDR     add one to the list\n"
-     "  --remove-redirect-networks CIDR  remove one from it\n"
-     "  --unset NAME                     go back to the default of an option\n"
-     "  --force                          neither test nor verify the new place\n"
+     "  --add-redirect-networks CIDR     add a redirect network\n"
+     "  --remove-redirect-networks CIDR  remove a redirect network\n"
+     "  --unset NAME                     reset an option to its default\n"
+     "  --force                          do not test or verify the new location\n"
      "\n"
-     "To move: set --read-only yes, copy the whole prefix, and name the new place. The\n"
-     "cluster switches only if all objects are there. Then set --read-only no.\n"
-     "If the new place has its own key, first add the line KEY:SECRET ENDPOINT to each\n"
-     "node's bucket_credentials.\n"
+     "To move to another bucket, set --read-only yes, copy the whole prefix, and\n"
+     "specify the new location. The cluster switches only if all objects are there.\n"
+     "Then set --read-only no. If the new location has its own key, first add the line\n"
+     "KEY:SECRET ENDPOINT to each node's bucket_credentials.\n"
      "\n"
-     "Example:\n  caisson bucket update --keep-deleted 30d\n",
+     "Example:\n"
+     "  caisson bucket update --keep-deleted 30d\n",
      CLI_SETTING(update, updated, {0}, update_options)},
-    {"bucket delete", CLI_NEW, "stop using the bucket; nothing in it is deleted",
+    {"bucket delete", CLI_NEW, "stop using the bucket without deleting its objects",
      "Usage: caisson bucket delete [--force]\n"
      "\n"
-     "  --force   also while content needs it; what is on no disk is then lost\n"
+     "  --force   continue even if content depends on the bucket; content that is not\n"
+     "            on any disk is lost\n"
      "\n"
      "First set --store disk everywhere, and wait until the disks have all content.\n"
      "\n"
-     "Example:\n  caisson bucket delete\n",
+     "Example:\n"
+     "  caisson bucket delete\n",
      CLI_SETTING(delete, deleted, {0}, delete_options)},
     {0},
 };

@@ -33,7 +33,7 @@ static int test_node(const struct cli_client *client, const json_t *member, json
 
         json_array_append_new(results,
                               json_pack("{s:s, s:s}", "node", cli_text(member, "name"), "error",
-                                        cli_text_or(error, "message", "it does not answer")));
+                                        cli_text_or(error, "message", "it does not respond")));
     } else if (code == CLI_OK) {
         code = cli_reply_check(&reply);
         json_array_append(results, reply.body);
@@ -135,7 +135,7 @@ int bucket_test_settings(const struct cli_client *client, json_t *settings)
     int code = test_nodes(client, settings, results);
 
     if (code == CLI_OK && judge(results) != CLI_OK) {
-        code = cli_fail(CLI_FAILED, "nothing was changed; --force leaves out this test");
+        code = cli_fail(CLI_FAILED, "nothing was changed; use --force to skip this test");
     }
     json_decref(results);
     return code;
@@ -183,18 +183,20 @@ static int run_test(const struct cli_args *args)
 }
 
 const struct cli_command cli_bucket_test_commands[] = {
-    {"bucket test", CLI_NEW, "have every node try all requests that it will send",
+    {"bucket test", CLI_NEW, "test access to the bucket from every node",
      "Usage: caisson bucket test\n"
      "\n"
-     "Each node writes about 67 MiB, whole and in parts, and reads, lists and deletes.\n"
-     "The test names a wrong clock, region or permission. It warns of versioning and\n"
-     "of lifecycle rules, and says what it could not check. Nodes only read if the\n"
+     "Tests access to the bucket. Each node writes about 67 MiB in single and\n"
+     "multipart uploads, then reads, lists and deletes the objects. The test detects a\n"
+     "wrong clock, a wrong region and missing permissions. It warns about versioning\n"
+     "and lifecycle rules, and reports what it could not check. Nodes only read if the\n"
      "bucket is read-only, or if this cluster was restored and has not taken it over.\n"
      "\n"
-     "Exit codes: 0 all nodes passed, perhaps with warnings; 1 one did not, or the\n"
-     "prefix belongs to a cluster from which this one was not restored.\n"
+     "Exit codes: 0 if all nodes passed, possibly with warnings; 1 if a node failed,\n"
+     "or if the prefix belongs to a cluster from which this one was not restored.\n"
      "\n"
-     "Example:\n  caisson bucket test\n",
+     "Example:\n"
+     "  caisson bucket test\n",
      CLI_ACTION(run_test)},
     {0},
 };

@@ -67,8 +67,7 @@ static void print_findings(const json_t *run)
         cli_table_list(objects_of(run, "unreadable") > 0 ? with_reasons : columns, findings);
     }
     if (unlisted > 0 && !cli_is_quiet()) {
-        cli_line(
-            "The list is full. The leader's log names each object when it is first found bad.");
+        cli_line("The list is truncated. The leader logs each bad object when it first finds it.");
     }
 }
 
@@ -95,13 +94,14 @@ static void print_run(const json_t *run)
         {"damaged", "Damaged"},
         {"unreadable", "Unreadable"},
         {"pending", "Being written, or waiting to be deleted"},
-        {"no_sums", "Absent sums, without which a range waits for the whole layer"},
+        {"no_sums", "Missing checksums (range requests wait for the whole layer)"},
         {"unknown", "Unknown, which `caisson bucket prune` would delete"},
-        {"open_upload", "Forgotten uploads, which `caisson bucket prune` would abort"},
-        {"other_cluster", "Of another cluster, which only `prune --other-clusters` would delete"},
+        {"open_upload", "Abandoned uploads, which `caisson bucket prune` would abort"},
+        {"other_cluster",
+         "Written by another cluster, which only `prune --other-clusters` would delete"},
         {"unused_adopted",
          "Adopted and no longer used, which `--delete-adopted yes` lets the cluster delete"},
-        {"foreign", "Not of Caisson's form"},
+        {"foreign", "Not named like Caisson objects"},
         {"deleted", "Deleted"},
     };
 
@@ -124,7 +124,7 @@ static void print_run(const json_t *run)
             cli_line("Only names and sizes were compared: `caisson bucket verify --content` also "
                      "reads the objects.");
         }
-        cli_line("In order: %s.", BUCKET_AMOUNT(json_object_get(run, "good")));
+        cli_line("Verified: %s.", BUCKET_AMOUNT(json_object_get(run, "good")));
     }
 }
 
@@ -139,8 +139,8 @@ static int run_and_report(const struct cli_client *client, const char *verb, jso
     }
     if (code == CLI_OK && faults_of(run) > 0) {
         code = cli_fail(CLI_FAILED,
-                        "not all objects are in order. Nodes write lost ones again from their "
-                        "disks; `caisson status` names the images that no disk has");
+                        "some objects failed verification. Nodes upload lost objects again from "
+                        "their disks; `caisson status` lists the images that are not on any disk");
     }
     json_decref(run);
     return code;
@@ -152,10 +152,10 @@ static void explain_copy(const json_t *run)
         const char *key, *verb, *remedy;
     } kinds[] = {
         {"missing", "lacks", "copy the whole prefix"},
-        {"damaged", "has other content for", "copy again"},
+        {"damaged", "has different content for", "copy again"},
         {"unreadable", "does not return",
-         "if they are archived, copy them to a storage class that can be read at once; otherwise "
-         "check the permissions"},
+         "if they are archived, copy them to a storage class that can be read immediately; "
+         "otherwise check the permissions"},
     };
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -172,7 +172,7 @@ static void explain_copy(const json_t *run)
         if (n > 0) {
             const char *cause = cli_text(example, "cause");
 
-            (void)cli_fail(CLI_FAILED, "the new place %s %" PRId64 " object%s%s%s%s%s%s: %s",
+            (void)cli_fail(CLI_FAILED, "the new location %s %" PRId64 " object%s%s%s%s%s%s: %s",
                            kinds[i].verb, n, cli_plural(n), example != NULL ? ", such as " : "",
                            cli_text(example, "key"), cause[0] != '\0' ? " (" : "", cause,
                            cause[0] != '\0' ? ")" : "", kinds[i].remedy);
@@ -223,7 +223,7 @@ static int confirm_prune(const struct cli_args *args, const json_t *run)
                              : "";
 
     return cli_confirm(args, CLI_TEXT_OF("Delete %s that this cluster does not know, %" PRId64
-                                         " forgotten upload%s%s?",
+                                         " abandoned upload%s%s?",
                                          BUCKET_AMOUNT(json_object_get(run, "unknown")), uploads,
                                          cli_plural(uploads), others));
 }
@@ -255,7 +255,8 @@ static int run_take_over(const struct cli_args *args)
     if (code != CLI_OK || args->is_dry_run) {
         return code;
     }
-    cli_note("This takes two minutes, in which the former owner stops, and a verify.");
+    cli_note(
+        "This waits two minutes for the previous owner to stop, and then verifies the bucket.");
     return run_and_report(args->client, "take-over", NULL);
 }
 
@@ -263,38 +264,42 @@ static const struct cli_option verify_options[] = {CLI_OPTION("--content", given
 static const struct cli_option prune_options[] = {
     CLI_OPTION("--other-clusters", given.other_clusters), {0}};
 
-#define EXIT_CODES "Exit codes: 0 all objects are in order; 1 not all, or it did not finish.\n"
+#define EXIT_CODES                                                                                 \
+    "Exit codes: 0 if all objects passed verification; 1 if some did not, or if the\n"             \
+    "verification did not finish.\n"
 
 const struct cli_command cli_bucket_verify_commands[] = {
-    {"bucket verify", CLI_NEW, "compare the bucket with what the cluster has put there",
+    {"bucket verify", CLI_NEW, "check the bucket for missing or damaged objects",
      "Usage: caisson bucket verify [--content]\n"
      "\n"
      "  --content   also read every object, and check its digest\n"
      "\n"
-     "Accounts for every key below the prefix, and checks the lifecycle rules. Objects\n"
-     "that are missing, damaged or unreadable are written again from a disk; those\n"
-     "that have been put back are used again. The leader does this weekly, without\n"
-     "--content.\n"
+     "Compares every key under the prefix with the cluster's metadata, and checks the\n"
+     "lifecycle rules. Objects that are missing, damaged or unreadable are uploaded\n"
+     "again from a disk. Objects that you have restored are used again. The leader\n"
+     "does this weekly, without --content.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket verify --content\n",
      CLI_ACTION(run_verify, .options = verify_options)},
-    {"bucket prune", CLI_NEW, "delete objects that the cluster does not know",
+    {"bucket prune", CLI_NEW, "delete orphaned objects from the bucket",
      "Usage: caisson bucket prune [--other-clusters]\n"
      "\n"
-     "  --other-clusters   also delete what another cluster wrote, and loses with it:\n"
-     "                     after a restore, all that is newer than the backup\n"
+     "  --other-clusters   also delete objects that another cluster wrote, which that\n"
+     "                     cluster then loses; after a restore, these are all objects\n"
+     "                     newer than the backup\n"
      "\n"
-     "Verifies, and deletes the objects and multipart uploads of this cluster that no\n"
-     "content has: what an interrupted write left.\n"
+     "Verifies the bucket, then deletes this cluster's objects and multipart uploads\n"
+     "that no content refers to. Interrupted writes leave such objects behind.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket prune --dry-run\n",
      CLI_ACTION(run_prune, .options = prune_options, .changes = true)},
-    {"bucket take-over", CLI_NEW, "make this cluster the one that writes to the bucket",
+    {"bucket take-over", CLI_NEW, "make this cluster the owner of the bucket",
      "Usage: caisson bucket take-over\n"
      "\n"
-     "A restored or recovered cluster only reads the bucket. This rewrites owner.json,\n"
-     "waits two minutes for the former owner to stop, and verifies. From then on this\n"
-     "cluster writes and deletes, also layers that the former owner still needs.\n"
+     "A restored or recovered cluster only reads the bucket. This command rewrites\n"
+     "owner.json, waits two minutes for the previous owner to stop, and verifies the\n"
+     "bucket. From then on this cluster writes and deletes objects, including layers\n"
+     "that the previous owner still needs.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket take-over\n",
      CLI_ACTION(run_take_over, .changes = true)},

@@ -15,9 +15,10 @@ static struct {
 static const char *const show_usage =
     "Usage: caisson ca show\n"
     "\n"
-    "Nodes identify each other by certificates of the cluster's own CA. They renew\n"
-    "the certificates and the CA automatically. Shows the present CA, the former\n"
-    "ones that still count, and which nodes have a certificate of each.\n"
+    "Shows the cluster's current certificate authority (CA), the previous CAs that\n"
+    "are still trusted, and the nodes that have a certificate from each. Nodes use\n"
+    "these certificates to authenticate each other, and renew the certificates and\n"
+    "the CA automatically.\n"
     "\n"
     "Example:\n"
     "  caisson ca show\n";
@@ -27,7 +28,7 @@ static const char *const rotate_usage =
     "\n"
     "Creates a new CA, for example if the key of the old one may have leaked with a\n"
     "stolen disk or backup. All nodes get new certificates within seconds, without\n"
-    "an interruption. The old CA stays valid for nodes that are off now, until\n"
+    "downtime. The old CA remains trusted, for nodes that are down, until you run\n"
     "`caisson ca forget`.\n"
     "\n"
     "Example:\n"
@@ -36,10 +37,11 @@ static const char *const rotate_usage =
 static const char *const forget_usage =
     "Usage: caisson ca forget [--force]\n"
     "\n"
-    "  --force    even if a node still needs a former CA; it has to join again\n"
+    "  --force    continue even if a node still depends on a previous CA; that node\n"
+    "             must then join again\n"
     "\n"
-    "Stops trusting the former CAs. Nodes that were off since `caisson ca rotate`,\n"
-    "and older join tokens, are refused from then on.\n"
+    "Stops trusting the previous CAs. The cluster then rejects older join tokens, and\n"
+    "nodes that have been down since `caisson ca rotate`.\n"
     "\n"
     "Example:\n"
     "  caisson ca forget\n";
@@ -67,7 +69,7 @@ static int run_rotate(const struct cli_args *args)
 {
     const struct cli_change change = {
         .call = {.method = "POST", .path = "/api/v1/cluster/ca"},
-        .done = "There is a new CA; each node gets a certificate of it."};
+        .done = "Created a new CA. Each node will get a certificate from it."};
 
     return cli_change(args, &change);
 }
@@ -78,8 +80,8 @@ static int run_forget(const struct cli_args *args)
         .call = {.method = "DELETE",
                  .path =
                      CLI_PATH("/api/v1/cluster/ca/former%s", given.is_forced ? "?force=true" : "")},
-        .done = "Only the present CA counts from now on.",
-        .question = "Refuse nodes and join tokens of the former CAs from now on?"};
+        .done = "Only the current CA is trusted now.",
+        .question = "Stop trusting the nodes and join tokens of the previous CAs?"};
 
     return cli_change(args, &change);
 }
@@ -95,16 +97,16 @@ static int run_cluster_ca(const struct cli_args *args)
 static const struct cli_option force_options[] = {CLI_OPTION("--force", given.is_forced), {0}};
 
 const struct cli_command cli_ca_commands[] = {
-    {"ca show", CLI_NEW, "show the CAs that count, and their nodes", show_usage,
+    {"ca show", CLI_NEW, "show the trusted CAs and the nodes that use them", show_usage,
      CLI_ACTION(run_show)},
-    {"ca rotate", CLI_NEW, "replace the CA between nodes", rotate_usage,
+    {"ca rotate", CLI_NEW, "replace the CA that nodes use with each other", rotate_usage,
      CLI_ACTION(run_rotate, .changes = true)},
-    {"ca forget", CLI_NEW, "stop trusting the former CAs", forget_usage,
+    {"ca forget", CLI_NEW, "stop trusting the previous CAs", forget_usage,
      CLI_ACTION(run_forget, .options = force_options, .changes = true)},
-    CLI_OLD_SPELLING(
-        "cluster ca", "ca rotate", "Its argument \"forget\" is now `caisson ca forget`.\n",
-        CLI_ACTION(run_cluster_ca,
-                   {1, 1, "it is `caisson ca rotate`, or `caisson ca forget`, which may be forced"},
-                   force_options, .changes = true)),
+    CLI_OLD_SPELLING("cluster ca", "ca rotate",
+                     "Its argument \"forget\" is now `caisson ca forget`.\n",
+                     CLI_ACTION(run_cluster_ca,
+                                {1, 1, "use `caisson ca rotate` or `caisson ca forget [--force]`"},
+                                force_options, .changes = true)),
     {0},
 };

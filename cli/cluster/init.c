@@ -37,29 +37,33 @@ static const char *const init_usage =
     "       caisson cluster init --data-dir DIR --name NAME [--address HOST]\n"
     "           [OPTIONS]\n"
     "\n"
-    "  --address HOST           where other machines reach this one, by name or IP\n"
-    "                           address (default: its only one, or where it listens)\n"
-    "  --token-ttl DURATION     how long the join token works: 30m, 7d, 0: always\n"
-    "                           (default 24h)\n"
+    "  --address HOST           the host name or IP address at which other machines\n"
+    "                           reach this one (default: its only address, or the\n"
+    "                           address that it listens on)\n"
+    "  --token-ttl DURATION     lifetime of the join token, such as 30m or 7d; 0\n"
+    "                           never expires (default 24h)\n"
     "\n"
-    "The first form opens the registry that is installed on this machine to further\n"
-    "nodes, and keeps its content. It restarts the service and prints the command\n"
-    "that joins other machines.\n"
+    "The first form lets other nodes join the registry that is installed on this\n"
+    "machine, and keeps its content. It restarts the service and prints the command\n"
+    "to run on the other machines.\n"
     "\n"
-    "  --config FILE            of that node (default /etc/caisson/caisson.yaml)\n"
+    "  --config FILE            the configuration file of the installed node (default\n"
+    "                           /etc/caisson/caisson.yaml)\n"
     "\n"
     "The second form creates a cluster in a directory, with a certificate authority,\n"
     "this node's certificate, the user 'admin' and a join token, and prints the\n"
-    "commands that start it and join other machines. The node listens at --address,\n"
-    "or else on 127.0.0.1.\n"
+    "commands that start it and join other machines. The node listens on --address,\n"
+    "which defaults to 127.0.0.1.\n"
     "\n"
     "  --data-dir DIR           an empty directory for the node\n"
-    "  --name NAME              of the node\n"
-    "  --listen ADDRESS         for clients, host:port (default: port 5000)\n"
-    "  --advertise ADDRESS      where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS    for other nodes, the log (default: port 5100)\n"
-    "  --data-listen ADDRESS    for other nodes, content (default: port 5200)\n"
-    "  --admin-password-file F  the admin's password ('-': stdin); else one is made\n"
+    "  --name NAME              the name of the node\n"
+    "  --listen ADDRESS         host:port for clients (default: port 5000)\n"
+    "  --advertise ADDRESS      the address that clients use (default: --listen)\n"
+    "  --raft-listen ADDRESS    host:port for Raft traffic (default: port 5100)\n"
+    "  --data-listen ADDRESS    host:port for content transfers between nodes\n"
+    "                           (default: port 5200)\n"
+    "  --admin-password-file F  read the admin password from this file ('-' for\n"
+    "                           stdin; default: generate a password)\n"
     "\n"
     "Examples:\n"
     "  caisson cluster init\n"
@@ -68,15 +72,19 @@ static const char *const init_usage =
 static const char *const move_usage =
     "Usage: caisson node move [--address HOST] [--config FILE]\n"
     "\n"
-    "  --address HOST    where other machines reach this one from now on, by name or\n"
-    "                    IP address (default: its only address)\n"
-    "  --config FILE     of the installed node (default /etc/caisson/caisson.yaml)\n"
+    "  --address HOST    the new host name or IP address of this machine (default:\n"
+    "                    its only address)\n"
+    "  --config FILE     the configuration file of the installed node (default\n"
+    "                    /etc/caisson/caisson.yaml)\n"
     "\n"
-    "Run it on the machine whose address has changed. It restarts the service; the\n"
-    "node keeps its content and tells the others where it is. Move one node at a\n"
-    "time, and wait until `caisson status` reports no problem before the next: a\n"
-    "node that moved looks for the others at their old addresses. With a name, no\n"
-    "later change of the IP address needs this command.\n"
+    "Changes the address of a node. Run this command on the machine whose address has\n"
+    "changed. It restarts the service, and the node keeps its content and announces\n"
+    "its new address to the other nodes.\n"
+    "\n"
+    "Move one node at a time, because a moved node looks for the others at their old\n"
+    "addresses. Wait until `caisson status` reports no problems before you move the\n"
+    "next node. If you use a host name, later changes of the IP address do not\n"
+    "require this command.\n"
     "\n"
     "Example:\n"
     "  caisson node move --address 10.0.0.12\n";
@@ -95,8 +103,9 @@ static void print_join(const struct cluster_init *init)
         size--;
     }
     printf("%s:\n\n    caisson cluster join --peer %s --token %s --data-dir %.*s",
-           is_local ? "Only this machine can reach it (see --address). To add a node here, run"
-                    : "Then run this on each further machine",
+           is_local
+               ? "Only this machine can reach the node (see --address). To add a node here, run"
+               : "Then run this on each additional machine",
            peer, init->token, (int)size, files->directory);
     if (is_local) {
         printf("-2 --name %.60s-2 --address 127.0.0.%d", files->identity.name,
@@ -111,7 +120,7 @@ static void print_init(const struct cluster_init *init)
                                    json_pack("{s:s, s:s*}", "token", init->token, "password",
                                              init->password[0] != '\0' ? init->password : NULL))) {
         if (!cli_wants_data() && init->password[0] != '\0') { /* Nobody could log in without it. */
-            cli_note("the admin's password, not shown again: %s", init->password);
+            cli_note("admin password (shown only once): %s", init->password);
         }
         return;
     }
@@ -158,8 +167,8 @@ static enum error check_is_alone(const struct installed *node, struct reason *wh
 
     if (error == OK && counts.members > 1) {
         error = fail(why, ERROR_EXISTS,
-                     "this node is one of %" PRIu64 " members already; `caisson join-token "
-                     "create` makes a token for another one",
+                     "this cluster already has %" PRIu64
+                     " nodes; to add another, create a token with `caisson join-token create`",
                      counts.members);
     }
     return error;
@@ -264,8 +273,8 @@ static enum error wait_for_token(const struct relocation *relocation, struct rea
     }
     return n == 0 ? OK
                   : fail(why, ERROR_UNAVAILABLE,
-                         "the node was started, but is not ready after %d s; journalctl -u "
-                         "caisson says why",
+                         "the node was started, but is not ready after %d s; see journalctl -u "
+                         "caisson for the cause",
                          TOKEN_WAIT_MS / 1000);
 }
 
@@ -278,7 +287,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
                                              relocation->is_move ? NULL : relocation->token))) {
         return;
     }
-    printf("%s is reached at %s. Its content stays.\n", relocation->identity.name,
+    printf("%s is reachable at %s. Its content was kept.\n", relocation->identity.name,
            relocation->host);
     if (!is_started) {
         printf("Start it:\n\n    caisson serve --config %s\n\n", relocation->node.path);
@@ -286,8 +295,8 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     if (relocation->is_move) {
         return;
     }
-    printf("On each further machine, install Caisson and run:\n\n"
-           "    caisson cluster join --peer %s --token %s\n\n",
+    printf("On each additional machine, install Caisson and run:\n\n    caisson cluster join "
+           "--peer %s --token %s\n\n",
            relocation->identity.data_address, relocation->token);
     if (installed_password(&relocation->node, password)) {
         printf("Clients on other machines log in as 'admin'; the password is in %s.\n", password);
@@ -341,7 +350,7 @@ static int run_installed(struct relocation *relocation, const char *config, cons
     error = installed_open(&relocation->node, config, &why);
     if (error == ERROR_NOT_FOUND && config == NULL) {
         return cli_fail(CLI_USAGE, "no node is installed here (%s)%s", why.text,
-                        relocation->is_move ? "" : ": --data-dir and --name are needed");
+                        relocation->is_move ? "" : ": --data-dir and --name are required");
     }
     if (error == OK && !relocation->is_move) {
         error = check_is_alone(&relocation->node, &why);
@@ -418,9 +427,8 @@ static int run_init(const struct cli_args *args)
                    : cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (given.config != NULL) {
-        return cli_fail(CLI_USAGE,
-                        "--config is for the installed node: leave out --data-dir and its "
-                        "other options");
+        return cli_fail(CLI_USAGE, "--config applies to the installed node and cannot be combined "
+                                   "with --data-dir or related options");
     }
     given.place.address = given.address;
     return run_new(&given.place, given.password_file, given.ttl, args->is_dry_run);
@@ -430,13 +438,13 @@ static const struct cli_action move_action = {run_move, .options = move_options,
                                               .is_standalone = true, .changes = true};
 
 const struct cli_command cli_cluster_init_commands[] = {
-    {"cluster init", CLI_KEPT, "create a cluster, or open the installed node to others", init_usage,
+    {"cluster init", CLI_KEPT, "create a cluster from a new or an installed node", init_usage,
      CLI_ACTION(run_init, .options = init_options, .is_standalone = true, .changes = true)},
-    {"node move", CLI_NEW, "give this machine's node a new address", move_usage, &move_action},
+    {"node move", CLI_NEW, "change the address of this machine's node", move_usage, &move_action},
     CLI_OLD_SPELLING(
         "cluster move", "node move",
-        "It contacts no server: --server, --user, --password-file and --ca-file are not\n"
-        "for it.\n",
+        "This command does not contact a server, so --server, --user, --password-file and\n"
+        "--ca-file do not apply.\n",
         &move_action),
     {0},
 };

@@ -42,34 +42,40 @@ static const char *const join_usage =
     "       caisson cluster join --token TOKEN --peer ADDRESS --data-dir DIR\n"
     "           [OPTIONS]\n"
     "\n"
-    "  --token TOKEN          printed by `cluster init` or `join-token create`\n"
-    "  --token-file FILE      the same from a file\n"
-    "  --secret-file FILE     in place of a token: the secret that the members have\n"
+    "  --token TOKEN          the join token from `cluster init` or `join-token\n"
+    "                         create`\n"
+    "  --token-file FILE      read the join token from a file\n"
+    "  --secret-file FILE     instead of a token, use the secret that the nodes have\n"
     "                         in their join.secret_file\n"
-    "  --peer ADDRESS         data address of a member; may be given several times\n"
-    "  --timeout DURATION     give up after this (default 30s)\n"
-    "  --address HOST         where the others reach this machine, by name or IP\n"
-    "                         address (default: the one that reaches the first peer)\n"
-    "  --name NAME            of the node (default: the machine's name)\n"
-    "  --witness              a small third machine: it votes, and holds content\n"
-    "                         only in place of a node that is away\n"
+    "  --peer ADDRESS         the data address of an existing node (port 5200 by\n"
+    "                         default, not the client port); repeatable\n"
+    "  --timeout DURATION     how long to keep trying (default 30s)\n"
+    "  --address HOST         the host name or IP address at which other nodes reach\n"
+    "                         this machine (default: the one that reaches the first\n"
+    "                         peer)\n"
+    "  --name NAME            the name of the node (default: the host name)\n"
+    "  --witness              join as a witness: a small node that votes, and stores\n"
+    "                         content only while another node is down\n"
     "\n"
-    "The first form makes the node that is installed on this machine a member, and\n"
-    "restarts the service. Its registry must be unused: no content, and no users but\n"
-    "'admin'.\n"
+    "The first form joins the node that is installed on this machine to the cluster,\n"
+    "and restarts the service. Its registry must be unused, with no content and no\n"
+    "users other than 'admin'.\n"
     "\n"
-    "  --config FILE          of that node (default /etc/caisson/caisson.yaml)\n"
+    "  --config FILE          the configuration file of the installed node (default\n"
+    "                         /etc/caisson/caisson.yaml)\n"
     "\n"
-    "The second form creates a node in a directory. It listens at its address.\n"
+    "The second form creates a node in a directory. The node listens on --address.\n"
     "\n"
     "  --data-dir DIR         an empty directory for the node\n"
-    "  --listen ADDRESS       for clients, host:port (default: port 5000)\n"
-    "  --advertise ADDRESS    where clients reach it, if not at --listen\n"
-    "  --raft-listen ADDRESS  for other nodes, the log (default: port 5100)\n"
-    "  --data-listen ADDRESS  for other nodes, content (default: port 5200)\n"
+    "  --listen ADDRESS       host:port for clients (default: port 5000)\n"
+    "  --advertise ADDRESS    the address that clients use (default: --listen)\n"
+    "  --raft-listen ADDRESS  host:port for Raft traffic (default: port 5100)\n"
+    "  --data-listen ADDRESS  host:port for content transfers between nodes (default:\n"
+    "                         port 5200)\n"
     "\n"
-    "The node becomes a voter once it has caught up. A member of the same name is\n"
-    "replaced. A dry run checks this machine, not whether the cluster admits it.\n"
+    "The node becomes a voter once it has caught up. It replaces an existing node\n"
+    "with the same name. A dry run checks only this machine, not whether the cluster\n"
+    "would accept it.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
@@ -82,7 +88,8 @@ static enum error join_peers(const struct cli_list *list, struct config *config,
 
     config_init(config);
     if (list->n == 0) {
-        return fail(why, ERROR_INVALID, "--peer is needed: the data address of a member");
+        return fail(why, ERROR_INVALID,
+                    "--peer is required: specify the data address of an existing node");
     }
     for (size_t i = 0; error == OK && i < list->n; i++) {
         error = config_set(config, "join.peers", list->items[i], why);
@@ -137,7 +144,7 @@ static enum error check_request(struct join_request *request, struct reason *why
 
     if ((given.token != NULL) + (given.token_file != NULL) + (given.secret_file != NULL) != 1) {
         return fail(why, ERROR_INVALID,
-                    "give the join token, by --token or by --token-file, or else --secret-file");
+                    "specify exactly one of --token, --token-file and --secret-file");
     }
     error = join_peers(&given.peers, &request->config, why);
     if (error == OK && !is_installed()) {
@@ -206,9 +213,10 @@ static enum error check_is_unused(const struct installed *node, struct reason *w
     }
     return fail(why, ERROR_EXISTS,
                 "the registry in %s is in use (%" PRIu64 " repositor%s, %" PRIu64
-                " user%s, %" PRIu64 " member%s), and joining would leave all that behind. To keep "
-                "it, run `caisson cluster init` here and join the other machines to this one. To "
-                "give it up, stop the service and empty that directory first",
+                " user%s, %" PRIu64
+                " node%s), and joining would abandon that data. To keep it, run `caisson cluster "
+                "init` here and join the other machines to this one. To discard it, stop the "
+                "service and empty that directory first",
                 node->config.data_dir, counts.repositories, counts.repositories == 1 ? "y" : "ies",
                 counts.users, cli_plural((int64_t)counts.users), counts.members,
                 cli_plural((int64_t)counts.members));
@@ -270,7 +278,7 @@ static void set_password_aside(const struct installed *node, bool is_aside)
     (void)installed_password(node, password);
     snprintf(aside, sizeof aside, "%s.old", password);
     if (rename(is_aside ? password : aside, is_aside ? aside : password) != 0 && errno != ENOENT) {
-        fprintf(stderr, "caisson: %s is that of the old registry: %m\n", password);
+        fprintf(stderr, "caisson: %s belongs to the old registry: %m\n", password);
     }
 }
 
@@ -333,7 +341,7 @@ static int show_no_change(const struct node_identity *identity)
 {
     json_t *changes = json_array();
 
-    cli_note("%s is a member of this cluster already", identity->name);
+    cli_note("%s is already a node of this cluster", identity->name);
     cli_preview_print(changes);
     json_decref(changes);
     return CLI_OK;
@@ -377,7 +385,7 @@ static int join_installed(struct join_request *request, struct reason *why)
 
     if (error == ERROR_NOT_FOUND && given.config_file == NULL) {
         return cli_fail(CLI_USAGE,
-                        "no node is installed here (%s): --data-dir and --name are needed",
+                        "no node is installed here (%s): --data-dir and --name are required",
                         why->text);
     }
     error = error != OK ? error : check_invitation(request, why);
@@ -408,7 +416,8 @@ static int join_installed(struct join_request *request, struct reason *why)
     if (cli_node_print_for_scripts(identity, json_pack("{s:b}", "started", is_started))) {
         return CLI_OK;
     }
-    printf("%s is member %016" PRIx64 " of cluster %s. Users and passwords are the cluster's.\n",
+    printf("%s is node %016" PRIx64
+           " of cluster %s. The cluster's users and passwords now apply.\n",
            identity->name, identity->member, identity->cluster);
     if (!is_started) {
         printf("Start it with:    caisson serve --config %s\n", node.path);
@@ -429,7 +438,7 @@ static int join_new(struct join_request *request, struct reason *why)
     }
     error = join_cluster(&request->files, &request->join, why);
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
-        printf("%s is member %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
+        printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
         cli_place_print_start(&request->files);
     }
@@ -469,9 +478,8 @@ static int run_join(const struct cli_args *args)
     int code;
 
     if (!is_installed() && given.config_file != NULL) {
-        return cli_fail(CLI_USAGE,
-                        "--config is for the installed node: leave out --data-dir and its "
-                        "other options");
+        return cli_fail(CLI_USAGE, "--config applies to the installed node and cannot be combined "
+                                   "with --data-dir or related options");
     }
     given.place.address = given.address;
     error = check_request(&request, &why);
@@ -495,7 +503,7 @@ static int run_join(const struct cli_args *args)
 }
 
 const struct cli_command cli_cluster_join_commands[] = {
-    {"cluster join", CLI_KEPT, "make this machine a member of a cluster", join_usage,
+    {"cluster join", CLI_KEPT, "join this machine to a cluster", join_usage,
      CLI_ACTION(run_join, .options = options, .is_standalone = true, .changes = true)},
     {0},
 };

@@ -25,7 +25,7 @@ static struct {
 static const char *const list_usage =
     "Usage: caisson join-token list\n"
     "\n"
-    "Lists the tokens that still work. Their secrets are not stored.\n"
+    "Lists the join tokens that are still valid. Their secrets are not stored.\n"
     "\n"
     "Example:\n"
     "  caisson join-token list\n";
@@ -33,7 +33,7 @@ static const char *const list_usage =
 static const char *const show_usage =
     "Usage: caisson join-token show ID\n"
     "\n"
-    "Shows a token without its secret. The start of an id is enough.\n"
+    "Shows a token without its secret. You can specify a prefix of the ID.\n"
     "\n"
     "Example:\n"
     "  caisson join-token show 3f9a\n";
@@ -41,11 +41,12 @@ static const char *const show_usage =
 static const char *const create_usage =
     "Usage: caisson join-token create [--for DURATION] [--uses N]\n"
     "\n"
-    "  --for DURATION    how long it works: 30m, 24h (the default), 7d\n"
+    "  --for DURATION    lifetime of the token, such as 30m or 7d (default 24h)\n"
     "  --uses N          how many nodes may join with it (default 1)\n"
     "\n"
-    "Prints only the token on stdout, and only this once. Anyone who has it can add\n"
-    "a member, or replace one by taking its name, so keep it secret.\n"
+    "Creates a join token and prints it on stdout. The token is shown only once. Keep\n"
+    "it secret: anyone who has it can add a node, or replace a node by using its\n"
+    "name.\n"
     "\n"
     "Example:\n"
     "  caisson join-token create --for 30m > token\n";
@@ -53,8 +54,8 @@ static const char *const create_usage =
 static const char *const delete_usage =
     "Usage: caisson join-token delete ID\n"
     "\n"
-    "No further node can join with the token; those that have joined stay. The\n"
-    "start of an id is enough.\n"
+    "Revokes a join token. Nodes that have already joined are not affected. You can\n"
+    "specify a prefix of the ID.\n"
     "\n"
     "Example:\n"
     "  caisson join-token delete 3f9a\n";
@@ -133,7 +134,7 @@ static int run_create(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (bytes_to_uint(bytes_of_string(given.uses), &n) != OK || n > UINT32_MAX) {
-        return cli_fail(CLI_USAGE, "--uses is a number from 1 on, not '%s'", given.uses);
+        return cli_fail(CLI_USAGE, "--uses must be a number of at least 1, not '%s'", given.uses);
     }
     change.call.body =
         json_pack("{s:I, s:I}", "ttl_ms", (json_int_t)life_ms, "uses", (json_int_t)n);
@@ -168,7 +169,7 @@ static bool is_create(const char *word)
     return strcmp(word, "create") == 0;
 }
 
-#define ONE_TOKEN {1, 1, "name one token by its id: see `caisson join-token list`", is_id}
+#define ONE_TOKEN {1, 1, "specify one token ID: see `caisson join-token list`", is_id}
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--for", given.life),
@@ -183,16 +184,15 @@ static const struct cli_option old_options[] = {
 };
 
 const struct cli_command cli_join_token_commands[] = {
-    {"join-token list", CLI_NEW, "list the tokens that still work", list_usage,
-     CLI_ACTION(run_list)},
-    {"join-token show", CLI_NEW, "show until when a token works", show_usage,
+    {"join-token list", CLI_NEW, "list the valid join tokens", list_usage, CLI_ACTION(run_list)},
+    {"join-token show", CLI_NEW, "show when a token expires", show_usage,
      CLI_ACTION(run_show, ONE_TOKEN)},
     {"join-token create", CLI_NEW, "create a token that lets a node join", create_usage,
      CLI_ACTION(run_create, .options = create_options, .changes = true)},
     {"join-token delete", CLI_NEW, "revoke a token", delete_usage,
      CLI_ACTION(run_delete, ONE_TOKEN, .changes = true)},
     CLI_OLD_SPELLING("cluster token", "join-token create", "",
-                     CLI_ACTION(run_create, {1, 1, "it is `caisson join-token create`", is_create},
+                     CLI_ACTION(run_create, {1, 1, "use `caisson join-token create`", is_create},
                                 old_options, .changes = true)),
     {0},
 };

@@ -19,10 +19,12 @@
 static const char *const usage =
     "Usage: caisson cluster transfer-leader [NAME]\n"
     "\n"
-    "Moves leadership to the named node, or to any other that has caught up, for\n"
-    "example before maintenance of the leader. Writes wait for a moment; none is\n"
-    "lost. Exit codes: 0 that node leads now; 5 it cannot take over, or there is no\n"
-    "quorum.\n"
+    "Transfers leadership to the specified node, or to any other node that is up to\n"
+    "date. Use it before maintenance on the leader. Writes pause briefly, and none\n"
+    "are lost.\n"
+    "\n"
+    "Exit codes: 0 if the node is now the leader; 5 if it cannot take over, or there\n"
+    "is no quorum.\n"
     "\n"
     "Example:\n"
     "  caisson cluster transfer-leader node-2\n";
@@ -118,8 +120,8 @@ static int transfer(const struct cli_client *client, const char *before, const c
         print_leader(cli_text(leader, "id"), cli_text(leader, "name"));
     } else if (code == CLI_OK) {
         code = cli_fail(CLI_NO_QUORUM,
-                        "%s did not win the election, and %s leads now: `caisson doctor` shows "
-                        "whether its disk or its links are slow",
+                        "%s did not win the election, and %s is now the leader: `caisson doctor` "
+                        "shows whether its disk or its links are slow",
                         wanted, cli_text(leader, "name"));
     }
     json_decref(leader);
@@ -132,10 +134,10 @@ static int show_dry_run(const json_t *cluster, const char *leader, const char *w
     const char *next = wanted != NULL ? wanted : "(any other node)";
 
     if (strcmp(next, leader) == 0) {
-        return cli_fail(CLI_CONFLICT, "that member leads already");
+        return cli_fail(CLI_CONFLICT, "that node is already the leader");
     }
     if (leader[0] == '\0' || json_array_size(json_object_get(cluster, "members")) < 2) {
-        return cli_fail(CLI_NO_QUORUM, "there is no leader, or no member that can take over");
+        return cli_fail(CLI_NO_QUORUM, "there is no leader, or no node that can take over");
     }
     return cli_show_local_dry_run("cluster", cli_text(cluster, "cluster"),
                                   json_pack("{s:s}", "leader", leader),
@@ -163,6 +165,6 @@ static int run_transfer(const struct cli_args *args)
 
 const struct cli_command cli_leader_commands[] = {
     {"cluster transfer-leader", CLI_KEPT, "make another node the leader", usage,
-     CLI_ACTION(run_transfer, {0, 1, "name one node, or none"}, .changes = true)},
+     CLI_ACTION(run_transfer, {0, 1, "specify at most one node"}, .changes = true)},
     {0},
 };

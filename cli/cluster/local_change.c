@@ -35,7 +35,7 @@ int cli_show_new_node(const struct cluster_files *files)
     json_t *node;
 
     if (error == OK && state == CLUSTER_FILES_MEMBER) {
-        error = fail(&why, ERROR_EXISTS, "a node lives in %s already", files->directory);
+        error = fail(&why, ERROR_EXISTS, "a node already exists in %s", files->directory);
     }
     if (error != OK) {
         return cli_fail_with(error, &why);

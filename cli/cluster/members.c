@@ -49,22 +49,22 @@ const struct cli_column cli_member_brief_columns[] = {
     {"UP", "reachable", up_cell},
     {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
     {"VERSION", "version", .absent = "-"},
-    {"CLIENTS", "address", .absent = "-"},
+    {"CLIENTS", "address", .absent = "-", .is_minor = true},
     {0},
 };
 
 const struct cli_column cli_member_columns[] = {
     {"NAME", "name", .absent = "-"},
-    {"ID", "id", .absent = "-"},
+    {"ID", "id", .absent = "-", .is_minor = true},
     {"ROLE", .cell = role_cell},
     {"UP", "reachable", up_cell},
-    {"TERM", "term", cli_cell_number, .absent = "-"},
-    {"COMMIT", "commit_index", cli_cell_number, .absent = "-"},
+    {"TERM", "term", cli_cell_number, .absent = "-", .is_minor = true},
+    {"COMMIT", "commit_index", cli_cell_number, .absent = "-", .is_minor = true},
     {"APPLIED", "applied_index", cli_cell_number, .absent = "-"},
     {"FREE", "free_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
     {"VERSION", "version", .absent = "-"},
-    {"BUILD", "build", .absent = "-"},
-    {"CLIENTS", .cell = clients_cell},
+    {"BUILD", "build", .absent = "-", .is_minor = true},
+    {"CLIENTS", .cell = clients_cell, .is_minor = true},
     {0},
 };
 

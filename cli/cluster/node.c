@@ -14,21 +14,22 @@ static struct {
 
 static const struct cli_call read_cluster = {.method = "GET", .path = "/api/v1/cluster"};
 
-#define ONE_NODE {1, 1, "name one node: see `caisson node list`"}
+#define ONE_NODE {1, 1, "specify one node: see `caisson node list`"}
 
 /* --- list and show ---------------------------------------------------------------------------- */
 
-static const char *const list_usage = "Usage: caisson node list\n"
-                                      "\n"
-                                      "Lists the members as the answering node sees them.\n"
-                                      "\n"
-                                      "Example:\n"
-                                      "  caisson node list\n";
+static const char *const list_usage =
+    "Usage: caisson node list\n"
+    "\n"
+    "Lists the nodes of the cluster, as seen by the node that responds.\n"
+    "\n"
+    "Example:\n"
+    "  caisson node list\n";
 
 static const char *const show_usage =
     "Usage: caisson node show NAME\n"
     "\n"
-    "Shows one member. NAME may also be its id, or the start of that.\n"
+    "Shows one node. NAME can also be the node's ID or a prefix of the ID.\n"
     "\n"
     "Example:\n"
     "  caisson node show node-2\n";
@@ -85,13 +86,15 @@ static int run_show(const struct cli_args *args)
 static const char *const delete_usage =
     "Usage: caisson node delete NAME [--force]\n"
     "\n"
-    "  --force    even if too few other nodes have some of its blobs\n"
+    "  --force    delete the node even if some of its blobs have too few copies on\n"
+    "             other nodes\n"
     "\n"
-    "Removes a dead or surplus node from the cluster for good. This is refused if\n"
-    "the other nodes would have no quorum, or if content would be lost. The node's\n"
-    "process ends by itself. Its data directory cannot be used again, but the\n"
-    "machine can join with an empty one (`caisson cluster join`). A node that is\n"
-    "replaced by one of the same name need not be deleted.\n"
+    "Permanently removes a failed or unneeded node from the cluster. The command\n"
+    "fails if the remaining nodes would have no quorum, or if content would be lost.\n"
+    "\n"
+    "The node's process exits automatically. Its data directory cannot be reused, but\n"
+    "the machine can join again with an empty one (`caisson cluster join`). You do\n"
+    "not need to delete a node that you replace with a node of the same name.\n"
     "\n"
     "Example:\n"
     "  caisson node delete node-4\n";
@@ -105,8 +108,8 @@ static int delete_node(const struct cli_args *args, const char *key, const char 
                                   given.is_forced ? "?lose_data=true" : ""),
                  .timeout_ms = 6 * 3600 * 1000}, /* The nodes first read the other copies. */
         .name = name,
-        .done = CLI_TEXT_OF("%s is not a member any more.", name),
-        .question = CLI_TEXT_OF("Delete the node %s for good%s?", name,
+        .done = CLI_TEXT_OF("%s was removed from the cluster.", name),
+        .question = CLI_TEXT_OF("Permanently delete the node %s%s?", name,
                                 given.is_forced ? ", even if content is lost" : "")};
 
     return cli_change(args, &change);
@@ -135,8 +138,8 @@ static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.i
 static const struct cli_option remove_options[] = {CLI_OPTION("--lose-data", given.is_forced), {0}};
 
 const struct cli_command cli_node_commands[] = {
-    {"node list", CLI_NEW, "list the members of the cluster", list_usage, CLI_ACTION(run_list)},
-    {"node show", CLI_NEW, "show one member", show_usage, CLI_ACTION(run_show, ONE_NODE)},
+    {"node list", CLI_NEW, "list the nodes of the cluster", list_usage, CLI_ACTION(run_list)},
+    {"node show", CLI_NEW, "show one node", show_usage, CLI_ACTION(run_show, ONE_NODE)},
     {"node delete", CLI_NEW, "remove a node from the cluster", delete_usage,
      CLI_ACTION(run_delete, ONE_NODE, delete_options, .changes = true)},
     CLI_OLD_SPELLING("cluster remove", "node delete", "",

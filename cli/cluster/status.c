@@ -24,16 +24,20 @@
 #define UNREADABLE_LISTED 10u
 
 #define STATUS_TEXT                                                                                \
-    "The first line sums up the status. Then come the members, the leader, and\n"                  \
-    "whether you can take a node down. For remedies, run caisson doctor.\n"
+    "Shows a health summary, the nodes, the leader, and whether you can safely take a\n"           \
+    "node down. For suggested fixes, run `caisson doctor`.\n"
 
 static const char *const short_usage =
     "Usage: caisson status\n"
     "\n" STATUS_TEXT "\n"
-    "`caisson cluster status` adds the details of the log.\n"
+    "`caisson cluster status` also shows details of the Raft log.\n"
     "\n"
-    "Exit codes: 0 the cluster can lose a node, or is one healthy node; 1 it cannot\n"
-    "(the last line says why); 5 no quorum, or no answer.\n"
+    "The exit code reports whether the cluster is healthy. Unlike `caisson cluster\n"
+    "status`, this command exits with 0 for a healthy single node.\n"
+    "\n"
+    "Exit codes: 0 if the cluster can tolerate the loss of a node, or is a healthy\n"
+    "single node; 1 if not (the output shows why); 5 if there is no quorum or no\n"
+    "response.\n"
     "\n"
     "Example:\n"
     "  caisson status\n";
@@ -41,8 +45,11 @@ static const char *const short_usage =
 static const char *const long_usage =
     "Usage: caisson cluster status\n"
     "\n" STATUS_TEXT "\n"
-    "Exit codes: 0 the cluster can lose a node; 1 it cannot (the last line says\n"
-    "why), as a single node never can; 5 no quorum, or no answer.\n"
+    "The exit code reports whether you can take a node down, so a single node exits\n"
+    "with 1 even if it is healthy. To check its health, use `caisson status`.\n"
+    "\n"
+    "Exit codes: 0 if the cluster can tolerate the loss of a node; 1 if not (the last\n"
+    "line shows why); 5 if there is no quorum or no response.\n"
     "\n"
     "Example:\n"
     "  caisson cluster status --server http://10.0.0.2:5000\n";
@@ -60,7 +67,7 @@ static void print_details(const json_t *cluster)
     cli_table_list(cli_member_report_columns, json_object_get(cluster, "members"));
     cli_line("term %" PRId64 ", leader %s", json_member_int(cluster, "term", 0),
              cli_text_or(cluster, "leader", "none"));
-    printf("syncs of this node's log: p50 %.1f ms, p99 %.1f ms; %" PRId64
+    printf("log sync latency on this node: p50 %.1f ms, p99 %.1f ms; %" PRId64
            " blob%s under-replicated\n",
            (double)json_member_int(node, "fsync_p50_us", 0) / 1000,
            (double)json_member_int(node, "fsync_p99_us", 0) / 1000,
@@ -102,16 +109,15 @@ static void print_lost(const struct cli_client *client, const json_t *cluster)
                                                                                   : NULL;
     lost = json_member_int(details, "blobs", lost); /* The repair's number may be older. */
     if (lost > 0) {
-        printf(
-            "LOST: %" PRId64
-            " blob%s no good copy on any node: push %s again, or run caisson backup repair PLACE\n",
-            lost, lost == 1 ? " has" : "s have", lost == 1 ? "it" : "them");
+        printf("LOST: %" PRId64 " blob%s no intact copy on any node: push %s again, "
+               "or run caisson backup repair PLACE\n",
+               lost, lost == 1 ? " has" : "s have", lost == 1 ? "it" : "them");
         cli_lost_print(json_object_get(details, "images"));
         cli_lost_receipts_print(json_object_get(details, "receipts"));
         if (details == NULL) {
-            printf("  an administrator sees here which images need them\n");
+            printf("  log in as an administrator to see the affected images\n");
         } else if (json_is_false(json_object_get(details, "is_complete"))) {
-            printf("  and perhaps more: there are too many to list all\n");
+            printf("  more images may be affected: there are too many to list\n");
         }
     }
     if (unreadable > 0) {
@@ -128,7 +134,7 @@ static void print_repair(const json_t *repair)
     int64_t left = json_member_int(repair, "seconds_left", -1);
 
     if (missing > 0) {
-        printf("repair: this node lacks %" PRId64 " blob%s, %s", missing, cli_plural(missing),
+        printf("repair: this node is missing %" PRId64 " blob%s, %s", missing, cli_plural(missing),
                CLI_SIZE((uint64_t)json_member_int(repair, "missing_bytes", 0)));
         if (left >= 0) {
             printf(", about %s left", CLI_DURATION((uint64_t)left * 1000));
@@ -136,7 +142,7 @@ static void print_repair(const json_t *repair)
         printf("\n");
     }
     if (moving > 0) {
-        printf("rebalancing: %" PRId64 " blob%s, %s still move to this node\n", moving,
+        printf("rebalancing: %" PRId64 " blob%s, %s still to be moved to this node\n", moving,
                cli_plural(moving), CLI_SIZE((uint64_t)json_member_int(repair, "moving_bytes", 0)));
     }
 }
@@ -155,7 +161,7 @@ static void print_witness(const json_t *member)
     }
     if (json_is_true(json_object_get(member, "reachable")) &&
         json_object_get(member, "free_bytes") != NULL) {
-        snprintf(takes, sizeof takes, "; it has room for %s of pushes while a node is away",
+        snprintf(takes, sizeof takes, "; it has room for %s of pushes while a node is down",
                  CLI_SIZE((uint64_t)(room > 0 ? room : 0)));
     }
     cli_line("witness: %s holds %s%s", cli_text_or(member, "name", "?"), holds, takes);
@@ -169,15 +175,16 @@ static void print_collection(const json_t *collection)
     int64_t due = json_member_int(collection, "due_leases", 0);
     int64_t starts_in = json_member_int(collection, "starts_in_seconds", 0);
 
-    printf("collection: %s", why == NULL ? "?" : why);
+    printf("%s: %s", cli_prints_as_released() ? "collection" : "garbage collection",
+           why == NULL ? "?" : why);
     if (due > 0) {
-        printf("; %" PRId64 " lease%s over", due, due == 1 ? " is" : "s are");
+        printf("; %" PRId64 " lease%s expired", due, due == 1 ? " is" : "s are");
     }
     if (state != NULL && strcmp(state, "waiting") == 0 && starts_in > 0) {
-        printf(", taken in %s", CLI_DURATION((uint64_t)starts_in * 1000));
+        printf(", starting in %s", CLI_DURATION((uint64_t)starts_in * 1000));
     }
     if (json_is_object(last)) {
-        printf("; last %" PRId64 " blob%s, %s, %s", json_member_int(last, "blobs", 0),
+        printf("; last run removed %" PRId64 " blob%s, %s, %s", json_member_int(last, "blobs", 0),
                cli_plural(json_member_int(last, "blobs", 0)),
                CLI_SIZE((uint64_t)json_member_int(last, "bytes", 0)),
                CLI_AGE(cli_time_of(json_object_get(last, "ended"))));
@@ -188,7 +195,7 @@ static void print_collection(const json_t *collection)
 static void print_bucket(const json_t *bucket)
 {
     if (bucket != NULL) {
-        cli_line("bucket: %s; %s stored, %s to write; this node caches %s of %s",
+        cli_line("bucket: %s; %s stored, %s to upload; this node caches %s of %s",
                  cli_text(bucket, "condition"),
                  CLI_SIZE((uint64_t)json_member_int(bucket, "stored_bytes", 0)),
                  CLI_SIZE((uint64_t)json_member_int(bucket, "waiting_bytes", 0)),
@@ -268,7 +275,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     }
     print_problems(cluster, why);
     if (is_single(cluster)) {
-        printf("This is the only node: with three, you could take any one down.\n");
+        printf("This is the only node. With three nodes, you could take any one of them down.\n");
     } else {
         cli_line("%s%s%s",
                  can_lose ? "You can take any one node down" : "Do not take a node down now",
@@ -322,7 +329,8 @@ static int run_status(const struct cli_args *args)
 static const struct cli_action status = {run_status};
 
 const struct cli_command cli_status_commands[] = {
-    {"status", CLI_NEW, "show the cluster's state", short_usage, &status},
-    {"cluster status", CLI_KEPT, "show the members, and whether one may fail", long_usage, &status},
+    {"status", CLI_NEW, "show the health of the cluster", short_usage, &status},
+    {"cluster status", CLI_KEPT, "show the nodes and whether one can be taken down", long_usage,
+     &status},
     {0},
 };

@@ -23,7 +23,7 @@ void findings_unanswered(const char *path, const struct cli_reply *reply, struct
         findings_add(out, FINDING_BAD, "checks", "a check failed: %s", reply->why.text);
     } else {
         findings_add(out, reply->status == 503 ? FINDING_SOON : FINDING_BAD, "checks",
-                     "a check failed: GET %s is answered with %ld", path, reply->status);
+                     "a check failed: GET %s returned status %ld", path, reply->status);
     }
 }
 

@@ -19,18 +19,21 @@ static const struct condition {
     const char *what, *fix;
 } conditions[] = {
     {"up", FINDING_GOOD, "answers", NULL},
-    {"down", FINDING_BAD, "is down: layers that no disk has cannot be pulled",
-     "caisson bucket show at that node says why, and caisson bucket test tries it from all."},
+    {"down", FINDING_BAD, "is down: layers that are not on any disk cannot be pulled",
+     "Run caisson bucket show on that node for the cause, or caisson bucket test to test all "
+     "nodes."},
     {"unowned", FINDING_BAD, "has no owner.json: nothing is written, deleted or evicted",
-     "If it was emptied or moved, put its objects back. Then: caisson bucket take-over."},
-    {"foreign", FINDING_SOON, "belongs to another cluster: this one only reads, so its disks fill",
-     "If the other cluster is gone for good: caisson bucket take-over."},
-    {"expiring", FINDING_SOON, "will soon be out of reach: the credentials cannot be renewed",
-     "That node's log says why, and so does caisson bucket show there."},
+     "If it was emptied or moved, restore its objects. Then run caisson bucket take-over."},
+    {"foreign", FINDING_SOON,
+     "belongs to another cluster: this cluster only reads it, so the disks fill up",
+     "If the other cluster is permanently gone, run caisson bucket take-over."},
+    {"expiring", FINDING_SOON, "will soon be unreachable: the credentials cannot be renewed",
+     "For the cause, see that node's log or run caisson bucket show there."},
     {"read-only", FINDING_SOON, "is set to read-only: new content stays on the disks",
-     "To end this: caisson bucket update --read-only no."},
+     "To allow writes, run caisson bucket update --read-only no."},
     {"failing", FINDING_SOON, "fails writes or deletes",
-     "caisson bucket show at that node says why, and caisson bucket test tries it from all."},
+     "Run caisson bucket show on that node for the cause, or caisson bucket test to test all "
+     "nodes."},
 };
 
 /* Append the names of the members with this condition, and return their number. */
@@ -99,11 +102,10 @@ void bucket_find(const json_t *cluster, struct findings *out)
     if (missing > 0) {
         findings_add(out, FINDING_BAD, "bucket", "the bucket has lost %" PRId64 " object%s",
                      missing, missing == 1 ? "" : "s");
-        findings_fix(
-            out,
-            "What a disk has is written again, but only after hours if three new objects "
-            "were lost too: check the bucket and its proxy. Put the others back and run "
-            "caisson bucket verify, push their images again, or run caisson backup repair PLACE.");
+        findings_fix(out, "Objects with a copy on a disk are uploaded again, but only after hours "
+                          "if three new objects were also lost: check the bucket and its proxy. "
+                          "Restore the other objects and run caisson bucket verify, push their "
+                          "images again, or run caisson backup repair PLACE.");
     }
     if (unreadable > 0) {
         findings_add(out, FINDING_BAD, "bucket", "%" PRId64 " object%s in the bucket %s unreadable",
@@ -122,15 +124,15 @@ void bucket_find_lifecycle(const json_t *cluster, struct findings *out)
     const char *finding = cli_text(json_object_get(cluster, "bucket"), "lifecycle");
 
     if (strcmp(finding, "unchecked") == 0) {
-        findings_add(
-            out, FINDING_SOON, "bucket",
-            "the last verify could not check whether a lifecycle rule expires or archives objects");
-        findings_fix(out,
-                     "Let the key read the rules (s3:GetLifecycleConfiguration), and run caisson "
-                     "bucket verify, which says why it fails.");
+        findings_add(out, FINDING_SOON, "bucket",
+                     "the last verification could not check whether a lifecycle rule expires or "
+                     "archives objects");
+        findings_fix(out, "Allow the key to read the rules (s3:GetLifecycleConfiguration), then "
+                          "run caisson bucket verify, which shows the cause.");
     } else if (strcmp(finding, "none") == 0) {
-        findings_add(out, FINDING_GOOD, "bucket",
-                     "the last verify found no lifecycle rule that expires or archives objects");
+        findings_add(
+            out, FINDING_GOOD, "bucket",
+            "the last verification found no lifecycle rule that expires or archives objects");
     }
 }
 

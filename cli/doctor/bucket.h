@@ -8,8 +8,8 @@ struct findings;
 #define BUCKET_LIFECYCLE_RULE                                                                      \
     "a lifecycle rule of the bucket expires or archives this cluster's objects"
 #define BUCKET_UNREADABLE_REMEDY                                                                   \
-    "Restore them in the bucket or give back the right to read them, and they return by "          \
-    "themselves. Or push their images again, or run caisson backup repair PLACE."
+    "Restore them in the bucket or restore the permission to read them, and they are used again "  \
+    "automatically. You can also push their images again, or run caisson backup repair PLACE."
 
 /* Print a line for each condition that members of /api/v1/cluster report, with their names. */
 void bucket_print_members(const json_t *cluster);

@@ -166,13 +166,12 @@ static void find_members(const json_t *cluster, struct findings *out)
                      "no quorum, so pushes are refused: of %zu nodes, %s cannot be reached", n_all,
                      n > 0 ? names : "too many");
         findings_fix(out, "Start these nodes, or repair the network between them and this one. If "
-                          "they are lost for good: caisson cluster recover --help");
+                          "they are permanently lost, see caisson cluster recover --help");
     } else if (n > 0 && !lists_problems(cluster)) {
         findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
                      n == 1 ? "is" : "are");
-        findings_fix(out,
-                     "On that machine: systemctl status caisson. If it runs, its ports for members "
-                     "are closed, or its address has changed.");
+        findings_fix(out, "On that machine, run systemctl status caisson. If the node is running, "
+                          "its cluster ports are blocked or its address has changed.");
     }
     find_problems(cluster, out);
     if (n == 0 && findings_count(out) == n_before) {
@@ -180,9 +179,9 @@ static void find_members(const json_t *cluster, struct findings *out)
     }
     if (!has_quorum && has_majority(members)) {
         findings_add(out, FINDING_BAD, "members",
-                     "the nodes are choosing a leader, and pushes wait for it");
-        findings_fix(out, "This takes a few seconds. If it does not end, the log of each node says "
-                          "why: journalctl -u caisson.");
+                     "the nodes are electing a leader, and pushes wait for it");
+        findings_fix(out, "This usually takes a few seconds. If it continues, check the log of "
+                          "each node: journalctl -u caisson.");
     }
 }
 
@@ -222,8 +221,7 @@ static void find_clock(const json_t *member, int64_t usual_ms, struct findings *
         findings_add(out, FINDING_BAD, "clock", "the clock of %s is %" PRId64 " s %s",
                      name_of(member), (int64_t)(llabs(skew_ms) / 1000),
                      skew_ms > 0 ? "ahead" : "behind");
-        findings_fix(out, "Synchronize it with the network, like the others: timedatectl "
-                          "set-ntp true.");
+        findings_fix(out, "Enable time synchronization on every node: timedatectl set-ntp true.");
     }
 }
 
@@ -238,28 +236,28 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
 
     if (json_is_true(json_object_get(member, "out_of_inodes"))) {
         findings_add(out, FINDING_BAD, "disk",
-                     "the disk of %s has no free inodes: it takes no uploads", name_of(member));
-        findings_fix(out, "Remove files that df -i counts there, or move the data to a file system "
-                          "with more inodes, such as XFS.");
+                     "the disk of %s has no free inodes: it rejects uploads", name_of(member));
+        findings_fix(out, "Remove files from that file system (see df -i), or move the data to a "
+                          "file system with more inodes, such as XFS.");
     } else if (json_is_true(json_object_get(member, "witness")) &&
                (is_full || part < DISK_SOON_PART)) {
         findings_add(out, is_full ? FINDING_BAD : FINDING_SOON, "disk",
-                     "the disk of the witness %s is %s: pushes %s while another node is away",
+                     "the disk of the witness %s is %s: pushes %s while another node is down",
                      name_of(member), is_full ? "full" : "nearly full",
                      is_full ? "fail" : "will soon fail");
-        findings_fix(out, "Start every node: the witness then gives its copies back. If it holds "
-                          "none, free some space, or use a larger disk.");
+        findings_fix(out, "Start all nodes, so that the witness can hand its copies back. If it "
+                          "holds none, free some space, or use a larger disk.");
     } else if (is_full) {
         findings_add(out, FINDING_BAD, "disk",
-                     "the disk of %s is full: it takes no uploads with %" PRId64 " MiB left",
+                     "the disk of %s is full: it rejects uploads with %" PRId64 " MiB left",
                      name_of(member), free_bytes >> 20);
         findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
     } else if (part < DISK_SOON_PART) {
         findings_add(out, part < DISK_BAD_PART ? FINDING_BAD : FINDING_SOON, "disk",
                      "the disk of %s is nearly full: %" PRId64 "%% (%" PRId64 " MiB) free",
                      name_of(member), part, free_bytes >> 20);
-        findings_fix(out,
-                     "caisson quota list lists the usage. Delete images, or use a larger disk.");
+        findings_fix(
+            out, "Run caisson quota list to see the usage. Delete images, or use a larger disk.");
     }
 }
 
@@ -277,7 +275,8 @@ static void find_versions(const json_t *members, struct findings *out)
         if (a != NULL && b != NULL && strcmp(a, b) != 0) {
             findings_add(out, FINDING_SOON, "versions", "%s runs %s, and %s runs %s",
                          name_of(first), a, name_of(member), b);
-            findings_fix(out, "Upgrade the older ones, too: new features need all nodes.");
+            findings_fix(
+                out, "Upgrade the older nodes. New features require the new version on all nodes.");
             return;
         }
     }
@@ -287,7 +286,7 @@ static void find_versions(const json_t *members, struct findings *out)
             findings_add(out, FINDING_SOON, "versions",
                          "%s runs an earlier version, which does not report on its disk and links",
                          name_of(member));
-            findings_fix(out, "Upgrade it, too.");
+            findings_fix(out, "Upgrade that node.");
         }
     }
 }
@@ -319,9 +318,10 @@ static void find_own_repair(const json_t *cluster, struct findings *out)
     int64_t lost = json_member_int(repair, "lost_blobs", 0);
 
     if (lost > 0) {
-        findings_add(out, FINDING_BAD, "content", "%" PRId64 " blob%s no good copy on any node",
+        findings_add(out, FINDING_BAD, "content", "%" PRId64 " blob%s no intact copy on any node",
                      lost, lost == 1 ? " has" : "s have");
-        findings_fix(out, "caisson cluster status lists their images: push these again.");
+        findings_fix(
+            out, "Run caisson cluster status to list the affected images, then push them again.");
     }
     if (json_is_true(json_object_get(repair, "is_full"))) {
         findings_add(out, FINDING_BAD, "content", "%s has no space for its share of the copies",
@@ -331,7 +331,7 @@ static void find_own_repair(const json_t *cluster, struct findings *out)
     if (failure != NULL) {
         findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",
                      name_of(json_object_get(cluster, "node")), failure);
-        findings_fix(out, "Check its disk and its data directory. The node tries again by itself.");
+        findings_fix(out, "Check its disk and its data directory. The node retries automatically.");
     }
 }
 
@@ -346,7 +346,7 @@ static void find_content(const json_t *cluster, struct findings *out)
         findings_add(out, is_under_way(cluster) ? FINDING_GOOD : FINDING_SOON, "content",
                      "%" PRId64 " blob%s too few copies; %s", few, few == 1 ? " has" : "s have",
                      cluster_has_problem(cluster, "no_room_for_copies")
-                         ? "repair waits for space on a node"
+                         ? "repair is waiting for space on a node"
                          : "repair is in progress");
     }
 }
@@ -357,10 +357,10 @@ static void find_slow_disk(const json_t *member, struct findings *out)
 
     if (sync_us > SLOW_SYNC_US) {
         findings_add(out, FINDING_SOON, "disk",
-                     "the disk of %s is slow: one write in a hundred takes %" PRId64 " ms",
+                     "the disk of %s is slow: its p99 write latency is %" PRId64 " ms",
                      name_of(member), sync_us / 1000);
-        findings_fix(
-            out, "Every push waits for it: use an SSD, or find other programs that write there.");
+        findings_fix(out, "Every push waits for this disk. Use an SSD, or check for other programs "
+                          "that write to it.");
     }
 }
 
@@ -422,7 +422,7 @@ void frozen_find(const json_t *answer, struct findings *out)
         findings_add(out, FINDING_SOON, "read-only", "%s %s read-only since %s",
                      is_all ? "all repositories" : glob, is_all ? "are" : "is",
                      CLI_TIME(cli_time_of(json_object_get(item, "since"))));
-        findings_fix(out, "To end this: caisson read-only delete '%s'.",
+        findings_fix(out, "To allow writes, run caisson read-only delete '%s'.",
                      glob != NULL ? glob : "**");
     }
 }
@@ -450,8 +450,8 @@ void quotas_find(const json_t *answer, struct findings *out)
         is_full = is_used_up(quota, "bytes", "max_bytes") || is_used_up(quota, "tags", "max_tags");
         findings_add(out, FINDING_SOON, "quota", "the quota of %s is %s", glob != NULL ? glob : "?",
                      is_full ? "full" : "nearly full");
-        findings_fix(out, "caisson quota list lists the usage. Delete images, or raise it: caisson "
-                          "quota update.");
+        findings_fix(out, "Run caisson quota list to see the usage. Delete images, or raise the "
+                          "quota with caisson quota update.");
     }
 }
 
@@ -474,7 +474,7 @@ void directories_find(const json_t *answer, struct findings *out)
         }
         if (problem != NULL || (state != NULL && strcmp(state, "answers") != 0)) {
             findings_add(out, FINDING_BAD, "directory", "the directory %s: %s", name_of(directory),
-                         problem != NULL ? problem : "it does not answer");
+                         problem != NULL ? problem : "it does not respond");
             findings_fix(out, "caisson directory test %s USER shows the failing step.",
                          name_of(directory));
         } else if (json_array_size(warnings) == 0) {
@@ -483,8 +483,23 @@ void directories_find(const json_t *answer, struct findings *out)
     }
 }
 
-/* Anybody can make a login fail for one person, so that is only told. */
-void failures_find(const json_t *answer, struct findings *out)
+static void advise_login_test(const json_t *directories, struct bytes source, struct findings *out)
+{
+    const json_t *directory;
+    bool is_directory = false;
+    size_t i;
+
+    json_array_foreach(directories, i, directory)
+    {
+        is_directory |= bytes_equal(json_member_bytes(directory, "name"), source);
+    }
+    findings_fix(out, "caisson %s test " BYTES_FMT "%s shows the failing step.",
+                 is_directory ? "directory" : "issuer", BYTES_ARG(source),
+                 is_directory ? " USER" : "");
+}
+
+/* Anyone can make a login fail for one user, so such a failure is not a warning. */
+void failures_find(const json_t *answer, const json_t *directories, struct findings *out)
 {
     json_t *failure;
     size_t i;
@@ -502,12 +517,11 @@ void failures_find(const json_t *answer, struct findings *out)
                      : bytes_equal_string(kind, "setup") ? FINDING_BAD
                                                          : FINDING_SOON,
                      "logins", "%s at " BYTES_FMT ": " BYTES_FMT,
-                     is_person ? "the last refusal was" : "none has succeeded since a failure",
+                     is_person ? "the last rejection was" : "none has succeeded since a failure",
                      BYTES_ARG(json_member_bytes(failure, "time")),
                      BYTES_ARG(json_member_bytes(failure, "reason")));
         if (!is_person) {
-            findings_fix(out, "caisson issuer test " BYTES_FMT " tries it again, step by step.",
-                         BYTES_ARG(json_member_bytes(failure, "source")));
+            advise_login_test(directories, json_member_bytes(failure, "source"), out);
         }
     }
 }
@@ -523,16 +537,16 @@ void remotes_find(const json_t *answer, struct findings *out)
         const char *trouble = json_member_string(state, "trouble");
 
         if (json_is_true(json_object_get(remote, "offline"))) {
-            findings_add(out, FINDING_GOOD, "remote", "%s is offline, as it is set to be",
+            findings_add(out, FINDING_GOOD, "remote", "%s is offline, as configured",
                          name_of(remote));
         } else if (json_is_false(json_object_get(state, "up")) || trouble != NULL) {
             findings_add(out, FINDING_BAD, "remote", "the registry behind %s: %s", name_of(remote),
-                         trouble != NULL ? trouble : "it does not answer");
+                         trouble != NULL ? trouble : "it does not respond");
             findings_fix(out, "caisson remote test %s/IMAGE shows the failing step.",
                          name_of(remote));
         } else if (json_object_get(state, "up") == NULL) {
             findings_add(out, FINDING_GOOD, "remote",
-                         "%s was not asked lately; caisson remote test %s/IMAGE tries it",
+                         "%s was not contacted recently; test it with caisson remote test %s/IMAGE",
                          name_of(remote), name_of(remote));
         } else {
             findings_add(out, FINDING_GOOD, "remote", "%s answers", name_of(remote));
@@ -553,7 +567,7 @@ void mirrors_find(const json_t *answer, struct findings *out)
             findings_add(out, FINDING_SOON, "mirror", "the mirror %s %s", name_of(mirror),
                          json_member_int(state, "tags", 0) == 0 ? "chose nothing"
                                                                 : "is incomplete");
-            findings_fix(out, "caisson mirror show %s says why.", name_of(mirror));
+            findings_fix(out, "Run caisson mirror show %s for the cause.", name_of(mirror));
         }
     }
 }
@@ -571,9 +585,10 @@ void robots_find(const json_t *answer, struct findings *out)
     }
     if (n > 0) {
         findings_add(out, FINDING_SOON, "robots",
-                     "%zu robot%s whose person was removed, such as " BYTES_FMT, n,
+                     "%zu robot%s whose responsible user was removed, such as " BYTES_FMT, n,
                      n == 1 ? "" : "s", BYTES_ARG(json_member_bytes(first, "name")));
-        findings_fix(out, "caisson robot list marks them. Hand each over with caisson robot update "
-                          "ROBOT --person NAME, or end it with caisson robot delete ROBOT.");
+        findings_fix(out,
+                     "caisson robot list marks them. Reassign each robot with caisson robot update "
+                     "ROBOT --person NAME, or delete it with caisson robot delete ROBOT.");
     }
 }

@@ -23,8 +23,9 @@ void directories_find(const json_t *answer, struct findings *out);
 void remotes_find(const json_t *answer, struct findings *out);
 void mirrors_find(const json_t *answer, struct findings *out);
 void robots_find(const json_t *answer, struct findings *out);
-/* For GET /api/v1/access/failures. */
-void failures_find(const json_t *answer, struct findings *out);
+/* For GET /api/v1/access/failures. A failure does not say whether its source is a directory or an
+ * issuer, so pass the list from GET /api/v1/directories, or NULL if that request failed. */
+void failures_find(const json_t *answer, const json_t *directories, struct findings *out);
 /* For GET /api/v1/overlaps. */
 void overlaps_find(const json_t *answer, struct findings *out);
 /* For GET /api/v1/access/shortfalls. */

@@ -38,15 +38,22 @@ static struct {
 static const char *const usage =
     "Usage: caisson doctor [--config FILE]\n"
     "\n"
-    "  --config FILE   of this machine's node (default /etc/caisson/caisson.yaml)\n"
+    "  --config FILE   the configuration file of the local node (default\n"
+    "                  /etc/caisson/caisson.yaml)\n"
     "\n"
-    "Checks the machine, before it joins a cluster and afterwards: configuration,\n"
-    "ports, certificates, disk, limits, clock, names, and whether the members that\n"
-    "it joins can be reached. Then it asks the cluster, if this machine has a node\n"
-    "or --server names one: members, clocks, disks, content, quotas, versions; as an\n"
-    "administrator also directories, issuers, remotes, scanners and webhooks. The\n"
-    "first line says whether all is well. It changes nothing.\n"
-    "Exit codes: 0 all is well; 1 it is not.\n"
+    "Checks this machine and the cluster for problems, and suggests fixes. The first\n"
+    "line of the output is a summary. The command changes nothing.\n"
+    "\n"
+    "On this machine, it checks the configuration, ports, certificates, disk, limits,\n"
+    "clock, DNS names and connections to the join peers. You can run it before or\n"
+    "after the machine joins a cluster.\n"
+    "\n"
+    "If this machine has a node, or if you specify --server, it also checks the\n"
+    "cluster's nodes, clocks, disks, content, quotas and versions. For\n"
+    "administrators, it also checks directories, issuers, remotes, scanners and\n"
+    "webhooks.\n"
+    "\n"
+    "Exit codes: 0 if everything is healthy; 1 if there is a warning or an error.\n"
     "\n"
     "Examples:\n"
     "  sudo caisson doctor\n"
@@ -108,15 +115,17 @@ static void find_blind_spots(const struct cli_client *client, const struct cli_r
     }
 }
 
-static void ask_directories(const struct cli_client *client, struct findings *out)
+/* Returns the list of directories, which the caller releases, or NULL. */
+static json_t *ask_directories(const struct cli_client *client, struct findings *out)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/directories", .is_quiet = true};
     struct cli_reply reply;
-    json_t *directory;
+    json_t *directories = NULL, *directory;
     size_t i;
 
     if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
-        json_array_foreach(json_object_get(reply.body, "directories"), i, directory)
+        directories = json_incref(json_object_get(reply.body, "directories"));
+        json_array_foreach(directories, i, directory)
         {
             try_directory(client, directory);
         }
@@ -126,6 +135,24 @@ static void ask_directories(const struct cli_client *client, struct findings *ou
     }
     find_blind_spots(client, &reply, out);
     cli_reply_release(&reply);
+    return directories;
+}
+
+static void ask_logins(const struct cli_client *client, struct findings *out)
+{
+    const struct cli_call call = {
+        .method = "GET", .path = "/api/v1/access/failures", .is_quiet = true};
+    json_t *directories = ask_directories(client, out);
+    struct cli_reply reply;
+
+    issuers_ask(client, out);
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        failures_find(reply.body, directories, out);
+    } else {
+        findings_unanswered(call.path, &reply, out);
+    }
+    cli_reply_release(&reply);
+    json_decref(directories);
 }
 
 /* The server answered, but not like a node that accepts the request. */
@@ -135,11 +162,13 @@ static void find_refusal(const struct cli_client *client, const struct cli_reply
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
     const char *message = json_member_string(error, "message");
 
-    findings_add(out, FINDING_BAD, "node", "%s answers with %ld: %s", client->server, reply->status,
-                 message != NULL ? message : "this is not a node of a cluster");
+    findings_add(out, FINDING_BAD, "node", "%s responded with status %ld: %s", client->server,
+                 reply->status,
+                 message != NULL ? message : "this server is not a Caisson cluster node");
     if (reply->status == 401) {
         findings_fix(out, "Log in with --user and --password-file%s.",
-                     client->is_same_machine ? ", and give the registry's name with --server" : "");
+                     client->is_same_machine ? ", and specify the registry's name with --server"
+                                             : "");
     }
 }
 
@@ -164,10 +193,11 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         find_refusal(client, &reply, out);
     } else {
         findings_add(out, FINDING_BAD, "node", "%s",
-                     reply.why.text[0] != '\0' ? reply.why.text : "cannot ask without a password");
+                     reply.why.text[0] != '\0' ? reply.why.text
+                                               : "cannot query the cluster without a password");
     }
     if (code == CLI_NO_QUORUM) {
-        findings_fix(out, "systemctl status caisson, and journalctl -u caisson, say why.");
+        findings_fix(out, "For the cause, run systemctl status caisson and journalctl -u caisson.");
     }
     cli_reply_release(&reply);
     if (is_answered) {
@@ -177,9 +207,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
         findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
         findings_ask(client, "/api/v1/unmatched-patterns", patterns_find, out);
-        ask_directories(client, out);
-        issuers_ask(client, out);
-        findings_ask(client, "/api/v1/access/failures", failures_find, out);
+        ask_logins(client, out);
         findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
         findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
         findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
@@ -213,7 +241,8 @@ static bool check_machine(const char *path, struct config *config, struct findin
     }
     if (path == NULL && access(file, R_OK) != 0) {
         findings_add(out, FINDING_GOOD, "configuration",
-                     "you may not read %s: use sudo to check this machine, too", file);
+                     "you do not have permission to read %s: use sudo to also check this machine",
+                     file);
         return false;
     }
     error = config_load(config, file, &why);
@@ -303,7 +332,7 @@ static int run_doctor(const struct cli_args *args)
 }
 
 const struct cli_command cli_doctor_commands[] = {
-    {"doctor", CLI_KEPT, "find problems of this machine and the cluster", usage,
-     CLI_ACTION(run_doctor, {0, 0, "doctor takes no argument"}, options, .is_standalone = true)},
+    {"doctor", CLI_KEPT, "check this machine and the cluster for problems", usage,
+     CLI_ACTION(run_doctor, {0, 0, "doctor accepts no arguments"}, options, .is_standalone = true)},
     {0},
 };

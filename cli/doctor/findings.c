@@ -1,5 +1,6 @@
 #include "cli/doctor/findings.h"
 
+#include "cli/output.h"
 #include "cli/report.h"
 
 #include <stdarg.h>
@@ -79,27 +80,29 @@ void findings_print_sentence(const struct findings *findings, const char *good)
     char rest[40] = "";
 
     if (worst == NULL) {
-        cli_line("All is well%s", good);
+        cli_line("Healthy%s", good);
         return;
     }
     if (n > 1) {
         snprintf(rest, sizeof rest, " (and %zu more)", n - 1);
     }
-    cli_line("%s: %s%s", worst->level == FINDING_BAD ? "NOT WELL" : "Look at this", worst->what,
-             rest);
+    cli_line("%s: %s%s", worst->level == FINDING_BAD ? "UNHEALTHY" : "Warning", worst->what, rest);
 }
 
 void findings_print(const struct findings *findings)
 {
-    static const char *const levels[] = {
+    static const char *const current[] = {
+        [FINDING_GOOD] = "ok     ", [FINDING_SOON] = "warning", [FINDING_BAD] = "ERROR  "};
+    static const char *const released[] = {
         [FINDING_GOOD] = "ok  ", [FINDING_SOON] = "soon", [FINDING_BAD] = "BAD "};
+    const char *const *levels = cli_prints_as_released() ? released : current;
 
     for (size_t i = 0; i < findings->n; i++) {
         const struct finding *finding = &findings->list[i];
 
         cli_line("%s  %s: %s", levels[finding->level], finding->about, finding->what);
         if (finding->fix[0] != '\0') {
-            cli_line("      %s", finding->fix);
+            cli_line("%*s  %s", (int)strlen(levels[finding->level]), "", finding->fix);
         }
     }
 }

@@ -20,8 +20,8 @@ static void find_trial(const json_t *issuer, const json_t *trial, struct finding
                      !json_is_true(json_object_get(issuer, "has_secret")));
 
     if (json_is_true(json_object_get(trial, "works"))) {
-        findings_add(out, FINDING_GOOD, "issuer", "%s shows no fault without a person's login",
-                     name);
+        findings_add(out, FINDING_GOOD, "issuer",
+                     "%s passed the checks that do not require a user to log in", name);
     } else {
         findings_add(out, can_wait ? FINDING_SOON : FINDING_BAD, "issuer", "%s: %s", name,
                      cli_text(trial, "problem"));

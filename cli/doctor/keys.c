@@ -35,9 +35,11 @@ void robot_keys_find(const json_t *answer, struct findings *out)
         ending_add(&ending, robot, json_array_get(keys, json_array_size(keys) - 1));
     }
     if (ending.n > 0) {
-        findings_add(out, FINDING_SOON, "keys", "%zu key%s soon, first that of the robot %s on %s",
-                     ending.n, ending.n == 1 ? " ends" : "s end", ending.name, ending.expires);
-        findings_fix(out, "caisson robot list marks them; caisson robot rotate %s makes a new one.",
+        findings_add(out, FINDING_SOON, "keys",
+                     "%zu key%s soon, starting with the key of the robot %s on %s", ending.n,
+                     ending.n == 1 ? " ends" : "s end", ending.name, ending.expires);
+        findings_fix(out,
+                     "caisson robot list marks them; caisson robot rotate %s creates a new key.",
                      ending.name);
     }
 }
@@ -53,9 +55,9 @@ void person_keys_find(const json_t *answer, struct findings *out)
         ending_add(&ending, key, key);
     }
     if (ending.n > 0) {
-        findings_add(out, FINDING_SOON, "keys", "%zu personal key%s soon, first %s on %s", ending.n,
-                     ending.n == 1 ? " ends" : "s end", ending.name, ending.expires);
-        findings_fix(out, "caisson key list marks them. Their owners get new ones with caisson "
-                          "login or caisson key create.");
+        findings_add(out, FINDING_SOON, "keys", "%zu personal key%s soon, starting with %s on %s",
+                     ending.n, ending.n == 1 ? " ends" : "s end", ending.name, ending.expires);
+        findings_fix(out, "caisson key list marks them. Their owners can create new keys with "
+                          "caisson login or caisson key create.");
     }
 }

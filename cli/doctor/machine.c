@@ -56,12 +56,13 @@ static void find_node(const struct config *config, struct findings *out)
     enum error error = cluster_check(config, &why);
 
     if (error == OK) {
-        findings_add(out, FINDING_GOOD, "node", "%s and its ports are ready for a start",
+        findings_add(out, FINDING_GOOD, "node", "%s and its ports are ready for the node to start",
                      config->data_dir);
     } else if (error == ERROR_NOT_FOUND) {
-        findings_add(out, FINDING_GOOD, "node", "there is none in %s yet", config->data_dir);
-        findings_fix(out,
-                     "caisson cluster init creates the first one, caisson cluster join another.");
+        findings_add(out, FINDING_GOOD, "node", "no node exists in %s yet", config->data_dir);
+        findings_fix(
+            out,
+            "Run caisson cluster init to create a cluster, or caisson cluster join to join one.");
     } else {
         findings_add(out, FINDING_BAD, error == ERROR_BUSY ? "ports" : "node", "%s", why.text);
     }
@@ -90,7 +91,7 @@ static void find_dates(const char *about, const char *file, const char *fix, str
                     left);
     if (!tls_period_has_begun(&period, now_ms)) {
         findings_add(out, FINDING_BAD, about, "%s is not valid yet", file);
-        findings_fix(out, "Is the clock of this machine right?");
+        findings_fix(out, "Check the clock of this machine.");
     } else if (tls_period_has_ended(&period, now_ms)) {
         findings_add(out, FINDING_BAD, about, "%s has expired", file);
         findings_fix(out, "%s", fix);
@@ -113,12 +114,15 @@ static void find_certificates(const struct config *config, struct findings *out)
     } else if (tls != NULL) {
         tls_context_release(tls);
         find_dates("certificate", config->tls_certificate,
-                   "Put a new certificate and key in place: a running node takes them.", out);
+                   "Install a new certificate and key. A running node reloads them automatically.",
+                   out);
     }
     snprintf(path, sizeof path, "%s/tls/node.crt", config->data_dir);
     if (access(path, R_OK) == 0) {
         find_dates("certificate", path,
-                   "A running node renews it by itself: start it, or see its log.", out);
+                   "A running node renews the certificate automatically. Start the node, or check "
+                   "its log.",
+                   out);
     }
 }
 
@@ -145,23 +149,24 @@ static void find_file_system(const char *folder, struct findings *out)
         unsigned long type;
         const char *name, *why;
     } unfit[] = {
-        {0x6969, "NFS", "locks and syncs over a network are neither fast nor sure"},
-        {0xff534d42, "CIFS", "locks and syncs over a network are neither fast nor sure"},
-        {0xfe534d42, "SMB", "locks and syncs over a network are neither fast nor sure"},
+        {0x6969, "NFS", "file locks and syncs over a network are slow and unreliable"},
+        {0xff534d42, "CIFS", "file locks and syncs over a network are slow and unreliable"},
+        {0xfe534d42, "SMB", "file locks and syncs over a network are slow and unreliable"},
         {0x01021994, "tmpfs", "a restart of the machine deletes everything"},
         {0x794c7630, "overlayfs", "everything is deleted with the container: mount a volume there"},
     };
     struct statfs status;
 
     if (statfs(folder, &status) != 0) {
-        findings_add(out, FINDING_BAD, "disk", "cannot look at %s: %s", folder, strerror(errno));
+        findings_add(out, FINDING_BAD, "disk", "cannot inspect %s: %s", folder, strerror(errno));
         return;
     }
     for (size_t i = 0; i < sizeof unfit / sizeof unfit[0]; i++) {
         if ((unsigned long)status.f_type == unfit[i].type) {
             findings_add(out, FINDING_BAD, "file system", "%s is on %s: %s", folder, unfit[i].name,
                          unfit[i].why);
-            findings_fix(out, "Use a local disk with ext4 or XFS: data_dir in the configuration.");
+            findings_fix(out,
+                         "Set data_dir in the configuration to a local disk with ext4 or XFS.");
             return;
         }
     }
@@ -179,13 +184,14 @@ static void find_space(const struct config *config, const char *folder, struct f
     left = (uint64_t)status.f_bavail * status.f_frsize;
     if (left < config->free_space_mark) {
         findings_add(out, FINDING_BAD, "disk",
-                     "%s has %" PRIu64 " MiB left, so this node takes no uploads", folder,
+                     "%s has %" PRIu64 " MiB left, so this node rejects uploads", folder,
                      left >> 20);
         findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
     } else if (status.f_files > 0 && status.f_favail < 100000) {
         findings_add(out, FINDING_SOON, "disk", "%s has room for only %" PRIu64 " more files",
                      folder, (uint64_t)status.f_favail);
-        findings_fix(out, "Each blob is one: create the file system with more inodes, or use XFS.");
+        findings_fix(out,
+                     "Each blob is one file. Create the file system with more inodes, or use XFS.");
     } else {
         findings_add(out, left < SPACE_SOON ? FINDING_SOON : FINDING_GOOD, "disk",
                      "%s has %" PRIu64 " GiB left", folder, left >> 30);
@@ -278,8 +284,8 @@ static void find_speed(const char *folder, struct findings *out)
     findings_add(out, middle > SYNC_SLOW_MS * 1000 ? FINDING_SOON : FINDING_GOOD, "disk",
                  "a synced write takes %.1f ms", (double)middle / 1000);
     if (middle > SYNC_SLOW_MS * 1000) {
-        findings_fix(
-            out, "Every push waits for several: use an SSD, or find other programs that write.");
+        findings_fix(out, "Every push waits for several synced writes. Use an SSD, or check for "
+                          "other programs that write to this disk.");
     }
 }
 
@@ -292,8 +298,8 @@ static void find_limits(struct findings *out)
     if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < FILES_LEAST) {
         findings_add(out, FINDING_SOON, "limits", "a process may open only %llu files",
                      (unsigned long long)files.rlim_max);
-        findings_fix(
-            out, "When they run out, clients have to wait: set LimitNOFILE=65536 in the service.");
+        findings_fix(out, "Clients have to wait when file descriptors run out. Set "
+                          "LimitNOFILE=65536 in the service.");
     }
 }
 
@@ -347,7 +353,8 @@ static void find_name(const struct config *config, struct findings *out)
     }
     code = getaddrinfo(host, port, &hints, &found);
     if (code != 0) {
-        findings_add(out, FINDING_BAD, "names", "%s has no address: %s", host, gai_strerror(code));
+        findings_add(out, FINDING_BAD, "names", "%s cannot be resolved: %s", host,
+                     gai_strerror(code));
         findings_fix(out, "Clients need this name (advertise): add it to DNS or /etc/hosts.");
         return;
     }
@@ -386,13 +393,15 @@ static void find_peer(const char *peer, struct findings *out)
     int code, error;
 
     if (!split_address(peer, host, port)) {
-        findings_add(out, FINDING_BAD, "members", "%s is not the address of a member", peer);
+        findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", peer);
         return;
     }
     code = getaddrinfo(host, port, &hints, &found);
     if (code != 0) {
-        findings_add(out, FINDING_BAD, "names", "%s has no address: %s", host, gai_strerror(code));
-        findings_fix(out, "This node joins through it (join.peers): add it to DNS or /etc/hosts.");
+        findings_add(out, FINDING_BAD, "names", "%s cannot be resolved: %s", host,
+                     gai_strerror(code));
+        findings_fix(
+            out, "This node joins through that host (join.peers): add it to DNS or /etc/hosts.");
         return;
     }
     error = try_connect(found);
@@ -407,8 +416,9 @@ static void find_peer(const char *peer, struct findings *out)
     }
     findings_add(out, FINDING_BAD, "members", "%s cannot be reached: %s", peer, strerror(error));
     findings_fix(out, error == ECONNREFUSED
-                          ? "Nobody listens there: is that node up, and is it its data_listen?"
-                          : "Is the port open in the firewalls between both machines?");
+                          ? "Nothing is listening there. Check that the node is running and that "
+                            "this is its data_listen address."
+                          : "Check that the firewalls between the two machines allow this port.");
 }
 
 /* Otherwise a wrong secret shows only on the day when a disk is lost. */
@@ -419,7 +429,8 @@ static void find_secret(const struct config *config, struct findings *out)
 
     if (shared_secret_read(config->join_secret_file, secret, &why) != OK) {
         findings_add(out, FINDING_SOON, "join secret", "%s", why.text);
-        findings_fix(out, "Until it is mended, this node can neither admit others nor join by it.");
+        findings_fix(out, "Until this is fixed, this node cannot use the join secret to join or to "
+                          "admit other nodes.");
         return;
     }
     for (unsigned i = 0; i < config->join_peers.n; i++) {
@@ -427,10 +438,11 @@ static void find_secret(const struct config *config, struct findings *out)
 
         discovery_ask(config->join_peers.items[i], secret, &peer);
         if (peer.is_proven) {
-            findings_add(out, FINDING_GOOD, "join secret", "%s has the same", peer.name);
+            findings_add(out, FINDING_GOOD, "join secret", "%s has the same join secret",
+                         peer.name);
         } else if (peer.state == PEER_MEMBER) {
             findings_add(out, FINDING_SOON, "join secret", "%s", peer.why.text);
-            findings_fix(out, "Give all nodes the same file; they need no restart.");
+            findings_fix(out, "Install the same file on all nodes. No restart is required.");
         }
         memory_wipe(&peer, sizeof peer);
     }

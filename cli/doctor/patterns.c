@@ -24,14 +24,15 @@ void patterns_find(const json_t *answer, struct findings *out)
         } else if (json_is_true(json_object_get(entry, "protective")) &&
                    json_is_false(json_object_get(entry, "can_match"))) {
             findings_add(out, FINDING_BAD, "patterns", "%s has no effect: %s", setting, message);
-            findings_fix(out, "Add the right pattern, and then remove this one.");
+            findings_fix(out, "Add the correct pattern, and then remove this one.");
         } else {
             findings_add(out, FINDING_GOOD, "patterns", "%s: %s", setting, message);
         }
     }
     if (n_more > 0) {
         findings_add(out, FINDING_GOOD, "patterns",
-                     "%" PRId64 " more match no repository: see GET /api/v1/unmatched-patterns",
+                     "%" PRId64
+                     " more patterns match no repository: see GET /api/v1/unmatched-patterns",
                      n_more);
     }
     if (n_unchecked > 0) {

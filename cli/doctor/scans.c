@@ -50,27 +50,28 @@ static void find_one(const json_t *answer, const json_t *scanner, struct finding
         findings_add(out, n_workers == 0 ? FINDING_BAD : FINDING_SOON, "scanner",
                      "the worker %s of %s: %s", cli_text(troubled, "name"), name,
                      cli_text(troubled, "database_error"));
-        findings_fix(out, "caisson scanner show %s names the database.", name);
+        findings_fix(out, "caisson scanner show %s shows the database.", name);
     } else if (n_workers == 0) {
         findings_add(out, age_of(scanner, "absent_since") >= ABSENT_MS ? FINDING_BAD : FINDING_SOON,
-                     "scanner", "%s has no worker with a database; images that wait: %" PRId64,
-                     name, n_waiting);
+                     "scanner", "%s has no worker with a database; queued images: %" PRId64, name,
+                     n_waiting);
         findings_fix(out, "Start one: systemctl enable --now caisson-scan-worker@%s", name);
     } else if (json_is_true(json_object_get(scanner, "database_is_old"))) {
         findings_add(out, FINDING_SOON, "scanner", "the database of %s is %s old", name,
                      CLI_DURATION(age_of(scanner, "database_time")));
         findings_fix(out, "Check its remote, or push a newer one: caisson scanner show %s", name);
     } else if (age_of(scanner, "oldest") > LATE_MS) {
-        findings_add(out, FINDING_SOON, "scanner", "%s is %s behind; images that wait: %" PRId64,
-                     name, CLI_DURATION(age_of(scanner, "oldest")), n_waiting);
-        findings_fix(out, "Start more workers, or give the scanner fewer repositories.");
+        findings_add(out, FINDING_SOON, "scanner", "%s is %s behind; queued images: %" PRId64, name,
+                     CLI_DURATION(age_of(scanner, "oldest")), n_waiting);
+        findings_fix(out, "Start more workers, or limit the scanner to fewer repositories.");
     } else if (n_failed > 0) {
         findings_add(out, FINDING_SOON, "scanner", "%s could not scan %" PRId64 " image%s", name,
                      n_failed, cli_plural(n_failed));
-        findings_fix(out, "caisson scan list says why; caisson scan run IMAGE tries again.");
+        findings_fix(out,
+                     "Run caisson scan list for the cause, and caisson scan run IMAGE to retry.");
     } else {
         findings_add(out, FINDING_GOOD, "scanner",
-                     "%s has %" PRId64 " worker%s; images that wait: %" PRId64, name, n_workers,
+                     "%s has %" PRId64 " worker%s; queued images: %" PRId64, name, n_workers,
                      cli_plural(n_workers), n_waiting);
     }
 }

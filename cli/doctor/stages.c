@@ -18,12 +18,12 @@ void overlaps_find(const json_t *answer, struct findings *out)
 
         findings_add(out, FINDING_BAD, "stage",
                      "the %s %s overlaps %s, the promotion-only stage %s of pipeline %s, and does "
-                     "not answer for those names%s",
+                     "not serve those names%s",
                      kind, cli_text_or(overlap, "name", "?"),
                      cli_text_or(overlap, "repositories", "?"), cli_text_or(overlap, "stage", "?"),
                      cli_text_or(overlap, "pipeline", "?"),
-                     strcmp(kind, "remote") == 0 ? "; they take no promotions either" : "");
-        findings_fix(out, "Give the stage other repos, or run: %s",
+                     strcmp(kind, "remote") == 0 ? "; they do not accept promotions either" : "");
+        findings_fix(out, "Assign other repositories to the stage, or run: %s",
                      cli_text_or(overlap, "remedy", "?"));
     }
 }
@@ -39,13 +39,13 @@ static void outdated_report(const json_t *list, struct findings *out)
         findings_add(
             out, FINDING_SOON, "gate", "in pipeline %s, %s %s: %s", pipeline,
             cli_text_or(gate, "what", "?"),
-            cli_text_or(gate, "effect", "may refuse images that passed below feature level 8"),
+            cli_text_or(gate, "effect", "may reject images that passed below feature level 8"),
             cli_text_or(gate, "because", "?"));
         findings_fix(out, "%s. See: caisson pipeline show %s", cli_text_or(gate, "remedy", "?"),
                      pipeline);
     }
     if (n > SHORTFALLS_SHOWN) {
-        findings_add(out, FINDING_SOON, "gate", "%zu more settings of gates are outdated",
+        findings_add(out, FINDING_SOON, "gate", "%zu more gate settings are outdated",
                      n - SHORTFALLS_SHOWN);
         findings_fix(out, "GET /api/v1/access/shortfalls lists them all.");
     }
@@ -63,11 +63,10 @@ void shortfalls_report(const json_t *answer, struct findings *out)
 
         findings_add(out, FINDING_SOON, "gate", "in pipeline %s, %s cannot pass: %s", pipeline,
                      cli_text_or(shortfall, "what", "?"), cli_text_or(shortfall, "because", "?"));
-        findings_fix(
-            out,
-            "Create the accounts, grant them approve (caisson access grant), or name others: "
-            "caisson pipeline show %s",
-            pipeline);
+        findings_fix(out,
+                     "Create the accounts, grant them the approve permission (caisson access "
+                     "grant), or choose other approvers: caisson pipeline show %s",
+                     pipeline);
     }
     if (n > SHORTFALLS_SHOWN) {
         findings_add(out, FINDING_SOON, "gate", "%zu more gates or votes cannot pass",

@@ -32,29 +32,29 @@ static void find_one(const char *name, const json_t *state, struct findings *out
         findings_add(out, FINDING_SOON, "webhook",
                      "%s is paused, because the cluster was restored or recovered", name);
         findings_fix(out,
-                     "Unless this cluster is a copy: caisson webhook update %s --paused no. "
-                     "To leave out what waits, first: caisson webhook resend %s --after now",
+                     "Unless this cluster is a copy, run caisson webhook update %s --paused no. To "
+                     "skip the pending events, first run caisson webhook resend %s --after now",
                      name, name);
     } else if (strcmp(condition, "paused") == 0) {
-        findings_add(out, FINDING_GOOD, "webhook", "%s is paused; events that wait: %s", name,
+        findings_add(out, FINDING_GOOD, "webhook", "%s is paused; pending events: %s", name,
                      waiting);
     } else if (strcmp(condition, "failing") == 0) {
         findings_add(out, age_of(state, "failing_since") > LATE_MS ? FINDING_BAD : FINDING_SOON,
-                     "webhook", "%s has failed for %s: %s; events that wait: %s", name,
+                     "webhook", "%s has failed for %s: %s; pending events: %s", name,
                      CLI_DURATION(age_of(state, "failing_since")), cli_text(state, "error"),
                      waiting);
-        findings_fix(out, "When the cause is mended, caisson webhook test %s tries it.", name);
+        findings_fix(out, "After you fix the cause, test it with caisson webhook test %s.", name);
     } else if (age_of(state, "oldest") > LATE_MS) {
-        findings_add(out, FINDING_SOON, "webhook", "%s is %s behind; events that wait: %s", name,
+        findings_add(out, FINDING_SOON, "webhook", "%s is %s behind; pending events: %s", name,
                      CLI_DURATION(age_of(state, "oldest")), waiting);
         findings_fix(out,
-                     "If it does not catch up, give it fewer events: --events, --repositories.");
+                     "If it does not catch up, limit its events with --events or --repositories.");
     } else if (refused != NULL && age_of(refused, "time") < SKIPPED_MS) {
         findings_add(out, FINDING_SOON, "webhook", "%s skipped the event %s: %s", name,
                      cli_text(refused, "id"), cli_text(refused, "why"));
         findings_fix(out, "caisson webhook show %s lists the skipped events.", name);
     } else {
-        findings_add(out, FINDING_GOOD, "webhook", "%s gets its events", name);
+        findings_add(out, FINDING_GOOD, "webhook", "%s is receiving its events", name);
     }
 }
 

@@ -275,11 +275,12 @@ static enum error push_empty_blob(struct canary_client *client, struct reason *w
     for (call.node = 0; call.node < setup->n_nodes && status != 201; call.node++) {
         status = drill_http_call(&client->http, &call);
         if (status == 401 || status == 403) {
-            return fail(why, ERROR_DENIED, "not allowed to push to %s: %s%s", setup->repository,
-                        drill_http_reason(&client->http, &said),
-                        status == 401
-                            ? "; give --user and --password-file of an account that may push to it"
-                            : "");
+            return fail(
+                why, ERROR_DENIED, "not allowed to push to %s: %s%s", setup->repository,
+                drill_http_reason(&client->http, &said),
+                status == 401
+                    ? "; specify the --user and --password-file of an account that may push to it"
+                    : "");
         }
     }
     return status == 201 ? OK

@@ -40,23 +40,23 @@ static struct {
 } given;
 
 #define EXIT_CODES                                                                                 \
-    "Exit codes: 0 passed; 2 over a limit; 6 an acknowledged write was lost, a read\n"             \
-    "was stale, or the history is not linearizable; 1 it could not run, did not\n"                 \
-    "observe a fault, or a layer failed; 5 no node answered; 64 the command line is\n"             \
-    "wrong.\n"
+    "Exit codes: 0 if the drill passed; 1 if it could not run, did not observe a\n"                \
+    "fault, or a layer transfer failed; 2 if a limit was exceeded; 5 if no node\n"                 \
+    "responded; 6 if an acknowledged write was lost, a read was stale, or the history\n"           \
+    "is not linearizable; 64 if the command line is invalid.\n"
 
 static const char *const usage =
     "Usage: caisson drill run [KIND ...] [OPTIONS]\n"
     "\n"
     "Injects failures while test clients push and read, checks their results, and\n"
-    "measures interruptions. It passes only if it observed each failure, and layers\n"
-    "could be pushed and pulled through every node.\n"
+    "measures interruptions. A drill passes only if it observed each failure, and\n"
+    "layers could be pushed and pulled through every node.\n"
     "\n"
-    "Kinds, one after the other (default: handover):\n"
+    "Kinds of failure, run in the order given (default: handover):\n"
     "\n"
     "  handover          leadership moves to another node\n"
-    "  kill-leader       the leader is killed, and started again\n"
-    "  pause             the leader freezes, and continues\n"
+    "  kill-leader       the leader is killed and started again\n"
+    "  pause             the leader is suspended and then resumed\n"
     "  partition         the leader is cut off from the network\n"
     "  full-disk         the leader's disk is full\n"
     "  hang-disk         the leader's disk hangs\n"
@@ -65,21 +65,21 @@ static const char *const usage =
     "Access to the nodes (not needed for handover):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
     "                        start, pause, resume, cut, heal, fill, free, freeze,\n"
-    "                        thaw, restart; must end with 0 within 60s\n"
+    "                        thaw, restart; must exit with 0 within 60s\n"
     "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
     "  --local               use a temporary cluster\n"
-    "  --nodes N             the size of that (default 3)\n"
+    "  --nodes N             the size of the temporary cluster (default 3)\n"
     "\n"
-    "  --repository NAME     that of the test clients (default caisson/drill)\n"
-    "  --hold TIME           how long a fault lasts at least (default 3s)\n"
+    "  --repository NAME     the repository for test images (default caisson/drill)\n"
+    "  --hold TIME           the minimum duration of a fault (default 3s)\n"
     "  --calm TIME           pause before the first fault and after each (default 1s)\n"
     "  --timeout TIME        timeout of one test request (default 5s)\n"
-    "  --max-write-gap TIME  a limit for the verdict: the longest time without writes\n"
-    "  --max-read-gap TIME   the same for reads\n"
-    "  --max-errors N        the same for failed requests, except those at the\n"
-    "                        broken node\n"
+    "  --max-write-gap TIME  fail if writes are interrupted for longer than this\n"
+    "  --max-read-gap TIME   fail if reads are interrupted for longer than this\n"
+    "  --max-errors N        fail if more than N requests fail, excluding requests to\n"
+    "                        the faulty node\n"
     "  --report DIR          write report.txt, report.json, report.html and\n"
-    "                        operations.jsonl there\n"
+    "                        operations.jsonl to this directory\n"
     "  --no-record           do not store the result in the cluster\n"
     "\n" EXIT_CODES "\n"
     "Examples:\n"
@@ -116,7 +116,7 @@ static enum error read_number(const char *text, const char *what, uint64_t most,
 {
     *out = fallback;
     if (text != NULL && (bytes_to_uint(bytes_of_string(text), out) != OK || *out > most)) {
-        return fail(why, ERROR_INVALID, "%s is a number up to %llu, not '%s'", what,
+        return fail(why, ERROR_INVALID, "%s must be a number of at most %llu, not '%s'", what,
                     (unsigned long long)most, text);
     }
     return OK;
@@ -142,14 +142,16 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
     if (error == OK && (n == 0 || drill->setup.timeout_ms == 0 || drill->setup.hold_ms > 600000 ||
                         drill->setup.calm_ms > 600000)) {
         error = fail(why, ERROR_INVALID,
-                     "--nodes and --timeout are more than nothing, --hold and --calm at most 10m");
+                     "--nodes and --timeout must be greater than 0, and --hold and --calm must be "
+                     "at most 10m");
     }
     if (error == OK && given.is_local + (given.hook != NULL) + (given.directory != NULL) > 1) {
-        error = fail(why, ERROR_INVALID, "--hook, --cluster-dir and --local exclude each other");
+        error = fail(why, ERROR_INVALID, "--hook, --cluster-dir and --local cannot be combined");
     }
     drill->setup.repository = given.repository == NULL ? "caisson/drill" : given.repository;
     if (error == OK && !repository_name_is_valid(bytes_of_string(drill->setup.repository))) {
-        error = fail(why, ERROR_INVALID, "'%s' is no repository name", drill->setup.repository);
+        error = fail(why, ERROR_INVALID, "'%s' is not a valid repository name",
+                     drill->setup.repository);
     }
     return error;
 }
@@ -160,7 +162,8 @@ static enum error read_faults(struct drill_command *drill, size_t n, char *const
     enum error error = OK;
 
     if (n > DRILL_STEPS_MAX) {
-        return fail(why, ERROR_INVALID, "at most %d kinds in one drill", DRILL_STEPS_MAX);
+        return fail(why, ERROR_INVALID, "a drill can have at most %d kinds of failure",
+                    DRILL_STEPS_MAX);
     }
     drill->faults[0] = DRILL_HANDOVER;
     drill->n_faults = n == 0 ? 1 : n;
@@ -190,7 +193,7 @@ static enum error make_local(struct drill_command *drill, struct reason *why)
                                                            : DRILL_DISK_SHARED;
     enum error error;
 
-    fprintf(stderr, "Making a throw-away cluster of %zu nodes\n", drill->n_local);
+    fprintf(stderr, "Creating a temporary cluster of %zu nodes\n", drill->n_local);
     error = drill_local_start(&drill->local, setup, drill->n_local, wants(drill, DRILL_PARTITION),
                               disk, why);
     drill->injector.freezer = disk == DRILL_DISK_FREEZABLE ? &drill->local.freezer : NULL;
@@ -223,14 +226,14 @@ static enum error read_members(struct drill_command *drill, const json_t *view, 
         const char *address = json_member_string(member, "address");
 
         if (name == NULL || id == NULL || address == NULL || setup->n_nodes == DRILL_NODES_MAX) {
-            return fail(why, ERROR_UNSUPPORTED, "the member table of the cluster does not read");
+            return fail(why, ERROR_UNSUPPORTED, "cannot read the cluster's list of nodes");
         }
         snprintf(node->name, sizeof node->name, "%s", name);
         snprintf(node->id, sizeof node->id, "%s", id);
         snprintf(node->url, sizeof node->url, "%s://%s", scheme, address);
         setup->n_nodes++;
     }
-    return setup->n_nodes > 0 ? OK : fail(why, ERROR_UNAVAILABLE, "the cluster has no members");
+    return setup->n_nodes > 0 ? OK : fail(why, ERROR_UNAVAILABLE, "the cluster has no nodes");
 }
 
 static int find_cluster(struct drill_command *drill, struct reason *why)
@@ -293,7 +296,7 @@ static enum error write_reports(const struct drill_command *drill,
     enum error error;
 
     if (mkdir(directory, 0777) != 0 && errno != EEXIST) {
-        return fail_errno(why, errno, "cannot make %s", directory);
+        return fail_errno(why, errno, "cannot create %s", directory);
     }
     buffer_init(&text, (size_t)1 << 28);
     drill_report_text(report, &text);
@@ -323,7 +326,7 @@ static int record(struct drill_command *drill, json_t *report)
 
     id = json_member_string(reply.body, "id");
     if (code == CLI_OK && id != NULL) {
-        fprintf(stderr, "The cluster keeps the result as drill %s\n", id);
+        fprintf(stderr, "The result is stored in the cluster as drill %s\n", id);
         json_object_set_new(report, "id", json_string(id));
     }
     cli_reply_release(&reply);
@@ -396,6 +399,11 @@ static int run_faults(struct drill_command *drill, struct reason *why)
     fprintf(stderr, "Drilling %zu nodes\n", drill->setup.n_nodes);
     error = drill_run(&drill->setup, &drill->injector, drill->faults, drill->n_faults, tell, result,
                       why);
+    if (error != OK) {
+        const struct reason stored = *why;
+
+        drill_reason_shown(stored.text, why);
+    }
     code = end(drill, result, error, why);
     if (result->not_deleted > 0) {
         fprintf(stderr, "%zu canary manifests could not be deleted from %s\n", result->not_deleted,
@@ -552,10 +560,10 @@ static int run_drill(const struct cli_args *args)
 }
 
 static const struct cli_action action = {
-    run_drill, {0, CLI_ANY, "name kinds of drills"}, options, .changes = true};
+    run_drill, {0, CLI_ANY, "specify the kinds of failure"}, options, .changes = true};
 
 const struct cli_command cli_drill_commands[] = {
-    {"drill run", CLI_NEW, "cause failures under load, and measure their effects", usage, &action},
+    {"drill run", CLI_NEW, "inject failures under load and measure the effects", usage, &action},
     CLI_OLD_SPELLING("drill", "drill run", EXIT_CODES, &action),
     {0},
 };

@@ -56,7 +56,7 @@ enum error drill_fault_parse(const char *name, enum drill_fault *out, struct rea
         }
     }
     return fail(why, ERROR_NOT_FOUND,
-                "there is no drill of kind '%.40s'; there are handover, kill-leader, pause, "
+                "'%.40s' is not a valid kind of drill; choose from handover, kill-leader, pause, "
                 "partition, full-disk, hang-disk and rolling-restart",
                 name);
 }
@@ -69,31 +69,31 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
     if (fault == DRILL_HANDOVER && injector->setup->n_nodes < 2) {
         return fail(why, ERROR_UNSUPPORTED,
                     "handover needs a second node, and this cluster has only one: add nodes, or "
-                    "name another kind of drill (see caisson drill run --help)");
+                    "choose another kind of drill (see caisson drill run --help)");
     }
     if (fault == DRILL_HANDOVER || injector->hook != NULL) {
         return OK;
     }
     if (injector->directory == NULL) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "%s needs a way to do it to a node: --hook COMMAND for machines, "
+                    "%s requires control over the nodes: use --hook COMMAND for machines, "
                     "--cluster-dir DIR for a cluster of scripts/cluster, or --local",
                     name);
     }
     if (fault == DRILL_PARTITION && injector->network[0] == '\0') {
         return fail(why, ERROR_UNSUPPORTED,
-                    "partition takes nodes with a network of their own: --local run by root (it "
-                    "makes network namespaces, with Debian's iproute2), or --hook");
+                    "partition requires a separate network for each node: use --local as root (it "
+                    "creates network namespaces, with Debian's iproute2), or --hook");
     }
     if (fault == DRILL_FULL_DISK && injector->disk == 0) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "full-disk takes a node with a small disk of its own: --local run by root (it "
+                    "full-disk requires a node with its own small disk: use --local as root (it "
                     "mounts a tmpfs), or --hook");
     }
     if (fault == DRILL_HANG_DISK && injector->freezer == NULL) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "hang-disk takes a node with a file system of its own: --local run by root (it "
-                    "makes one on a loop device), or --hook");
+                    "hang-disk requires a node with its own file system: use --local as root (it "
+                    "creates one on a loop device), or --hook");
     }
     return OK;
 }

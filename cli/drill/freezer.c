@@ -22,7 +22,7 @@ static enum error make(const char *image, const char *size, const char *path, st
     enum error error;
 
     if (fd < 0) {
-        return fail_errno(why, errno, "cannot make %s", image);
+        return fail_errno(why, errno, "cannot create %s", image);
     }
     close(fd);
     error = drill_run_program(mkfs, NULL, PROGRAM_MS, why);
@@ -45,7 +45,7 @@ static enum error open_root(const char *path, int *root, struct reason *why)
     if (fstat(*root, &own) != 0 || fstatat(*root, "..", &parent, 0) != 0 ||
         own.st_dev == parent.st_dev) {
         close(*root);
-        return fail(why, ERROR_IO, "%s is not a file system of its own after mount", path);
+        return fail(why, ERROR_IO, "%s is not a separate file system after mount", path);
     }
     (void)fchmod(*root, 0700);
     (void)unlinkat(*root, "lost+found", AT_REMOVEDIR);

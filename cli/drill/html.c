@@ -103,6 +103,7 @@ static void duration(struct buffer *out, int64_t ms)
 static void write_header(const json_t *report, struct buffer *out)
 {
     bool passed = drill_report_passed(report);
+    struct reason shown;
     const json_t *why;
     size_t i;
 
@@ -124,12 +125,12 @@ static void write_header(const json_t *report, struct buffer *out)
     json_array_foreach(json_object_get(report, "why"), i, why)
     {
         buffer_append_string(out, "<p style=\"color:var(--bad)\">");
-        escape(out, json_string_value(why));
+        escape(out, drill_reason_shown(json_string_value(why), &shown));
         buffer_append_string(out, "</p>");
     }
     if (!drill_report_has_proof_fields(report)) {
-        buffer_append_string(out, "<p style=\"color:var(--bad)\">Without proof: this report does "
-                                  "not show that its faults happened, or that layers worked.</p>");
+        buffer_append_string(out, "<p style=\"color:var(--bad)\">Unproven: this report does not "
+                                  "show that its faults happened, or that layers worked.</p>");
     }
     if (json_member_string(report, "finding") != NULL &&
         json_member_string(report, "finding")[0] != '\0') {
@@ -174,8 +175,8 @@ static void write_cards(const json_t *report, struct buffer *out)
     card(report, "write_gap_ms", "longest time without a write", true, false, out);
     card(report, "read_gap_ms", "longest time without a read", true, false, out);
     if (drill_report_has_proof_fields(report)) {
-        card(report, "unexpected_errors", "errors, besides those at the broken node", false, false,
-             out);
+        card(report, "unexpected_errors", "errors, excluding those at the broken node", false,
+             false, out);
     } else {
         card(report, "errors", "errors that clients saw", false, false, out);
     }
@@ -400,11 +401,10 @@ static void draw_axis(const json_t *report, struct buffer *out)
 
 static void write_timeline(const json_t *report, struct buffer *out)
 {
-    buffer_print(
-        out,
-        "<h2>Time line</h2><div class=\"panel\"><svg viewBox=\"0 0 %.0f %d\" "
-        "role=\"img\" aria-label=\"Faults, elections, gaps, recoveries and operations over time\">",
-        WIDTH, HEIGHT);
+    buffer_print(out,
+                 "<h2>Timeline</h2><div class=\"panel\"><svg viewBox=\"0 0 %.0f %d\" role=\"img\" "
+                 "aria-label=\"Faults, elections, gaps, recoveries and operations over time\">",
+                 WIDTH, HEIGHT);
     draw_faults(report, out);
     draw_leaders(report, out);
     draw_phases(report, out);
@@ -413,10 +413,10 @@ static void write_timeline(const json_t *report, struct buffer *out)
     draw_bars(report, "errors", "var(--bad)", ERRORS_TOP, out);
     draw_axis(report, out);
     buffer_append_string(
-        out, "</svg><p class=\"soft\">Shaded: from the fault until every node was "
-             "healthy again. Election: until another node led. Recovery: from the repair until "
-             "every node was ready. Bars count the test clients' operations; grey errors are the "
-             "expected ones, at the broken node.</p></div>");
+        out, "</svg><p class=\"soft\">Shaded: from the fault until every node was healthy again. "
+             "Election: until another node led. Recovery: from the repair until every node was "
+             "ready. Bars count the test clients' operations; gray errors are the expected ones, "
+             "at the broken node.</p></div>");
 }
 
 /* --- tables ----------------------------------------------------------------------------------- */
@@ -427,12 +427,11 @@ static void write_steps(const json_t *report, struct buffer *out)
     size_t i;
 
     buffer_append_string(
-        out, "<h2>What was done</h2><div class=\"panel\"><table><tr><th>drill</th><th>node</th>"
-             "<th>observed</th><th>leader before</th><th>leader after</th><th class=\"n\">longest "
-             "without a write"
-             "</th><th class=\"n\">without a read</th><th class=\"n\">errors</th><th "
-             "class=\"n\">of them expected</th>"
-             "<th class=\"n\">all well after</th></tr>");
+        out, "<h2>What was done</h2><div "
+             "class=\"panel\"><table><tr><th>drill</th><th>node</th><th>observed</th><th>leader "
+             "before</th><th>leader after</th><th class=\"n\">longest without a write</th><th "
+             "class=\"n\">without a read</th><th class=\"n\">errors</th><th class=\"n\">of them "
+             "expected</th><th class=\"n\">healthy after</th></tr>");
     json_array_foreach(json_object_get(report, "steps"), i, step)
     {
         static const char *const keys[] = {"kind", "node", "observed", "leader_before",
@@ -466,11 +465,11 @@ static void write_proof(const json_t *report, struct buffer *out)
     buffer_print(
         out,
         "<h2>What was checked</h2><div class=\"panel\"><p>%" PRId64 " acknowledged writes, %" PRId64
-        " reads and %" PRId64 " lists by clients at every node. Each read was compared with every "
-        "write that was acknowledged before it began, and for each tag an order of all operations "
-        "was sought that explains all results (linearizability): %s.</p>"
-        "<p>Half of the writes took %.1f ms or less, 99 of 100 took %.1f ms or less; of the reads "
-        "%.1f ms and %.1f ms.</p>",
+        " reads and %" PRId64
+        " lists by clients at every node. Each read was compared with every write that was "
+        "acknowledged before it began, and for each tag an order of all operations was sought that "
+        "explains all results (linearizability): %s.</p><p>Write latency was %.1f ms (p50) and "
+        "%.1f ms (p99). Read latency was %.1f ms (p50) and %.1f ms (p99).</p>",
         json_member_int(operations, "writes", 0), json_member_int(operations, "reads", 0),
         json_member_int(operations, "lists", 0),
         json_member_int(report, "not_linearizable", 1) == 0 ? "found" : "<b>there is none</b>",

@@ -150,7 +150,7 @@ static void remove_one(const char *kind, const char *name)
     struct reason why;
 
     if (IP(&why, kind, "del", name) != OK) {
-        LOG_WARN("%s %s stays: %s", kind, name, why.text);
+        LOG_WARN("%s %s could not be removed: %s", kind, name, why.text);
     }
 }
 
@@ -244,7 +244,7 @@ static enum error make_freezable_disk(struct drill_local *local, const char *pat
     local->has_mount = true;
     error = drill_freezer_open(&local->freezer, image, DISK_SIZE, path, why);
     if (error == OK && local->disk > 1 && symlink("../frozen-node.log", log) != 0) {
-        error = fail_errno(why, errno, "cannot make %s", log);
+        error = fail_errno(why, errno, "cannot create %s", log);
     }
     return error;
 }
@@ -272,7 +272,7 @@ static enum error make_directories(struct drill_local *local, struct reason *why
     snprintf(local->directory, sizeof local->directory, "%.100s/caisson-drill.XXXXXX",
              parent == NULL ? "/tmp" : parent);
     if (mkdtemp(local->directory) == NULL) {
-        error = fail_errno(why, errno, "cannot make %s", local->directory);
+        error = fail_errno(why, errno, "cannot create %s", local->directory);
         local->directory[0] = '\0';
         return error;
     }
@@ -281,7 +281,7 @@ static enum error make_directories(struct drill_local *local, struct reason *why
 
         snprintf(path, sizeof path, "%s/node-%zu", local->directory, i);
         if (mkdir(path, 0700) != 0) {
-            error = fail_errno(why, errno, "cannot make %s", path);
+            error = fail_errno(why, errno, "cannot create %s", path);
         }
     }
     return error == OK && local->disk > 0 ? make_disk(local, why) : error;
@@ -307,7 +307,7 @@ static enum error fail_start(const struct drill_local *local, const char *name, 
         end++;
         line = bytes_of(end, line.size - (size_t)(end - (const char *)line.data));
     }
-    (void)fail(why, ERROR_TIMEOUT, "%s of the throw-away cluster does not start: %.*s", name,
+    (void)fail(why, ERROR_TIMEOUT, "%s of the temporary cluster did not start: %.*s", name,
                BYTES_ARG(line));
     buffer_release(&log);
     return ERROR_TIMEOUT;
@@ -362,12 +362,12 @@ enum error drill_local_start(struct drill_local *local, struct drill_setup *setu
         .n_nodes = n_nodes, .disk = has_disk ? (unsigned)n_nodes : 0, .disk_kind = disk};
     if ((has_network || has_disk) && geteuid() != 0) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "%s of a throw-away cluster takes root: it %s; run it as root, or leave that "
-                    "kind out",
+                    "%s on a temporary cluster requires root, because it %s: run it as root, or "
+                    "omit that kind",
                     has_network                ? "partition"
                     : disk == DRILL_DISK_SMALL ? "full-disk"
                                                : "hang-disk",
-                    has_network ? "makes network namespaces" : "mounts a small disk");
+                    has_network ? "creates network namespaces" : "mounts a small disk");
     }
     random_hex(local->password, 16);
     error = make_directories(local, why);

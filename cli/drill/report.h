@@ -1,6 +1,8 @@
 #ifndef CLI_DRILL_REPORT_H
 #define CLI_DRILL_REPORT_H
 
+#include "base/error.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,6 +30,9 @@ bool drill_report_is_safe(const json_t *report);
  * expected errors separately. */
 bool drill_report_has_proof_fields(const json_t *report);
 
+/* Reports are signed, so their reasons keep the stored wording. Returns the text to show instead:
+ * either stored itself, which may be NULL, or the text of shown, which must not overlap it. */
+const char *drill_reason_shown(const char *stored, struct reason *shown);
 /* The report as text for a terminal. Missing members are shown as "-", since another version may
  * have written the document. */
 void drill_report_text(const json_t *report, struct buffer *out);

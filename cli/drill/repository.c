@@ -57,11 +57,10 @@ static enum error check_pipeline(const json_t *pipeline, const char *repository,
 
         if (json_object_get(stage, "auto") != NULL && may_take_canary(stage) &&
             stage_has(stages, json_member_bytes(stage, "from"), repository)) {
-            return fail(
-                why, ERROR_UNSUPPORTED,
-                "the pipeline %.*s would automatically promote the drill's test images from %s to "
-                "the stage %.*s: give --repository with a name outside of that pipeline",
-                BYTES_ARG(name), repository, BYTES_ARG(to));
+            return fail(why, ERROR_UNSUPPORTED,
+                        "the pipeline %.*s would automatically promote the drill's test images "
+                        "from %s to the stage %.*s: specify a --repository outside that pipeline",
+                        BYTES_ARG(name), repository, BYTES_ARG(to));
         }
     }
     return OK;
@@ -92,7 +91,7 @@ static enum error read_list(struct drill_http *http, const char *name, json_t **
     return fail(why, ERROR_UNAVAILABLE,
                 "cannot read the %s to check that nothing is promoted from %s: %s", name,
                 http->setup->repository,
-                status == 200 ? "the answer is not a list" : drill_http_reason(http, &said));
+                status == 200 ? "the response is not a list" : drill_http_reason(http, &said));
 }
 
 /* The repository that a push to name reaches (store/catalog/repositories/resolution.h). */

@@ -128,7 +128,7 @@ static enum error prepare(struct run *run, struct reason *why)
 
     for (unsigned node = 0; node < setup->n_nodes; node++) {
         if (!is_ready(&run->http, node, what, sizeof what)) {
-            tell(run, "wait up to %d s for the cluster to be well: %s", START_MS / 1000, what);
+            tell(run, "wait up to %d s for the cluster to be healthy: %s", START_MS / 1000, what);
             error = wait_ready(setup, START_MS, why);
             break;
         }
@@ -466,7 +466,7 @@ static void finish(struct run *run, struct drill_canary *canary)
     struct drill_result *result = run->result;
     struct drill_layers_end layers;
 
-    tell(run, "read everything a last time");
+    tell(run, "read everything one last time");
     drill_canary_finish(canary, &result->lost_content, &result->unread);
     drill_layers_finish(run->layers, &layers);
     result->lost_content += layers.lost;

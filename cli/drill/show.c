@@ -24,7 +24,7 @@ static const char *const list_usage =
     "\n"
     "Lists the stored drills, newest first. SIGNATURE is \"valid\" if the cluster\n"
     "signed the result. VERDICT is \"unproven\" if a drill passed without observing\n"
-    "its faults, as those of earlier versions did.\n"
+    "its faults, as drills of earlier versions did.\n"
     "\n"
     "Example:\n"
     "  caisson drill list\n";
@@ -34,8 +34,8 @@ static const char *const show_usage =
     "\n"
     "  -o, --output FORMAT    text (the default), html, json or yaml\n"
     "\n"
-    "Shows the report of a drill, and who recorded it. ID: as `drill list` shows it,\n"
-    "or its start; \"latest\" for the newest.\n"
+    "Shows the report of a drill, and who recorded it. ID is an ID from `drill list`,\n"
+    "a prefix of one, or \"latest\" for the newest drill.\n"
     "\n"
     "Examples:\n"
     "  caisson drill show latest\n"
@@ -58,8 +58,8 @@ static void print_list(const json_t *body)
     static const struct cli_column columns[] = {
         {"ID", "id", .absent = "-"},
         {"RECORDED", "recorded", cli_cell_time, .absent = "-", .old_cell = cli_cell_short},
-        {"BY", "actor", .absent = "-"},
-        {"KINDS", "kinds", cli_cell_words},
+        {"BY", "actor", .absent = "-", .is_minor = true},
+        {"KINDS", "kinds", cli_cell_words, .is_minor = true},
         {"GAP", "write_gap_ms", gap_cell},
         {"VERDICT", .cell = verdict_cell},
         {"SIGNATURE", "signature", .absent = "-"},
@@ -127,7 +127,7 @@ static void print_show(const json_t *body)
            cli_text_or(body, "signature", "-"), cli_text_or(body, "key", "-"));
 }
 
-#define ONE_DRILL {1, 1, "name one drill, or \"latest\"", is_id}
+#define ONE_DRILL {1, 1, "specify one drill, or \"latest\"", is_id}
 
 static int show(const struct cli_args *args, void (*print)(const json_t *))
 {
@@ -159,7 +159,7 @@ static int run_report(const struct cli_args *args)
         return show(args, print_json);
     }
     if (strcmp(given.format, "text") != 0) {
-        return cli_fail(CLI_USAGE, "the format is text, json or html, not '%s'", given.format);
+        return cli_fail(CLI_USAGE, "the format must be text, json or html, not '%s'", given.format);
     }
     return show(args, print_text);
 }

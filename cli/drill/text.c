@@ -6,6 +6,31 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+
+const char *drill_reason_shown(const char *stored, struct reason *shown)
+{
+    static const char *const phrases[][2] = {
+        {"is not well after", "is not healthy after"},
+        {"was not mended after", "was not repaired after"},
+        {"was away, but", "was down, but"},
+        {"does not list the members", "does not list the nodes"},
+        {"names a leader", "reports a leader"},
+        {"handed over (an administrator may)", "transferred (this requires an administrator)"},
+        {"too long to be judged", "too long to be checked"},
+    };
+
+    for (size_t i = 0; stored != NULL && i < sizeof phrases / sizeof phrases[0]; i++) {
+        const char *at = strstr(stored, phrases[i][0]);
+
+        if (at != NULL) {
+            snprintf(shown->text, sizeof shown->text, "%.*s%s%s", (int)(at - stored), stored,
+                     phrases[i][1], at + strlen(phrases[i][0]));
+            return shown->text;
+        }
+    }
+    return stored;
+}
 
 static void write_steps(const json_t *report, struct buffer *out)
 {
@@ -86,6 +111,7 @@ static void write_figures(const json_t *report, struct buffer *out)
 void drill_report_text(const json_t *report, struct buffer *out)
 {
     const char *finding = cli_text(report, "finding");
+    struct reason shown;
     const json_t *why;
     size_t i;
 
@@ -101,13 +127,13 @@ void drill_report_text(const json_t *report, struct buffer *out)
     write_figures(report, out);
     buffer_print(out, "\n%s\n", drill_report_passed(report) ? "PASSED" : "NOT PASSED");
     if (!drill_report_has_proof_fields(report)) {
-        buffer_append_string(out, "  without proof: this report does not show that its faults "
-                                  "happened, or that layers worked\n");
+        buffer_append_string(out, "  unproven: this report does not show that its faults happened, "
+                                  "or that layers worked\n");
     }
     json_array_foreach(json_object_get(report, "why"), i, why)
     {
         if (json_is_string(why)) {
-            buffer_print(out, "  %.300s\n", json_string_value(why));
+            buffer_print(out, "  %.300s\n", drill_reason_shown(json_string_value(why), &shown));
         }
     }
     if (finding[0] != '\0' && finding[0] != '-') {

@@ -51,7 +51,7 @@ static enum error find_server(struct kubernetes *api, struct reason *why)
 
     if (host == NULL || port == NULL || host[0] == '\0' || port[0] == '\0') {
         return fail(why, ERROR_NOT_FOUND,
-                    "this is not a pod of Kubernetes: KUBERNETES_SERVICE_HOST and "
+                    "not running in a Kubernetes pod: KUBERNETES_SERVICE_HOST and "
                     "KUBERNETES_SERVICE_PORT are not set");
     }
     if (snprintf(api->server, sizeof api->server, "https://%s%s%s:%s", is_v6 ? "[" : "", host,
@@ -159,7 +159,7 @@ static enum error refused(long status, const json_t *answer, struct reason *why)
     } else if (status == 400 || status == 422) {
         error = ERROR_INVALID;
     }
-    return fail(why, error, "Kubernetes answers %ld: %s", status,
+    return fail(why, error, "Kubernetes responded with status %ld: %s", status,
                 message != NULL ? message : "no reason given");
 }
 
@@ -173,9 +173,9 @@ static enum error run(struct kubernetes *api, json_t **out, struct reason *why)
     buffer_init(&text, ANSWER_MAX);
     if (!blocking_run(http, &text)) {
         error = buffer_status(&text) != OK
-                    ? fail(why, ERROR_TOO_LARGE, "an answer of Kubernetes has more than %zu MiB",
-                           ANSWER_MAX >> 20)
-                    : fail(why, ERROR_UNAVAILABLE, "Kubernetes does not answer at %s: %s",
+                    ? fail(why, ERROR_TOO_LARGE,
+                           "a response from Kubernetes is larger than %zu MiB", ANSWER_MAX >> 20)
+                    : fail(why, ERROR_UNAVAILABLE, "Kubernetes does not respond at %s: %s",
                            api->server, blocking_error(http));
     } else {
         /* The parser's sentence could quote a secret. */
@@ -183,7 +183,7 @@ static enum error run(struct kubernetes *api, json_t **out, struct reason *why)
         if (http->status != 200 && http->status != 201) {
             error = refused(http->status, answer, why);
         } else if (error != OK) {
-            error = fail(why, ERROR_UNAVAILABLE, "the answer of %s cannot be read as JSON: %s",
+            error = fail(why, ERROR_UNAVAILABLE, "the response from %s cannot be read as JSON: %s",
                          api->server, error_text(error));
         }
     }

@@ -31,18 +31,21 @@ static struct {
 static const char *const usage =
     "Usage: caisson cluster check-pods --name NAME --replicas N [OPTIONS]\n"
     "\n"
-    "  --name NAME             of the StatefulSet, whose pods are NAME-0, NAME-1, ...\n"
-    "  --replicas N            how many pods it is about to have\n"
-    "  --config FILE           its join.peers are the pods that there are now; may\n"
-    "                          repeat: the first file that exists and has any counts\n"
-    "  --recover-of ID         this cluster is given up, so its members need no pods\n"
-    "  --cluster-id-file FILE  if it exists, it has the id of the present cluster\n"
-    "  --wait DURATION         how long to ask if pods would be removed; default: 15s\n"
+    "  --name NAME             the name of the StatefulSet, whose pods are NAME-0,\n"
+    "                          NAME-1, ...\n"
+    "  --replicas N            the new number of pods\n"
+    "  --config FILE           a file whose join.peers lists the current pods; if\n"
+    "                          repeated, the first existing file with peers is used\n"
+    "  --recover-of ID         this cluster is being replaced, so its nodes need no\n"
+    "                          pods\n"
+    "  --cluster-id-file FILE  a file with the current cluster ID, if it exists\n"
+    "  --wait DURATION         how long to retry if pods would be removed (default\n"
+    "                          15s)\n"
     "\n"
-    "For the Helm chart. It fails if a member of the cluster would have no pod.\n"
-    "If no node with a majority answers, it fails only if pods would be removed.\n"
+    "The Helm chart runs this check. It fails if a node of the cluster would have no\n"
+    "pod. If no node with a quorum responds, it fails only if pods would be removed.\n"
     "\n"
-    "Exit codes: 0, 2 if a member would have no pod, 5 if that is not known.\n"
+    "Exit codes: 0 on success; 2 if a node would have no pod; 5 if that is not known.\n"
     "\n"
     "Example:\n"
     "  caisson cluster check-pods --name caisson --replicas 3 --config caisson.yaml\n";
@@ -117,7 +120,7 @@ static int read_plan(struct plan *plan)
 
     if (given.name == NULL || given.replicas == NULL || given.configs.n == 0 ||
         !parse_count(given.replicas, &plan->n_next)) {
-        return cli_fail(CLI_USAGE, "--name, --config, and --replicas with a number are needed");
+        return cli_fail(CLI_USAGE, "--name, --config and a numeric --replicas are required");
     }
     if (cli_parse_duration(given.wait != NULL ? given.wait : "15s", &plan->wait_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
@@ -143,7 +146,7 @@ static json_t *ask(struct plan *plan)
         plan->is_recovery = false;
     }
     if (!json_is_true(json_object_get(cluster, "has_quorum"))) {
-        cli_note("the node that answers has no majority");
+        cli_note("the responding node has no quorum");
         json_decref(cluster);
         return NULL;
     }
@@ -199,15 +202,15 @@ static int judge_members(const struct plan *plan, const json_t *members)
     }
     if (lost.size > 0) {
         code = cli_fail(CLI_BLOCKED,
-                        "with replicaCount %zu, these members of the cluster would have no pod: "
-                        "%s. Raise replicaCount, or first remove them with `caisson node delete`. "
-                        "See docs/install/kubernetes.md",
+                        "with replicaCount %zu, these nodes of the cluster would have no pod: %s. "
+                        "Raise replicaCount, or first remove them with `caisson node delete`. See "
+                        "docs/install/kubernetes.md",
                         plan->n_next, buffer_string(&lost));
     } else if (n_kept == 0) {
         code = cli_fail(CLI_NO_QUORUM, "%s leads to a cluster in which no pod of %s is a member",
                         given.client.server, given.name);
     } else {
-        cli_line("With replicaCount %zu, each member keeps its pod.", plan->n_next);
+        cli_line("With replicaCount %zu, each node keeps its pod.", plan->n_next);
     }
     buffer_release(&lost);
     return code;
@@ -217,13 +220,13 @@ static int judge_without_answer(const struct plan *plan)
 {
     if (plan->n_next < plan->n_now) {
         return cli_fail(CLI_NO_QUORUM,
-                        "replicaCount would fall from %zu to %zu, and no node with a majority "
-                        "confirms that the last pods are no members. Keep replicaCount at %zu "
-                        "until the cluster works, and then change only that value. If most "
+                        "replicaCount would fall from %zu to %zu, and no node with a quorum "
+                        "confirms that the removed pods have left the cluster. Keep replicaCount "
+                        "at %zu until the cluster works, and then change only that value. If most "
                         "volumes are lost, see docs/install/kubernetes-recovery.md",
                         plan->n_now, plan->n_next, plan->n_now);
     }
-    cli_line("The members could not be checked, but this change removes no pod.");
+    cli_line("The nodes could not be checked, but this change removes no pod.");
     return CLI_OK;
 }
 
@@ -239,7 +242,7 @@ static int run(const struct cli_args *args)
     }
     cluster = ask_patiently(&plan);
     if (plan.is_recovery) {
-        cli_line("recovery.of gives up cluster %s, so its members need no pods.", given.recover_of);
+        cli_line("recovery.of replaces cluster %s, so its nodes need no pods.", given.recover_of);
     } else if (cluster != NULL) {
         code = judge_members(&plan, json_object_get(cluster, "members"));
     } else {
@@ -262,7 +265,7 @@ static const struct cli_option options[] = {
 
 /* Standalone, because a login or a CA that does not exist yet must not stop a first install. */
 const struct cli_command cli_check_pods_commands[] = {
-    {"cluster check-pods", CLI_NEW, "check that each member keeps its pod", usage,
+    {"cluster check-pods", CLI_NEW, "check that each node keeps its pod", usage,
      CLI_ACTION(run, CLI_NONE("cluster check-pods"), options, .is_standalone = true,
                 .has_no_results = true, .is_hidden = true)},
     {0},

@@ -60,7 +60,7 @@ static enum error take_all(const json_t *object, struct identity_secret *out, st
     uint8_t id[16];
 
     if (version == NULL || version[0] == '\0' || strlen(version) >= sizeof out->version) {
-        return fail(why, ERROR_UNAVAILABLE, "the answer of Kubernetes is not a secret");
+        return fail(why, ERROR_UNAVAILABLE, "the response from Kubernetes is not a secret");
     }
     snprintf(out->version, sizeof out->version, "%s", version);
     take(data, "cluster-id", out->cluster, sizeof out->cluster);

@@ -91,8 +91,9 @@ static bool waits_for_api(const struct prepare_facts *facts, struct prepare_deci
 {
     return facts->secret == SECRET_UNKNOWN &&
            decide(out, PREPARE_WAIT,
-                  "waiting for Kubernetes: only the secret %s tells which cluster exists. The "
-                  "pod's account needs get, create and patch for it, and a way to the API server",
+                  "waiting for Kubernetes: only the secret %s records which cluster exists. The "
+                  "pod's account needs the get, create and patch permissions for it, and access to "
+                  "the API server",
                   facts->secret_name);
 }
 
@@ -102,11 +103,11 @@ static bool waits_for_members_to_stop(const struct prepare_facts *facts,
 {
     const struct discovered *member = find(facts, PEER_MEMBER, "");
 
-    return member != NULL &&
-           decide(out, PREPARE_WAIT,
-                  "waiting to make a new cluster: %s still runs in cluster %s. To give that one "
-                  "up, delete the pod %s; to keep it, remove the values `recovery`." PREPARE_MANUAL,
-                  member->name, member->cluster, member->name);
+    return member != NULL && decide(out, PREPARE_WAIT,
+                                    "waiting to create a new cluster: %s still runs in cluster %s. "
+                                    "To abandon that cluster, delete the pod %s; to keep it, "
+                                    "remove the `recovery` values." PREPARE_MANUAL,
+                                    member->name, member->cluster, member->name);
 }
 
 /* Without the secret's word, only the volumes can tell that no cluster exists. */
@@ -118,15 +119,14 @@ static bool waits_for_empty_peers(const struct prepare_facts *facts, struct prep
     if (member != NULL) {
         return decide(
             out, PREPARE_WAIT,
-            "waiting: no new cluster is made, since %s runs in cluster %s." PREPARE_MANUAL,
+            "waiting: no new cluster is created, because %s runs in cluster %s." PREPARE_MANUAL,
             member->name, member->cluster);
     }
-    return silent != NULL &&
-           decide(out, PREPARE_WAIT,
-                  "waiting for %s: a new cluster is made only when all other nodes answer that "
-                  "their volumes are empty. If its pod does not start, `kubectl describe pod` "
-                  "tells why",
-                  address_of(facts, silent));
+    return silent != NULL && decide(out, PREPARE_WAIT,
+                                    "waiting for %s: a new cluster is created only when all other "
+                                    "nodes report that their volumes are empty. If its pod does "
+                                    "not start, `kubectl describe pod` shows why",
+                                    address_of(facts, silent));
 }
 
 static bool waits_to_replace(const struct prepare_facts *facts, struct prepare_decision *out)
@@ -147,8 +147,8 @@ static bool stops_for_secret(const struct prepare_facts *facts, struct prepare_d
            decide(out, PREPARE_STOP,
                   "the volume of %s belongs to cluster %s, but the secret %s names cluster %s. If "
                   "the volume is from before a recovery or a restore, delete its claim and this "
-                  "pod: it joins with an empty one. If the secret is wrong, correct its "
-                  "cluster-id." PREPARE_MANUAL,
+                  "pod: the node then joins with an empty volume. If the secret is wrong, correct "
+                  "its cluster-id." PREPARE_MANUAL,
                   facts->name, facts->volume_cluster, facts->secret_name, facts->secret_cluster);
 }
 
@@ -158,8 +158,8 @@ static bool stops_for_pin(const struct prepare_facts *facts, const char *what, c
     return differ(cluster, pinned(facts)) &&
            decide(out, PREPARE_STOP,
                   "the %s belongs to cluster %s, but cluster.id is %s. A recovery or a restore "
-                  "changes the id: correct cluster.id, or delete the claim of a volume from "
-                  "before." PREPARE_MANUAL,
+                  "changes the id: correct cluster.id, or delete the claim of an outdated "
+                  "volume." PREPARE_MANUAL,
                   what, cluster, pinned(facts));
 }
 
@@ -169,24 +169,24 @@ static bool decide_lost_node(const struct prepare_facts *facts, struct prepare_d
 {
     if (!is_set(facts->recover_node)) {
         return decide(out, PREPARE_COMPARE,
-                      "cluster %s is given up, and nothing was changed yet. Set recovery.node to "
-                      "the pod whose last entry has the highest term, then the highest number, "
-                      "and delete the pods." PREPARE_MANUAL,
+                      "cluster %s is to be replaced, and nothing was changed yet. Set "
+                      "recovery.node to the pod whose last entry has the highest term, then the "
+                      "highest index, and delete the pods." PREPARE_MANUAL,
                       facts->volume_cluster);
     }
     if (!is_chosen(facts)) {
-        return decide(out, PREPARE_STOP,
-                      "the volume of %s belongs to cluster %s, which recovery.of gives up. When "
-                      "%s runs in the new cluster, delete this volume's claim and this pod: it "
-                      "joins with an empty one. To keep the old cluster, remove the values "
-                      "`recovery`." PREPARE_MANUAL,
-                      facts->name, facts->volume_cluster, facts->recover_node);
+        return decide(
+            out, PREPARE_STOP,
+            "the volume of %s belongs to cluster %s, which recovery.of replaces. When %s runs in "
+            "the new cluster, delete this volume's claim and this pod: the node then joins with an "
+            "empty volume. To keep the old cluster, remove the `recovery` values." PREPARE_MANUAL,
+            facts->name, facts->volume_cluster, facts->recover_node);
     }
     if (facts->has_backup) {
         return decide(out, PREPARE_STOP,
-                      "a restore needs an empty volume, but that of %s has a node of cluster %s. "
-                      "Name another recovery.node, delete this volume's claim and this pod, or "
-                      "recover from the volume instead of the backup." PREPARE_MANUAL,
+                      "a restore needs an empty volume, but the volume of %s has a node of cluster "
+                      "%s. Choose another recovery.node, delete this volume's claim and this pod, "
+                      "or recover from the volume instead of the backup." PREPARE_MANUAL,
                       facts->name, facts->volume_cluster);
     }
     return waits_to_replace(facts, out) ||
@@ -200,11 +200,11 @@ static bool waits_for_rival(const struct prepare_facts *facts, struct prepare_de
     const struct discovered *rival = find(facts, PEER_MEMBER, facts->volume_cluster);
 
     return rival != NULL && !is_set(expected(facts)) &&
-           decide(
-               out, PREPARE_WAIT,
-               "waiting: the volume of %s belongs to cluster %s, but %s runs in cluster %s, "
-               "and the secret %s names none. Set cluster.id to the right one." PREPARE_NEW_VALUES,
-               facts->name, facts->volume_cluster, rival->name, rival->cluster, facts->secret_name);
+           decide(out, PREPARE_WAIT,
+                  "waiting: the volume of %s belongs to cluster %s, but %s runs in cluster %s, and "
+                  "the secret %s names none. Set cluster.id to the correct ID." PREPARE_NEW_VALUES,
+                  facts->name, facts->volume_cluster, rival->name, rival->cluster,
+                  facts->secret_name);
 }
 
 static bool decide_node(const struct prepare_facts *facts, struct prepare_decision *out)
@@ -260,7 +260,7 @@ static bool joins(const struct prepare_facts *facts, struct prepare_decision *ou
             if (differ(cluster, peer->cluster)) {
                 return decide(out, PREPARE_WAIT,
                               "waiting: the other nodes run in two clusters, %s and %s. Set "
-                              "cluster.id to the right one." PREPARE_NEW_VALUES,
+                              "cluster.id to the correct ID." PREPARE_NEW_VALUES,
                               cluster, peer->cluster);
             }
             cluster = peer->cluster;
@@ -285,12 +285,12 @@ static bool decide_empty_in_recovery(const struct prepare_facts *facts,
     if (!facts->has_backup) {
         return decide(out, PREPARE_WAIT,
                       "waiting: the volume of %s is empty, so nothing can be recovered from it. "
-                      "Name a pod with data as recovery.node, or a backup as "
+                      "Specify a pod with data as recovery.node, or a backup as "
                       "recovery.backupClaim." PREPARE_NEW_VALUES,
                       facts->name);
     }
     return waits_to_restore(facts, out) ||
-           decide(out, PREPARE_RESTORE, "restoring a backup in the place of cluster %s",
+           decide(out, PREPARE_RESTORE, "restoring a backup to replace cluster %s",
                   facts->recover_of);
 }
 
@@ -308,8 +308,8 @@ static bool waits_for_join_secret(const struct prepare_facts *facts, struct prep
     if (facts->secret == SECRET_MISSING) {
         return member != NULL &&
                decide(out, PREPARE_WAIT,
-                      "waiting for the secret %s, which is missing although %s runs in cluster "
-                      "%s. Put it back, or delete the pod %s: it writes the secret when it starts",
+                      "waiting for the secret %s, which is missing although %s runs in cluster %s. "
+                      "Restore it, or delete the pod %s: it writes the secret when it starts",
                       facts->secret_name, member->name, member->cluster, member->name);
     }
     return (!is_set(facts->secret_cluster) || !facts->has_join_secret) &&
@@ -340,14 +340,14 @@ static bool waits_for_cluster(const struct prepare_facts *facts, struct prepare_
     if (find(facts, PEER_SILENT, "") != NULL || find(facts, PEER_MEMBER, "") != NULL) {
         return decide(out, PREPARE_WAIT,
                       "waiting for a node of cluster %s to start, since this volume is empty. If "
-                      "none does, their logs tell why." PREPARE_MANUAL,
+                      "none does, their logs show why." PREPARE_MANUAL,
                       cluster);
     }
     return decide(out, PREPARE_WAIT,
-                  "waiting: all volumes are empty, but cluster %s existed, so none is founded. "
-                  "Ways out: bring the old volumes back; restore a backup (recovery.of, "
-                  "recovery.node, recovery.backupClaim); or, to start anew without the data, "
-                  "unset cluster.id and %s%s." PREPARE_NEW_VALUES,
+                  "waiting: all volumes are empty, but cluster %s existed, so no new cluster is "
+                  "created. To continue, reattach the old volumes; restore a backup (recovery.of, "
+                  "recovery.node, recovery.backupClaim); or, to start over without the data, unset "
+                  "cluster.id and %s%s." PREPARE_NEW_VALUES,
                   cluster,
                   facts->secret == SECRET_UNUSED ? "set cluster.found" : "delete the secret ",
                   facts->secret_name);
@@ -357,8 +357,8 @@ static bool decide_founding(const struct prepare_facts *facts, struct prepare_de
 {
     if (!facts->is_first) {
         return decide(out, PREPARE_WAIT,
-                      "waiting for the first node to found a cluster, or for a node with data to "
-                      "start: see their logs");
+                      "waiting for the first node to bootstrap a cluster, or for a node with data "
+                      "to start: see their logs");
     }
     if (facts->secret == SECRET_UNUSED && !facts->may_found) {
         return decide(
@@ -367,7 +367,7 @@ static bool decide_founding(const struct prepare_facts *facts, struct prepare_de
             "cluster.found once; if all volumes are lost, restore a backup." PREPARE_NEW_VALUES);
     }
     return waits_for_empty_peers(facts, out) ||
-           decide(out, PREPARE_FOUND, "founding a cluster: all volumes are empty");
+           decide(out, PREPARE_FOUND, "bootstrapping a cluster: all volumes are empty");
 }
 
 static bool decide_empty(const struct prepare_facts *facts, struct prepare_decision *out)
@@ -392,7 +392,7 @@ static bool decide_restoring(const struct prepare_facts *facts, struct prepare_d
         return decide_empty_in_recovery(facts, out);
     }
     return decide(out, PREPARE_STOP,
-                  "the volume of %s has only a part of a restore. Set the values `recovery` as "
+                  "the volume of %s contains an incomplete restore. Set the `recovery` values as "
                   "they were, or delete its claim and this pod." PREPARE_MANUAL,
                   facts->name);
 }

@@ -12,7 +12,7 @@
 #define PREPARE_MANUAL " See docs/install/kubernetes-recovery.md"
 /* In its place, if the way out is a value: a StatefulSet does not update pods that are not ready.
  */
-#define PREPARE_NEW_VALUES " New values reach a pod only when you delete it." PREPARE_MANUAL
+#define PREPARE_NEW_VALUES " New values apply to a pod only after you delete it." PREPARE_MANUAL
 
 enum volume_state {
     VOLUME_EMPTY,

@@ -44,26 +44,33 @@ static struct {
 static const char *const usage =
     "Usage: caisson cluster prepare --config FILE [OPTIONS]\n"
     "\n"
-    "  --config FILE               of the node, with join.peers and join.secret_file\n"
-    "  --name NAME                 of this node, as for `caisson serve`\n"
-    "  --address HOST              where the others reach it, likewise\n"
-    "  --kubernetes-secret NAME    keep the cluster's id, the join secret and the\n"
-    "                              admin's first password in this secret\n"
-    "  --cluster-id ID             start and join only this cluster; never found one\n"
-    "  --first NAME                the only node that may found a cluster\n"
-    "  --found                     allow that without --kubernetes-secret\n"
-    "  --admin-password-file FILE  for a founding or a restore; else one is made\n"
+    "  --config FILE               the node's configuration file, with join.peers and\n"
+    "                              join.secret_file\n"
+    "  --name NAME                 the name of this node, as for `caisson serve`\n"
+    "  --address HOST              the address at which other nodes reach it\n"
+    "  --kubernetes-secret NAME    keep the cluster's ID, the join secret and the\n"
+    "                              initial admin password in this secret\n"
+    "  --cluster-id ID             start and join only this cluster; never bootstrap\n"
+    "                              a new one\n"
+    "  --first NAME                the only node that may bootstrap a cluster\n"
+    "  --found                     allow bootstrapping without --kubernetes-secret\n"
+    "  --admin-password-file FILE  the admin password for a new or restored cluster\n"
+    "                              (default: generate a password)\n"
     "  --recover-of ID             replace this cluster, which has lost its majority\n"
-    "  --recover-node NAME         by a new one from the data of this node; without\n"
-    "                              it, each node only reports what it has\n"
-    "  --backup PLACE              restore the newest backup there, on that node\n"
+    "  --recover-node NAME         the node whose data the new cluster uses; without\n"
+    "                              this option, each node only reports its data\n"
+    "  --backup PLACE              restore the newest backup in PLACE on that node\n"
     "\n"
-    "For an init container, before each start of a node. It ends when the data\n"
-    "directory has a node of the right cluster: it joins, founds, recovers or\n"
-    "restores, or says what it waits for. It founds a cluster only if the secret is\n"
-    "missing and all peers answer that they are empty, and it never deletes data.\n"
+    "Prepares a node's data directory. Run this command in an init container before\n"
+    "each start of the node. It joins, bootstraps, recovers or restores a cluster, or\n"
+    "logs what it is waiting for. It exits when the data directory belongs to the\n"
+    "correct cluster.\n"
     "\n"
-    "Exit codes: 0, 4 if the directory or the secret belongs to another cluster.\n"
+    "It bootstraps a cluster only if the secret is missing and all peers report that\n"
+    "they are empty. It never deletes data.\n"
+    "\n"
+    "Exit codes: 0 on success; 4 if the directory or the secret belongs to another\n"
+    "cluster.\n"
     "\n"
     "Example:\n"
     "  caisson cluster prepare --config /etc/caisson/caisson.yaml --name caisson-1 \\\n"
@@ -205,7 +212,8 @@ static enum error finish(struct preparing *preparing, struct reason *why)
         LOG_WARN("starting without the secret: %s", preparing->trouble.text);
     }
     if (copy_join_secret(preparing, &inner) != OK) {
-        LOG_WARN("this node may admit no others, since join.secret_file was not written: %s",
+        LOG_WARN("this node may be unable to admit other nodes, because join.secret_file was not "
+                 "written: %s",
                  inner.text);
     }
     FAILPOINT("prepare.before_settle");
@@ -237,7 +245,7 @@ static enum error write_secret(struct preparing *preparing, struct reason *why)
         return finish(preparing, why);
     }
     if (error == ERROR_CONFLICT || volume->state == VOLUME_NEW_NODE) {
-        return wait_for(preparing, "waiting until Kubernetes takes the secret", inner.text, why);
+        return wait_for(preparing, "waiting until Kubernetes accepts the secret", inner.text, why);
     }
     preparing->trouble = inner;
     memory_wipe(secret, sizeof *secret);
@@ -266,7 +274,7 @@ static enum error join(struct preparing *preparing, struct reason *why)
     }
     snprintf(text, sizeof text,
              "waiting for cluster %s to admit this node, which needs a majority of its nodes. If "
-             "that is lost for good, recover from a volume that is left (recovery.of, "
+             "the majority is permanently lost, recover from a remaining volume (recovery.of, "
              "recovery.node)." PREPARE_MANUAL,
              cluster);
     return wait_for(preparing, text, inner.text, why);
@@ -364,20 +372,22 @@ static bool is_id_or_absent(const char *text)
 static const char *fault_of_options(void)
 {
     if (given.config == NULL) {
-        return "--config is needed: the file that `caisson serve` gets";
+        return "--config is required: specify the same file as for `caisson serve`";
     }
     if (!is_id_or_absent(given.cluster_id) || !is_id_or_absent(given.recover_of)) {
-        return "--cluster-id and --recover-of take a cluster's id: 32 hex digits in lower case";
+        return "--cluster-id and --recover-of must be cluster IDs of 32 lowercase hex digits";
     }
     if ((given.recover_node != NULL && given.recover_of == NULL) ||
         (given.backup != NULL && given.recover_node == NULL)) {
         return "--recover-node needs --recover-of, and --backup needs both";
     }
     if (given.secret != NULL && !identity_secret_is_name(given.secret)) {
-        return "--kubernetes-secret takes a secret's name: lower-case letters, digits, '-' and '.'";
+        return "--kubernetes-secret must be a secret name of lower-case letters, digits, '-' and "
+               "'.'";
     }
     if (given.found && given.secret == NULL && given.password_file == NULL) {
-        return "--found needs --admin-password-file: no secret would keep a password that is made";
+        return "--found requires --admin-password-file, because there is no secret to store a "
+               "generated password in";
     }
     return NULL;
 }
@@ -466,7 +476,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_prepare_commands[] = {
-    {"cluster prepare", CLI_NEW, "found, join or recover before a pod's node starts", usage,
+    {"cluster prepare", CLI_NEW, "bootstrap, join or recover before a pod starts", usage,
      CLI_ACTION(run_prepare, CLI_NONE("cluster prepare"), options, .is_standalone = true,
                 .changes = true, .has_no_results = true)},
     {0},

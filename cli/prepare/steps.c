@@ -70,7 +70,7 @@ enum error prepare_found(const struct prepare_order *order, struct reason *why)
         error = cluster_init(&init, why);
     }
     if (error == OK) {
-        LOG_INFO("founded cluster %s", init.files.identity.cluster);
+        LOG_INFO("bootstrapped cluster %s", init.files.identity.cluster);
     }
     cluster_files_release(&init.files);
     memory_wipe(init.token, sizeof init.token);
@@ -91,7 +91,7 @@ enum error prepare_recover(const struct prepare_order *order, struct reason *why
         error = cluster_recover(&recovery, why);
     }
     if (error == ERROR_EXISTS) {
-        reason_prefix(why, "remove the values `recovery`");
+        reason_prefix(why, "remove the `recovery` values");
     }
     if (error == OK) {
         cli_recovery_print(recovery.report);
@@ -140,7 +140,7 @@ enum error prepare_restore(const struct prepare_order *order, struct reason *why
                  restoring.cluster.files.identity.cluster);
     }
     if (error == OK && n_missing > 0) {
-        LOG_WARN("blobs that the backup lacks: %" PRIu64 "; `caisson status` tells more",
+        LOG_WARN("blobs missing from the backup: %" PRIu64 "; see `caisson status` for details",
                  n_missing);
     }
     cluster_restore_release(&restoring.cluster);

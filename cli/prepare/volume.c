@@ -40,7 +40,7 @@ enum error volume_lock(const char *directory, int *lock, struct reason *why)
     }
     /* NFS locks only files; there, the locks of the steps remain. */
     error = flock(*lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK
-                ? fail(why, ERROR_BUSY, "another process prepares %s; stop it first", directory)
+                ? fail(why, ERROR_BUSY, "another process is preparing %s; stop it first", directory)
                 : durable_lock(directory, &of_node, why);
     if (error == OK) {
         close(of_node);
@@ -103,8 +103,8 @@ static enum error read_note(const char *directory, struct volume *volume, struct
     password = json_member_string(note, "password");
     if (error == OK && replaces == NULL) {
         error = fail(why, ERROR_CORRUPT,
-                     "%s/" PREPARING_FILE " is damaged; remove it, and the node counts as one "
-                     "that has run",
+                     "%s/" PREPARING_FILE
+                     " is damaged; remove it, and the node is treated as having run before",
                      directory);
     } else if (error == OK && strcmp(replaces, volume->cluster) != 0) {
         volume->state = VOLUME_NEW_NODE;
@@ -133,8 +133,8 @@ static enum error read_node(const struct config *config, struct volume *out, str
     }
     if (strcmp(identity.name, config->name) != 0) {
         return fail(why, ERROR_FOREIGN,
-                    "%s belongs to node '%s' of cluster %s, not to '%s': give each pod its own "
-                    "volume back",
+                    "%s belongs to node '%s' of cluster %s, not to '%s': reattach each volume to "
+                    "its original pod",
                     config->data_dir, identity.name, identity.cluster, config->name);
     }
     out->state = VOLUME_NODE;
@@ -151,12 +151,11 @@ static enum error check_parent(const char *directory, struct reason *why)
     snprintf(copy, sizeof copy, "%s", directory);
     parent = dirname(copy);
     snprintf(path, sizeof path, "%.4000s/" IDENTITY_FILE, parent);
-    return access(path, F_OK) != 0
-               ? OK
-               : fail(why, ERROR_FOREIGN,
-                      "%s is empty, but a node lives in %s: move its files into %s, or use "
-                      "another volume",
-                      directory, parent, directory);
+    return access(path, F_OK) != 0 ? OK
+                                   : fail(why, ERROR_FOREIGN,
+                                          "%s is empty, but a node exists in %s: move its files "
+                                          "into %s, or use another volume",
+                                          directory, parent, directory);
 }
 
 enum error volume_read(const struct config *config, struct volume *out, struct reason *why)

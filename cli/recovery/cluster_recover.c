@@ -34,22 +34,23 @@ static struct {
 static const char *const usage =
     "Usage: caisson cluster recover --data-dir DIR [OPTIONS]\n"
     "\n"
-    "  --data-dir DIR          of the stopped node\n"
-    "  --address IP            where other machines reach this one, if it has changed\n"
-    "  --token-ttl DURATION    how long the join token works: 30m, 7d, 0: always\n"
-    "                          (default 24h)\n"
+    "  --data-dir DIR          the data directory of the stopped node\n"
+    "  --address IP            the address of this machine, if it has changed\n"
+    "  --token-ttl DURATION    lifetime of the join token, such as 30m or 7d; 0 never\n"
+    "                          expires (default 24h)\n"
     "\n"
-    "For a cluster that has lost a majority of its nodes for good. Creates a new\n"
-    "cluster of one node from the data of this node: images, users, rights,\n"
-    "promotions. Other nodes join it as usual, with empty data directories.\n"
+    "Recovers a cluster that has permanently lost a majority of its nodes. The\n"
+    "command creates a new single-node cluster from this node's data, including\n"
+    "images, users, permissions and promotions. Other nodes join it as usual, with\n"
+    "empty data directories.\n"
     "\n"
-    "First stop all remaining nodes, and make a dry run on each: the node whose last\n"
-    "entry has the highest term, then the highest number, has the most data. Recover\n"
-    "only that one. If the old nodes can still come back, start them instead: then\n"
-    "nothing is lost.\n"
+    "First stop all remaining nodes, and do a dry run on each. The node whose last\n"
+    "entry has the highest term, then the highest index, has the most data. Recover\n"
+    "only that node. If the old nodes can still come back, start them instead, so\n"
+    "that nothing is lost.\n"
     "\n"
     "The command reports what may be missing, and lists changes that the lost nodes\n"
-    "may never have agreed to. The report is saved as DIR/recovered.json.\n"
+    "may never have acknowledged. The report is saved as DIR/recovered.json.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster recover --data-dir /var/lib/caisson --dry-run\n"
@@ -66,14 +67,13 @@ static void print_missing(const json_t *report)
     cli_line("The last entry of %s is %" PRId64 " of term %" PRId64 ", from %s.",
              cli_text_or(report, "node", "?"), last, json_member_int(report, "last_term", 0),
              cli_text_or(report, "last_time", "an unknown time"));
-    cli_line("What the other nodes acknowledged after it is missing.");
+    cli_line("Any changes that the other nodes acknowledged after that entry are missing.");
     if (damage != NULL) {
         cli_line("DAMAGED: %s", damage);
     }
     if (lost > 0) {
         cli_line("Entries %" PRId64 " to %" PRId64
-                 " were here and cannot be read: they are missing, "
-                 "too.",
+                 " were stored here but cannot be read, so they are also missing.",
                  last + 1, lost);
     }
 }
@@ -84,10 +84,10 @@ static void print_uncommitted(const json_t *report)
     size_t i, n = json_array_size(list);
 
     if (n == 0) {
-        cli_line("A majority agreed to all changes that are here.");
+        cli_line("A majority acknowledged all changes on this node.");
         return;
     }
-    cli_line("%zu change%s the lost nodes may never have agreed to. They are kept:", n,
+    cli_line("%zu change%s the lost nodes may never have acknowledged. They are kept:", n,
              n == 1 ? " is here that" : "s are here that");
     json_array_foreach(list, i, change)
     {
@@ -105,8 +105,8 @@ static void print_lost(const json_t *report)
     int64_t in_bucket = json_member_int(report, "bytes_in_bucket", -1);
 
     if (in_bucket >= 0) {
-        cli_line("%s are only in the bucket. The new cluster reads them; it writes and deletes "
-                 "nothing there until `caisson bucket take-over`.",
+        cli_line("%s are only in the bucket. The new cluster can read them, but does not write to "
+                 "or delete from the bucket until you run `caisson bucket take-over`.",
                  CLI_SIZE((uint64_t)in_bucket));
     }
     if (n == 0) {
@@ -116,7 +116,7 @@ static void print_lost(const json_t *report)
     cli_line("LOST: %" PRId64 " blob%s only on other nodes. Push these images again:", n,
              n == 1 ? " was" : "s were");
     cli_lost_print(json_object_get(report, "images"));
-    cli_line("Or send the blobs from a backup with `caisson backup repair PLACE`.");
+    cli_line("You can also restore the blobs from a backup with `caisson backup repair PLACE`.");
 }
 
 void cli_recovery_print(const json_t *report)
@@ -143,12 +143,12 @@ static void print_end(const struct cluster_recovery *recovery)
     if (recovery->token[0] != '\0') {
         printf("Join token, not shown again:  %s\n", recovery->token);
     } else {
-        printf("`caisson join-token create` makes a join token.\n");
+        printf("Create a join token with `caisson join-token create`.\n");
     }
     cli_line("Other nodes join at %s, with empty data directories.", identity.data_address);
     cli_paused_webhooks_print(json_member_int(recovery->report, "paused_webhooks", 0));
-    printf(
-        "Start no node of the old cluster again: its clients would not see what happens here.\n");
+    printf("Do not start any node of the old cluster again: its clients would not see changes in "
+           "the new cluster.\n");
 }
 
 static void print_result(const struct cluster_recovery *recovery)
@@ -224,7 +224,8 @@ static int run_recover(const struct cli_args *args)
     char host[HOST_MAX];
 
     if (recovery.directory == NULL) {
-        return cli_fail(CLI_USAGE, "--data-dir is needed: the directory of the stopped node");
+        return cli_fail(CLI_USAGE,
+                        "--data-dir is required: specify the data directory of the stopped node");
     }
     if ((given.address != NULL && own_address_parse(given.address, host, &why) != OK) ||
         cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &recovery.token_ttl_ms, &why) !=

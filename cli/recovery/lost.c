@@ -39,8 +39,8 @@ void cli_lost_receipts_print(const json_t *receipts)
                  cli_text(row, "digest"));
     }
     if (json_array_size(receipts) > 0) {
-        cli_line("  No push brings findings back. A backup does, and so does `caisson scan run "
-                 "IMAGE` if the scanner still finds the same.");
+        cli_line("  A push does not restore scan findings. Restore them from a backup, or with "
+                 "`caisson scan run IMAGE` if the scanner still reports the same findings.");
         cli_line("  If neither helps, accept the loss with `caisson gc forget DIGEST`.");
     }
 }

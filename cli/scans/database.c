@@ -120,7 +120,7 @@ static enum error fetch(struct load *load, struct reason *why)
     snprintf(path, sizeof path, "%s/layer", load->made.directory);
     file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (file < 0) {
-        return fail_errno(why, errno, "make a file in %.300s", load->made.directory);
+        return fail_errno(why, errno, "create a file in %.300s", load->made.directory);
     }
     (void)unlink(path);
     error = download(load, file, why);
@@ -148,7 +148,7 @@ static enum error copy_out(const struct load *load, const struct tar_entry *entr
         ssize_t n = sendfile(file, load->archive, &offset, (size_t)(end - offset));
 
         if (n == 0) {
-            error = fail(why, ERROR_CORRUPT, "%s is cut short", entry->path);
+            error = fail(why, ERROR_CORRUPT, "%s is truncated", entry->path);
         } else if (n < 0 && errno != EINTR) {
             error = fail_errno(why, errno, "unpack %s", entry->path);
         }
@@ -189,7 +189,7 @@ static enum error unpack(struct load *load, struct reason *why)
     error = tar_read(load->archive, take_entry, load, why);
     for (size_t i = 0; error == OK && load->files[i] != NULL; i++) {
         if (faccessat(load->folder, load->files[i], F_OK, 0) != 0) {
-            error = fail(why, ERROR_INVALID, "it has no file %s, so it is no %s of %s",
+            error = fail(why, ERROR_INVALID, "it has no file %s, so it is not a %s for %s",
                          load->files[i], load->made.is_java_index ? "Java index" : "database",
                          load->tool->name);
         }
@@ -208,7 +208,7 @@ static enum error check_time(uint64_t time_ms, uint64_t loaded_ms, struct reason
     }
     return time_ms >= loaded_ms
                ? OK
-               : fail(why, ERROR_INVALID, "it is of %s, older than the loaded one of %s",
+               : fail(why, ERROR_INVALID, "it was built at %s, before the loaded one from %s",
                       CLI_TIME(time_ms), CLI_TIME(loaded_ms));
 }
 

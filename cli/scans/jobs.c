@@ -158,7 +158,8 @@ static enum error read_job(const json_t *object, struct job *job, struct reason 
                    (job->key != NULL || job->packages.algorithm != 0)
                ? OK
                : fail(why, ERROR_UNSUPPORTED,
-                      "the cluster gives a job that this worker does not understand: upgrade it");
+                      "the cluster sent a job that this worker does not understand: upgrade the "
+                      "worker");
 }
 
 /* Hands in the package list, and sets its digest. */

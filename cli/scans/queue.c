@@ -58,7 +58,7 @@ static const struct cli_column scanner_columns[] = {
 static const struct cli_column worker_columns[] = {
     {.heading = "WORKER", .key = "name"},
     {.heading = "SCANNER", .key = "scanner"},
-    {.heading = "VERSION", .key = "tool_version"},
+    {.heading = "VERSION", .key = "tool_version", .is_minor = true},
     {.heading = "STATE", .key = "state"},
     {.heading = "DATABASE", .key = "database_time", .cell = cli_cell_age, .absent = "-"},
     {.heading = "ASKED", .key = "asked", .cell = cli_cell_age},
@@ -67,18 +67,22 @@ static const struct cli_column worker_columns[] = {
 
 static const struct cli_column waiting_columns[] = {
     {.heading = "WAITING", .cell = cell_image},
-    {.heading = "PLATFORM", .key = "platform", .absent = "-"},
+    {.heading = "PLATFORM", .key = "platform", .absent = "-", .is_minor = true},
     {.heading = "SCANNER", .key = "scanner"},
     {.heading = "WHY", .key = "reason"},
     {.heading = "PLACE", .key = "position", .cell = cli_cell_number, .absent = "running"},
-    {.heading = "ABOUT", .key = "wait_seconds", .cell = cli_cell_seconds, .absent = "-"},
+    {.heading = "ABOUT",
+     .key = "wait_seconds",
+     .cell = cli_cell_seconds,
+     .absent = "-",
+     .is_minor = true},
     {0},
 };
 
 static const struct cli_column failure_columns[] = {
     {.heading = "FAILED", .cell = cell_image},
     {.heading = "SCANNER", .key = "scanner"},
-    {.heading = "WHEN", .key = "time", .cell = cli_cell_age},
+    {.heading = "WHEN", .key = "time", .cell = cli_cell_age, .is_minor = true},
     {.heading = "CAUSE", .key = "cause"},
     {0},
 };
@@ -102,9 +106,9 @@ static void print_remarks(const json_t *answer)
         const char *name = cli_text(one, "name");
 
         if (absent_ms != 0) {
-            cli_note("SCANNER_ABSENT: no worker of %s has asked since %s: start `caisson scan "
-                     "worker`",
-                     name, CLI_TIME(absent_ms));
+            cli_note(
+                "SCANNER_ABSENT: no worker of %s has polled since %s: start `caisson scan worker`",
+                name, CLI_TIME(absent_ms));
         }
         if (json_is_true(json_object_get(one, "counting"))) {
             cli_note("the leader is still counting the images for %s", name);
@@ -131,7 +135,7 @@ static void print_list(const json_t *answer)
             cli_line("%s@%s", cli_text(one, "repository"), cli_text(one, "digest"));
         }
     } else if (json_array_size(scanners) == 0) {
-        cli_note("nothing is scanned: see `caisson scanner create --help`");
+        cli_note("no scanner is configured to scan images: see `caisson scanner create --help`");
     } else {
         cli_table_list(scanner_columns, scanners);
         print_further(worker_columns, json_object_get(answer, "workers"));
@@ -146,7 +150,7 @@ static int run_list(const struct cli_args *args)
     uint64_t n = 20;
 
     if (given.first != NULL && bytes_to_uint(bytes_of_string(given.first), &n) != OK) {
-        return cli_fail(CLI_USAGE, "--first is a number of images, not '%s'", given.first);
+        return cli_fail(CLI_USAGE, "--first must be a number of images, not '%s'", given.first);
     }
     return cli_get(args->client, CLI_PATH("/api/v1/scans?n=%" PRIu64, n), print_list);
 }
@@ -178,7 +182,7 @@ static bool describe_wait(const json_t *answer, struct reason *out)
         snprintf(out->text, sizeof out->text, "%s has no worker with a database",
                  cli_text(scan, "scanner"));
     } else if (scan != NULL) {
-        snprintf(out->text, sizeof out->text, "place %" PRId64 " in the queue of %s, about %s",
+        snprintf(out->text, sizeof out->text, "position %" PRId64 " in the queue of %s, about %s",
                  json_member_int(scan, "position", 0), cli_text(scan, "scanner"),
                  CLI_DURATION(wait_ms));
     } else if (running != NULL) {
@@ -228,17 +232,18 @@ static int conclude(const struct cli_image *image, const json_t *answer)
                         cli_text(failed, "cause"));
     }
     if (describe_wait(answer, &state)) {
-        return cli_fail(CLI_WAITING, "the scan of %s has yet to end: %s; see `caisson scan list`",
+        return cli_fail(CLI_WAITING, "the scan of %s has not finished: %s; see `caisson scan list`",
                         CLI_IMAGE_TEXT(image), state.text);
     }
     if (cli_vulnerabilities_note_absent(answer)) {
-        return cli_fail(CLI_FAILED,
-                        "%s is scanned only in part; for the findings: caisson scan show %s",
-                        CLI_IMAGE_TEXT(image), CLI_IMAGE_TEXT(image));
+        return cli_fail(
+            CLI_FAILED,
+            "%s was only partially scanned; to see the findings, run caisson scan show %s",
+            CLI_IMAGE_TEXT(image), CLI_IMAGE_TEXT(image));
     }
     if (!cli_wants_data() && !cli_is_quiet()) {
-        cli_line("%s is scanned; for the findings: caisson scan show %s", CLI_IMAGE_TEXT(image),
-                 CLI_IMAGE_TEXT(image));
+        cli_line("%s was scanned; to see the findings, run caisson scan show %s",
+                 CLI_IMAGE_TEXT(image), CLI_IMAGE_TEXT(image));
     }
     return CLI_OK;
 }
@@ -276,40 +281,44 @@ static const struct cli_option list_options[] = {CLI_OPTION("--first", given.fir
 static const struct cli_option run_options[] = {CLI_OPTION("--wait", given.wait), {0}};
 
 const struct cli_command cli_scan_queue_commands[] = {
-    {"scan list", CLI_NEW, "list the workers, the images that wait, and the failures",
+    {"scan list", CLI_NEW, "list the workers, queued images and failed scans",
      "Usage: caisson scan list [--first N]\n"
      "\n"
-     "  --first N  list this many waiting images, and as many failures (default 20,\n"
-     "             at most 300)\n"
+     "  --first N  list up to N queued images and N failures (default 20, at most 300)\n"
      "\n"
-     "Images are scanned in this order, which the column WHY names:\n"
-     "  promotion   a gate waits for the result\n"
-     "  request     somebody ran `caisson scan run`\n"
-     "  new         never scanned, and here for less than a day\n"
+     "Images are scanned in the following order. The WHY column shows the reason:\n"
+     "  promotion   a gate is waiting for the result\n"
+     "  request     a user ran `caisson scan run`\n"
+     "  new         never scanned, and added less than a day ago\n"
      "  production  tagged in a pipeline's last stage, or leased\n"
      "  stage       tagged in an earlier stage\n"
      "  pulled      pulled within 30 days\n"
-     "  old         never scanned, and none of these\n"
-     "Each newer database brings back those of production, stage and pulled. Unless a\n"
-     "promotion waits, every fourth job is the one that has waited longest.\n"
+     "  old         never scanned, and none of the above applies\n"
      "\n"
-     "You see the images that you may pull; the workers, with the right audit.\n"
+     "Each database update queues the production, stage and pulled images again.\n"
+     "Unless a promotion is waiting, every fourth job is the one that has waited\n"
+     "longest.\n"
+     "\n"
+     "The list shows only images that you can pull. Listing the workers requires the\n"
+     "audit permission.\n"
      "\n"
      "Example:\n"
      "  caisson scan list\n",
      CLI_ACTION(run_list, CLI_NONE("scan list"), list_options)},
-    {"scan run", CLI_NEW, "have an image scanned now, and wait for the result",
+    {"scan run", CLI_NEW, "scan an image now and wait for the result",
      "Usage: caisson scan run IMAGE [--wait DURATION]\n"
      "\n"
-     "  --wait DURATION  how long to wait (default 10m); 0: only ask\n"
+     "  --wait DURATION  how long to wait (default 10m); 0 only queues the scan\n"
      "\n"
-     "Every scanner of the repository scans each platform of the image, also after a\n"
-     "failure. Only promotions go first.\n"
-     "Exit codes: 0 it is scanned, whatever was found; 1 a scan failed, or a remote\n"
-     "has not fetched one of its platforms; 3 it waits.\n"
+     "Scans each platform of the image with every scanner of the repository, even if\n"
+     "an earlier scan failed. Only scans for promotions have a higher priority.\n"
+     "\n"
+     "Exit codes: 0 if the image was scanned, regardless of the findings; 1 if a scan\n"
+     "failed, or a remote has not fetched one of the platforms; 3 if the scan has not\n"
+     "finished.\n"
      "\n"
      "Example:\n"
      "  caisson scan run dev/shop/web:1.0\n",
-     CLI_ACTION(run_scan, {1, 1, "name one image"}, run_options, .changes = true)},
+     CLI_ACTION(run_scan, {1, 1, "specify one image"}, run_options, .changes = true)},
     {0},
 };

@@ -56,7 +56,7 @@ static void print_scanners(const json_t *body)
         {"SCANNER", "name"},
         {"TOOL", "tool", .absent = "-"},
         {"REPOSITORIES", "repositories", cli_cell_words, .absent = "-"},
-        {"DATABASE", "database", .absent = "-"},
+        {"DATABASE", "database", .absent = "-", .is_minor = true},
         {0},
     };
 
@@ -95,20 +95,23 @@ static int check_options(const json_t *body)
     bool has_tool = json_object_get(body, "tool") != NULL;
 
     if (has_tool && json_object_get(body, "database") == NULL) {
-        return cli_fail(CLI_USAGE, "--database is needed: REPOSITORY:TAG in this registry");
+        return cli_fail(CLI_USAGE, "--database is required: REPOSITORY:TAG in this registry");
     }
     if (has_tool && json_object_get(body, "key") == NULL) {
-        return cli_fail(CLI_USAGE, "--worker-file is needed, or --key-file with a key of your own");
+        return cli_fail(CLI_USAGE,
+                        "--worker-file is required, or --key-file with a key of your own");
     }
     if (!has_tool && json_object_size(body) > (json_object_get(body, "name") != NULL ? 1u : 0u)) {
-        return cli_fail(CLI_USAGE, "--tool is needed: trivy or grype");
+        return cli_fail(CLI_USAGE, "--tool is required: trivy or grype");
     }
     return CLI_OK;
 }
 
 static void warn_of_results(struct setting_call *call)
 {
-    edit_warn(call, "All results of %s go. Gates that rely on them do not pass without new ones.",
+    edit_warn(call,
+              "All results of %s will be deleted. Gates that rely on them will not pass until "
+              "there are new results.",
               call->name);
 }
 
@@ -128,7 +131,7 @@ static int prepare(struct setting_call *call)
 
     if (given.tool == NULL && tool[0] == '\0' && call->verb != SETTING_UPDATE) {
         call->change.question = NULL;
-        edit_done(call, "Pulls by %s %s as use.", call->name,
+        edit_done(call, "Pulls by %s %s as usage.", call->name,
                   call->verb == SETTING_DELETE ? "count" : "no longer count");
     }
     if (tool[0] != '\0' &&
@@ -139,7 +142,7 @@ static int prepare(struct setting_call *call)
         return CLI_OK;
     }
     if (tool[0] != '\0' && json_object_get(body, "key") != NULL) {
-        edit_warn(call, "Workers with the present key can hand in no more results.");
+        edit_warn(call, "Workers with the current key will no longer be able to submit results.");
     }
     key = json_incref(json_object_get(body, "key"));
     (void)edit_keep(call);
@@ -172,7 +175,7 @@ static int write_worker_file(const char *name, const json_t *key)
     if (worker_file_write(&made.file, cli_text(key, "key"), given.worker_file, &why) != OK) {
         return cli_fail(CLI_FAILED, "%s", why.text);
     }
-    cli_note("Wrote %s. Its password, a key of the robot %s, ends on %.10s.", given.worker_file,
+    cli_note("Wrote %s. Its password, a key of the robot %s, expires on %.10s.", given.worker_file,
              name, cli_text(key, "expires"));
     cli_note("Start a worker with: caisson scan worker --config %s", given.worker_file);
     return CLI_OK;
@@ -185,7 +188,7 @@ static void note_host(const char *database)
 
     if (database[n] == '/' && memchr(database, '.', n) != NULL) {
         cli_note("The database is read from this registry, not from the host %.*s. To get it from "
-                 "there, name it through a remote: see `caisson remote create --help`.",
+                 "there, specify it through a remote: see `caisson remote create --help`.",
                  (int)n, database);
     }
 }
@@ -198,10 +201,10 @@ static int change_all(const struct cli_args *args, int (*change)(const struct cl
     int code;
 
     if (given.worker_file != NULL && given.key_file != NULL) {
-        return cli_fail(CLI_USAGE, "give --worker-file or --key-file, not both");
+        return cli_fail(CLI_USAGE, "specify --worker-file or --key-file, not both");
     }
     if (given.worker_file == NULL && (given.person != NULL || given.life != NULL)) {
-        return cli_fail(CLI_USAGE, "--person and --for are for the robot of --worker-file");
+        return cli_fail(CLI_USAGE, "--person and --for require --worker-file");
     }
     code = change(args);
     is_waiting = code == CLI_WAITING;
@@ -219,11 +222,11 @@ static int change_all(const struct cli_args *args, int (*change)(const struct cl
         code = scanner_robot_apply(&made.robot, args, &key);
         code = code != CLI_OK || key == NULL ? code : write_worker_file(args->items[0], key);
         if (code != CLI_OK && given.worker_file != NULL) {
-            cli_note("The scanner %s, but no file has its key. Make another with: caisson "
+            cli_note("The scanner %s, but no file has its key. Create a new key with: caisson "
                      "scanner update %s --worker-file FILE",
                      is_waiting ? "waits for approval" : "is set", args->items[0]);
         } else if (is_waiting && given.worker_file != NULL) {
-            cli_note("Use that file once the change is approved. Earlier keys of the robot stay "
+            cli_note("Use that file once the change is approved. Earlier keys of the robot remain "
                      "valid: see `caisson robot show %s`.",
                      args->items[0]);
         }
@@ -261,18 +264,25 @@ static const char create_usage[] =
     "\n"
     "  --tool NAME             trivy or grype\n"
     "  --database IMAGE        the tool's database: REPOSITORY:TAG in this registry\n"
-    "  --java-database IMAGE   Trivy's Java index, likewise; without it, most images\n"
-    "                          with JAR files get incomplete results\n"
-    "  --database-max-age AGE  an older database raises an alert: 3d by default\n"
-    "  --repositories PATTERN  scan only these, not all; may be repeated\n"
-    "  --worker-file FILE      make a key pair, and the robot if there is none, and\n"
-    "                          write this file for `caisson scan worker`\n"
-    "  --person USER           responsible for a new robot: by default you\n"
-    "  --for DURATION          how long the robot's key is valid: 90d by default\n"
-    "  --key-file FILE         in place of --worker-file: a public Ed25519 key (PEM)\n"
+    "  --java-database IMAGE   Trivy's Java index, also as REPOSITORY:TAG; without\n"
+    "                          it, most images with JAR files get incomplete results\n"
+    "  --database-max-age AGE  raise an alert if the database is older than this\n"
+    "                          (default 3d)\n"
+    "  --repositories PATTERN  scan only matching repositories; repeatable\n"
+    "  --worker-file FILE      create a key pair and, if necessary, the robot, and\n"
+    "                          write this configuration file for `caisson scan\n"
+    "                          worker`\n"
+    "  --person USER           the user responsible for a new robot (default: you)\n"
+    "  --for DURATION          lifetime of the robot's key (default 90d)\n"
+    "  --key-file FILE         use this public Ed25519 key (PEM) instead of\n"
+    "                          --worker-file\n"
     "\n"
-    "The pulls of a scanner keep no image from retention rules, or in a cache. With\n"
-    "a tool, its workers also scan every image, and the registry keeps the results.\n"
+    "Adds a vulnerability scanner. With --tool, the scanner's workers scan images and\n"
+    "the registry stores the results. Without --tool, the command only marks the\n"
+    "account as a scanner.\n"
+    "\n"
+    "Pulls by a scanner are not counted as usage, so they do not protect an image\n"
+    "from retention rules or cache eviction.\n"
     "\n"
     "Example:\n"
     "  caisson scanner create trivy --tool trivy \\\n"
@@ -281,22 +291,26 @@ static const char create_usage[] =
 static const char update_usage[] =
     "Usage: caisson scanner update ACCOUNT [OPTIONS]\n"
     "\n"
-    "  --tool NAME                    trivy or grype; the other's results go\n"
-    "  --database IMAGE               REPOSITORY:TAG; the robot may then pull it\n"
-    "  --java-database IMAGE          Trivy's Java index, likewise\n"
-    "  --database-max-age AGE         an older database raises an alert\n"
-    "  --add-repositories PATTERN     scan these, too\n"
-    "  --remove-repositories PATTERN  no longer scan these\n"
-    "  --unset OPTION                 database-max-age, java-database or\n"
-    "                                 repositories: the default\n"
+    "  --tool NAME                    trivy or grype; changing the tool deletes the\n"
+    "                                 existing results\n"
+    "  --database IMAGE               REPOSITORY:TAG; the robot is granted permission\n"
+    "                                 to pull it\n"
+    "  --java-database IMAGE          Trivy's Java index, also as REPOSITORY:TAG\n"
+    "  --database-max-age AGE         raise an alert if the database is older\n"
+    "  --add-repositories PATTERN     also scan matching repositories\n"
+    "  --remove-repositories PATTERN  remove a repository pattern\n"
+    "  --unset OPTION                 reset database-max-age, java-database or\n"
+    "                                 repositories to the default\n"
     "  --worker-file FILE             write a file with a new key pair and password;\n"
-    "                                 the former ones end at once\n"
-    "  --person USER                  responsible for a new robot: by default you\n"
-    "  --for DURATION                 how long the robot's key is valid\n"
-    "  --key-file FILE                another public Ed25519 key (PEM)\n"
+    "                                 the previous ones are revoked immediately\n"
+    "  --person USER                  the user responsible for a new robot (default:\n"
+    "                                 you)\n"
+    "  --for DURATION                 lifetime of the robot's key\n"
+    "  --key-file FILE                a new public Ed25519 key (PEM)\n"
     "\n"
-    "Changes only what is named. With a new key or --java-database, results stay\n"
-    "until the layers have been read again, which starts at once for images in use.\n"
+    "Changes only the settings that you specify. After you change the key or\n"
+    "--java-database, existing results are kept until the layers have been scanned\n"
+    "again. For images in use, those scans start immediately.\n"
     "\n"
     "Example:\n"
     "  caisson scanner update trivy --database-max-age 7d\n";
@@ -322,18 +336,20 @@ const struct cli_command cli_scanner_commands[] = {
     {"scanner show", CLI_NEW, "show the settings of a scanner",
      "Usage: caisson scanner show ACCOUNT\n\nExample:\n  caisson scanner show trivy\n",
      CLI_SETTING_SHOW(scanner, ONE_ACCOUNT)},
-    {"scanner create", CLI_NEW, "have images scanned, or not count an account's pulls",
-     create_usage, CHANGE(run_create, ONE_ACCOUNT, create_options)},
+    {"scanner create", CLI_NEW, "add a vulnerability scanner", create_usage,
+     CHANGE(run_create, ONE_ACCOUNT, create_options)},
     {"scanner update", CLI_NEW, "change the tool, database or key of a scanner", update_usage,
      CHANGE(run_update, ONE_ACCOUNT, update_options)},
     {"scanner delete", CLI_NEW, "delete a scanner and its results",
      "Usage: caisson scanner delete ACCOUNT\n"
      "\n"
-     "The account stays, and its pulls count as use again.\n"
+     "Deletes a scanner and its results. The account is kept, and its pulls are\n"
+     "counted as usage again.\n"
      "\n"
-     "Example:\n  caisson scanner delete trivy\n",
+     "Example:\n"
+     "  caisson scanner delete trivy\n",
      CLI_SETTING(delete, scanner, ONE_ACCOUNT)},
     CLI_OLD_SPELLING("retention ignore", "scanner create", "",
-                     CHANGE(run_ignore, {0, 1, "name one user or robot"}, ignore_options)),
+                     CHANGE(run_ignore, {0, 1, "specify one user or robot"}, ignore_options)),
     {0},
 };

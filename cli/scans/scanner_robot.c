@@ -37,7 +37,8 @@ static int add_caller(const struct cli_client *client, json_t *body)
 
     person = person[0] != '\0' ? person : cli_text(caller, "name");
     if (code == CLI_OK && strcmp(person, SUBJECT_ANONYMOUS) == 0) {
-        code = cli_fail(CLI_USAGE, "--person is needed: the user who is responsible for the robot");
+        code = cli_fail(CLI_USAGE,
+                        "--person is required: specify the user who is responsible for the robot");
     }
     cli_add_text(body, "person", person);
     json_decref(caller);
@@ -75,8 +76,10 @@ static int plan_changes(struct scanner_robot *robot, const json_t *present,
     }
     json_decref(body);
     if (code == CLI_OK && robot->person != NULL) {
-        code = cli_fail(CLI_USAGE, "the robot %s exists: `caisson robot update` changes its person",
-                        robot->name);
+        code = cli_fail(
+            CLI_USAGE,
+            "the robot %s already exists: change its responsible user with `caisson robot update`",
+            robot->name);
     }
     if (robot->needs_key) {
         robot->rotation = json_pack("{s:s}", "overlap", robot->ends_keys ? "0" : LONGEST_OVERLAP);
@@ -109,7 +112,7 @@ int scanner_robot_plan(struct scanner_robot *robot, const struct cli_args *args,
     int code;
 
     if (!repository_name_is_valid(repository) || !repository_name_is_valid(of_java)) {
-        return cli_fail(CLI_USAGE, "%s is REPOSITORY:TAG in this registry, without a host",
+        return cli_fail(CLI_USAGE, "%s must be REPOSITORY:TAG in this registry, without a host",
                         repository_name_is_valid(repository) ? "--java-database" : "--database");
     }
     code = find(args->client, CLI_PATH("/api/v1/robots/%s", robot->name), &present);

@@ -18,9 +18,13 @@
 static const struct cli_column report_columns[] = {
     {.heading = "SCANNER", .key = "signer"},
     {.heading = "PLATFORM", .key = "platform", .absent = "-"},
-    {.heading = "SYSTEM", .key = "system", .absent = "-"},
+    {.heading = "SYSTEM", .key = "system", .absent = "-", .is_minor = true},
     {.heading = "SCANNED", .key = "time", .cell = cli_cell_age, .absent = "-"},
-    {.heading = "DATABASE", .key = "database_time", .cell = cli_cell_age, .absent = "-"},
+    {.heading = "DATABASE",
+     .key = "database_time",
+     .cell = cli_cell_age,
+     .absent = "-",
+     .is_minor = true},
     {.heading = "FOUND", .cell = cli_cell_report},
     {0},
 };
@@ -85,7 +89,7 @@ static int conclude(const struct cli_image *image, const char *kind, const json_
                         CLI_IMAGE_TEXT(image));
     }
     if (n_unlisted > 0) {
-        cli_note("%lld more finding%s only counted: a long report keeps the names of the worst",
+        cli_note("%lld more finding%s not listed: a long report keeps only the most severe",
                  (long long)n_unlisted, n_unlisted == 1 ? " is" : "s are");
     }
     json_array_foreach(json_object_get(scan, "failures"), i, failure)
@@ -142,17 +146,19 @@ static int run_show(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action show_action = {run_show, {1, 1, "name one image"}};
+static const struct cli_action show_action = {run_show, {1, 1, "specify one image"}};
 
 const struct cli_command cli_scan_show_commands[] = {
     {"scan show", CLI_NEW, "show an image's vulnerabilities and their fixes",
      "Usage: caisson scan show IMAGE\n"
      "\n"
      "Shows the results of the registry's scanners and the verified reports that are\n"
-     "attached, then their findings, the worst first.\n"
-     "Exit codes: 0 the results cover the image, whatever was found; 1 they do not,\n"
-     "as when a scanner could not judge a part of it, or a remote has not fetched one\n"
-     "of its platforms; 3 a scan has yet to end.\n"
+     "attached, then their findings, most severe first.\n"
+     "\n"
+     "Exit codes: 0 if the results cover the whole image, regardless of the findings;\n"
+     "1 if they do not, for example because a scanner could not evaluate part of the\n"
+     "image, or a remote has not fetched one of its platforms; 3 if a scan has not\n"
+     "finished.\n"
      "\n"
      "Example:\n"
      "  caisson scan show dev/shop/web:1.0\n",

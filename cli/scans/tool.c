@@ -29,7 +29,7 @@
 #define PROBES_MAX  256u     /* So many are remembered; images can name any system. */
 #define WORDS(...)  ((const char *const[]){__VA_ARGS__, NULL})
 
-#define FINDS_NOTHING "it finds nothing in packages of %s that are known to be bad"
+#define FINDS_NOTHING "it finds no vulnerabilities in %s packages that are known to be vulnerable"
 
 /* --- the drivers ------------------------------------------------------------------------------ */
 
@@ -290,7 +290,7 @@ static enum error read_version(struct tool *tool, struct reason *why)
     struct stat status;
 
     if (error == OK && tool->version[0] == '\0') {
-        return fail(why, ERROR_INVALID, "%.300s names no version: is it %s?", tool->program,
+        return fail(why, ERROR_INVALID, "%.300s reports no version: is it %s?", tool->program,
                     tool->name);
     }
     /* Builds of others than its makers are all "dev", but layers must be read anew after an
@@ -311,7 +311,8 @@ enum error tool_open(struct tool *tool, const char *name, const char *program,
         }
     }
     if (tool->driver == NULL) {
-        return fail(why, ERROR_UNSUPPORTED, "this version runs trivy and grype, not %.64s", name);
+        return fail(why, ERROR_UNSUPPORTED, "this version supports trivy and grype, not %.64s",
+                    name);
     }
     tool->name = tool->driver->name;
     tool->uri = tool->driver->uri;
@@ -405,7 +406,7 @@ static enum error check_java_index(const struct tool *tool, const char *director
     int file;
 
     if (!tool->driver->takes_java_index) {
-        return fail(why, ERROR_INVALID, "%s takes no Java index", tool->name);
+        return fail(why, ERROR_INVALID, "%s does not use a Java index", tool->name);
     }
     snprintf(path, sizeof path, "%s/" JAVA_FOLDER "/" JAVA_FILE, directory);
     file = open(path, O_RDONLY | O_CLOEXEC);
@@ -415,7 +416,7 @@ static enum error check_java_index(const struct tool *tool, const char *director
     error = durable_read_at(file, start, sizeof start, 0, &n, why);
     close(file);
     return error == OK && memcmp(start, magic, sizeof magic) != 0
-               ? fail(why, ERROR_INVALID, "its " JAVA_FILE " is not a file of SQLite")
+               ? fail(why, ERROR_INVALID, "its " JAVA_FILE " is not an SQLite file")
                : error;
 }
 
@@ -434,7 +435,7 @@ enum error tool_database_open(const struct tool *tool, struct tool_database *dat
     }
     if (error == OK &&
         (clock_parse(bytes_of_string(time), &database->time_ms) != OK || database->time_ms == 0)) {
-        error = fail(why, ERROR_INVALID, "it does not say when it was built");
+        error = fail(why, ERROR_INVALID, "it has no build time");
     }
     return error == OK && !is_java ? check_systems(tool, database, earlier, why) : error;
 }

@@ -89,7 +89,7 @@ static enum error read_settings(struct loop *loop, struct reason *why)
     return has_key(&loop->worker.file, settings)
                ? OK
                : fail(why, ERROR_DENIED,
-                      "the key in %s is not that of the scanner %s: use its newest worker file",
+                      "the key in %s does not belong to the scanner %s: use its newest worker file",
                       given.config, scanner);
 }
 
@@ -303,7 +303,7 @@ static enum error write_ca(struct loop *loop, struct reason *why)
     int file = memfd_create("ca", MFD_CLOEXEC);
 
     if (file < 0) {
-        return fail_errno(why, errno, "make a file for the CA");
+        return fail_errno(why, errno, "create a file for the CA");
     }
     snprintf(loop->ca_file, sizeof loop->ca_file, "/proc/self/fd/%d", file);
     return durable_write_at(file, bytes_of_string(loop->worker.file.ca), 0, why);
@@ -370,21 +370,22 @@ static const struct cli_option options[] = {
     CLI_OPTION("--config", given.config), CLI_OPTION("--once", given.is_once), {0}};
 
 const struct cli_command cli_scan_worker_commands[] = {
-    {"scan worker", CLI_NEW, "scan the images that wait, with Trivy or Grype",
+    {"scan worker", CLI_NEW, "scan queued images with Trivy or Grype",
      "Usage: caisson scan worker --config FILE [--once]\n"
      "\n"
-     "  --config FILE  what `caisson scanner create --worker-file` wrote\n"
-     "  --once         end when no image waits; exit code 1 if a scan failed, or the\n"
-     "                 database could not be loaded\n"
+     "  --config FILE  the file that `caisson scanner create --worker-file` wrote\n"
+     "  --once         exit when the queue is empty, with exit code 1 if a scan\n"
+     "                 failed, or the database could not be loaded\n"
      "\n"
-     "Asks the registry for the next image, scans it in a sandbox without network,\n"
-     "and hands in the signed result. It needs the tool in PATH, bubblewrap, and room\n"
-     "in $TMPDIR or /var/tmp for the database and the largest image. Any number of\n"
-     "workers may use the same file, on any machines.\n"
+     "Runs a scan worker. The worker fetches the next image from the queue, scans it\n"
+     "in a sandbox without network access, and submits the signed result. It requires\n"
+     "the tool in PATH, bubblewrap, and space in $TMPDIR or /var/tmp for the database\n"
+     "and the largest image. Any number of workers may use the same file, on any\n"
+     "machines.\n"
      "\n"
      "Example:\n"
      "  caisson scan worker --config /etc/caisson/scanners/trivy.yaml\n",
-     CLI_ACTION(run_worker, {.hint = "name the worker's file, and nothing else: --config FILE"},
+     CLI_ACTION(run_worker, {.hint = "specify only the worker's configuration file: --config FILE"},
                 options, .is_standalone = true, .has_no_results = true)},
     {0},
 };

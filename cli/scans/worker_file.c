@@ -23,9 +23,8 @@
 #define FILE_MAX  ((size_t)1024 * 1024)
 #define LEAST_MAX (INT64_C(1) << 20) /* The smallest limit in bytes. */
 
-static const char head[] =
-    "# For `caisson scan worker --config`. Keep it secret: whoever has it can say\n"
-    "# that an image is clean.\n";
+static const char head[] = "# For `caisson scan worker --config`. Keep it secret: anyone who has "
+                           "it can report\n# that an image is clean.\n";
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
@@ -41,8 +40,8 @@ enum error worker_file_check_new(const char *path, struct reason *why)
     struct stat status;
 
     if (lstat(path, &status) == 0) {
-        return fail(why, ERROR_EXISTS, "%s exists, and may be the only copy of a key: move it away",
-                    path);
+        return fail(why, ERROR_EXISTS,
+                    "%s exists, and may be the only copy of a key: move it elsewhere", path);
     }
     if (errno != ENOENT || path[0] == '\0' || path[strlen(path) - 1] == '/') {
         return fail_errno(why, errno != ENOENT ? errno : EISDIR, "cannot write '%s'", path);
@@ -133,13 +132,13 @@ static enum error read_texts(const char *path, struct worker_file *out, struct r
         }
     }
     if (!account_name_is_plain(json_member_bytes(out->document, "scanner"))) {
-        return fail(why, ERROR_INVALID, "%s: scanner is a name of letters, digits and '._-@~'",
+        return fail(why, ERROR_INVALID, "%s: scanner must be a name of letters, digits and '._-@~'",
                     path);
     }
     return hex_parse(json_member_bytes(out->document, "private_key"), out->private_key,
                      sizeof out->private_key)
                ? OK
-               : fail(why, ERROR_INVALID, "%s: private_key is 64 hex digits", path);
+               : fail(why, ERROR_INVALID, "%s: private_key must be 64 hex digits", path);
 }
 
 static enum error read_limits(const char *path, struct worker_file *out, struct reason *why)

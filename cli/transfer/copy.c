@@ -108,8 +108,8 @@ static enum error may_replace(const struct image_job *job, struct reason *why)
     if (error == ERROR_NOT_FOUND) {
         job->tag->state = PLAN_KEPT;
         return fail(why, ERROR_CONFLICT,
-                    "the tag has an image here that the source does not have: it stays "
-                    "(--force replaces it)");
+                    "the tag points to an image that the source does not have, so it was kept (use "
+                    "--force to replace it)");
     }
     return error;
 }
@@ -131,7 +131,8 @@ static enum error judge_conflict(struct image_job *job, struct reason *why)
         return image_copy_news(job->owner->round->copier, &job->order, why);
     }
     tag->state = PLAN_KEPT;
-    return fail(why, ERROR_CONFLICT, "somebody has pushed the tag here meanwhile: it stays");
+    return fail(why, ERROR_CONFLICT,
+                "the tag was pushed to this cluster during the import, so it was kept");
 }
 
 /* Called for a tag that differs in a stage that only promotions can change. Attachments of an image
@@ -150,7 +151,8 @@ static enum error judge_filled(const struct image_job *job, struct reason *why)
         }
     }
     return fail(why, ERROR_DENIED,
-                "%s has images already: --as-release fills it once, then it takes only promotions",
+                "%s already has images: --as-release can fill it only once, and then it accepts "
+                "only promotions",
                 name);
 }
 
@@ -233,8 +235,8 @@ static enum error judge_untagged_release(struct image_job *job, struct reason *w
     error = find_there(job, text, &there, why);
     return error != OK ? error
                        : fail(why, ERROR_DENIED,
-                              "a stage takes only tagged images: tag it at the source, or do "
-                              "without it (--tagged-only)");
+                              "a stage accepts only tagged images: tag it at the source, or skip "
+                              "it (--tagged-only)");
 }
 
 static enum error copy_untagged(struct image_job *job, struct reason *why)
@@ -247,7 +249,7 @@ static enum error copy_untagged(struct image_job *job, struct reason *why)
                                              : image_copy(round->copier, &job->order, why);
     if (error == ERROR_NOT_FOUND && !job->tag->is_named) {
         job->tag->state = PLAN_GONE;
-        return fail(why, error, "the source names this image, but does not have it");
+        return fail(why, error, "the source lists this image, but does not have it");
     }
     return error;
 }
@@ -317,7 +319,7 @@ static void run_image(struct thread_pool_job *job)
     if (image_copier_status(owner->round->copier, NULL) == OK) {
         copy_image(&image);
     } else {
-        image.tag->why = memory_string("not tried any more");
+        image.tag->why = memory_string("skipped after earlier failures");
     }
     if (atomic_fetch_sub(&owner->n_running, 1) == 1) {
         take_steps(owner);
@@ -371,7 +373,7 @@ static void run_repository(struct thread_pool_job *job)
     struct plan_repository *repository = self->repository;
     struct plan_repository *before =
         round->before != NULL ? plan_find(round->before, repository->source) : NULL;
-    struct reason why = {"not tried any more"};
+    struct reason why = {"skipped after earlier failures"};
     enum error error = image_copier_status(round->copier, NULL);
 
     if (error == OK) {

@@ -52,7 +52,7 @@ static enum error open_file(const char *path, int *fd, struct reason *why)
         return OK;
     }
     return errno == ENOENT || errno == ENOTDIR
-               ? fail(why, ERROR_NOT_FOUND, "%.400s is not there", path)
+               ? fail(why, ERROR_NOT_FOUND, "%.400s does not exist", path)
                : fail_errno(why, errno, "cannot read %.400s", path);
 }
 
@@ -75,7 +75,7 @@ static enum error read_file(const char *path, struct buffer *out, struct reason 
     }
     error = n < 0 ? fail_errno(why, errno, "cannot read %.400s", path)
             : buffer_status(out) != OK
-                ? fail(why, ERROR_TOO_LARGE, "%.400s is larger than a manifest may be", path)
+                ? fail(why, ERROR_TOO_LARGE, "%.400s exceeds the size limit for manifests", path)
                 : OK;
     close(fd);
     return error;
@@ -409,7 +409,8 @@ static enum error blob(struct source *source, const char *repository, const stru
     if (fstat(fd, &status) != 0 || (uint64_t)status.st_size != size ||
         lseek(fd, (off_t)offset, SEEK_SET) < 0) {
         close(fd);
-        return fail(why, ERROR_CORRUPT, "%.400s has not the size that its manifest says", path);
+        return fail(why, ERROR_CORRUPT, "%.400s does not have the size that its manifest specifies",
+                    path);
     }
     posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     file = memory_alloc(sizeof *file);

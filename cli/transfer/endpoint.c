@@ -162,8 +162,9 @@ bool endpoint_pause(const struct blocking *http, unsigned *tries)
         return false;
     }
     if (wait_ms > SAID_MS) {
-        cli_note(WHO " %s; continuing in %" PRIu64 " s",
-                 http->status == 429 ? "limits requests (429)" : "does not answer as it should",
+        cli_note(WHO " %s; retrying in %" PRIu64 " s",
+                 http->status == 429 ? "is rate limiting requests (429)"
+                                     : "returned an unexpected response",
                  (wait_ms + 999) / 1000);
     }
     uv_sleep((unsigned)wait_ms);
@@ -256,7 +257,7 @@ static enum error perform(struct endpoint *endpoint, struct blocking *http,
         return fail(why, sending.error, "%s", sending.why.text);
     }
     if (buffer_status(&answer->body) != OK && answer->status < 300) {
-        return fail(why, ERROR_TOO_LARGE, WHO " answers with more than %zu bytes",
+        return fail(why, ERROR_TOO_LARGE, WHO " responded with more than %zu bytes",
                     ask->limit > 0 ? ask->limit : ERROR_LIMIT);
     }
     /* A refusal may arrive before everything was sent, and its body may exceed the limit. */
@@ -264,7 +265,7 @@ static enum error perform(struct endpoint *endpoint, struct blocking *http,
         char hint[CLI_PROXY_HINT_MAX];
 
         cli_proxy_hint(reader_url(endpoint->reader), hint);
-        return fail(why, ERROR_UNAVAILABLE, WHO " does not answer: %s%s", blocking_error(http),
+        return fail(why, ERROR_UNAVAILABLE, WHO " does not respond: %s%s", blocking_error(http),
                     hint);
     }
     read_headers(http, answer);

@@ -41,20 +41,21 @@ static struct {
 static const char *const export_usage =
     "Usage: caisson image export IMAGE... --to FILE [OPTIONS]\n"
     "\n"
-    "  --to FILE           the file; a directory if it is one or ends with '/'\n"
-    "  --base FILE         leave out the layers that this earlier export has\n"
-    "  --platform OS/ARCH  only this platform, such as linux/arm64; may be given\n"
-    "                      several times. On the other side, an image that lacks\n"
-    "                      platforms has another digest\n"
+    "  --to FILE           the output file, or a directory if the path is an existing\n"
+    "                      directory or ends with '/'\n"
+    "  --base FILE         omit the layers that are in this earlier export\n"
+    "  --platform OS/ARCH  export only this platform, such as linux/arm64;\n"
+    "                      repeatable. An image without all its platforms gets a\n"
+    "                      different digest when it is imported\n"
     "\n"
     "Writes images to a file, with all platforms, signatures, SBOMs and other\n"
-    "attachments, and a list signed by the cluster. `caisson image import` reads it\n"
-    "on the other side, and so do podman and skopeo: it is an OCI image layout. If it\n"
-    "is interrupted, run it again: it continues where it stopped.\n"
+    "attachments, and a list signed by the cluster. The file is an OCI image layout,\n"
+    "which `caisson image import`, podman and skopeo can read. If the export is\n"
+    "interrupted, run the command again to resume.\n"
     "\n"
     "IMAGE may also be a repository, for all its tags, or a pattern such as 'apps/**'\n"
-    "or 'apps/**:1.4'. Repositories of a pattern that lack the image are named and\n"
-    "skipped; an argument that chooses nothing is an error.\n"
+    "or 'apps/**:1.4'. Matching repositories that do not have the image are reported\n"
+    "and skipped. An argument that matches nothing is an error.\n"
     "\n"
     "Example:\n"
     "  caisson image export apps/web:1.4 'base/**' --to bundle.tar\n";
@@ -165,7 +166,7 @@ static int plan(struct export *export, const struct cli_args *args)
         }
         if (json_array_size(export->plan.images) > LAYOUT_IMAGES_MAX) {
             return cli_fail(CLI_FAILED,
-                            "one export has at most %u images: name some of the repositories",
+                            "an export can contain at most %u images: specify fewer repositories",
                             LAYOUT_IMAGES_MAX);
         }
         if (args->is_dry_run) {
@@ -179,7 +180,8 @@ static int plan(struct export *export, const struct cli_args *args)
             return code;
         }
     }
-    return cli_fail(CLI_CONFLICT, "tags change faster than they can be read: name single ones");
+    return cli_fail(CLI_CONFLICT,
+                    "tags change faster than they can be read: specify individual tags");
 }
 
 /* --- copying ---------------------------------------------------------------------------------- */
@@ -249,9 +251,10 @@ static enum error check_room(const struct export *export, struct reason *why)
 
         needed += layout_writer_has(export->writer, &item->digest, item->size) ? 0 : item->size;
     }
-    return needed <= room ? OK
-                          : fail(why, ERROR_FULL, "%s: %s are needed, and the disk has room for %s",
-                                 given.to, CLI_SIZE(needed), CLI_SIZE(room));
+    return needed <= room
+               ? OK
+               : fail(why, ERROR_FULL, "%s: %s are needed, and the disk has only %s free", given.to,
+                      CLI_SIZE(needed), CLI_SIZE(room));
 }
 
 static enum error copy_all(struct export *export, struct reason *why)
@@ -332,7 +335,7 @@ static void report(const struct export *export, bool is_dry_run)
     cli_line("%s %s %zu image%s and attachments, %s", given.to, is_dry_run ? "would have" : "has",
              images, cli_plural((int64_t)images), CLI_SIZE(plan->bytes));
     if (plan->n_left_out > 0) {
-        cli_line("%zu layer%s left out, which %s has", plan->n_left_out,
+        cli_line("%zu layer%s omitted (already in %s)", plan->n_left_out,
                  plan->n_left_out == 1 ? " was" : "s were", given.base);
     }
     if (is_dry_run) {
@@ -395,8 +398,8 @@ static int read_platforms(struct remote_names *out)
 
         if (!platform_is_valid(text) || strchr(text, ',') != NULL) {
             return cli_fail(CLI_USAGE,
-                            "--platform wants one platform, such as linux/amd64 or linux/arm/v7, "
-                            "not '%.100s'",
+                            "--platform requires one platform, such as linux/amd64 or "
+                            "linux/arm/v7, not '%.100s'",
                             text);
         }
         while (k < out->n && strcmp(out->items[k], text) != 0) {
@@ -480,7 +483,7 @@ static int run_image_export(const struct cli_args *args)
     return code;
 }
 
-#define NAME_IMAGES "name what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"
+#define NAME_IMAGES "specify what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"
 
 const struct cli_command cli_export_commands[] = {
     {"image export", CLI_NEW, "write images to a file, for an air-gapped network", export_usage,

@@ -70,11 +70,11 @@ static enum error read_argument(struct source *source, const char *text, struct 
         error = source->kind->repositories(source, add_choice, reading, why);
         if (error == OK && reading->choices->n == before) {
             error = fail(why, ERROR_NOT_FOUND,
-                         "no repository matches %s, or you may not pull from it",
+                         "no repository matches %s, or you do not have permission to pull from it",
                          reading->repository);
         }
     } else if (!repository_name_is_valid(bytes_of_string(reading->repository))) {
-        error = fail(why, ERROR_INVALID, "\"%.200s\" is not the name of a repository",
+        error = fail(why, ERROR_INVALID, "\"%.200s\" is not a valid repository name",
                      reading->repository);
     } else {
         add_choice(reading, reading->repository);

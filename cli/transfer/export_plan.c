@@ -301,7 +301,8 @@ static enum error add_all_tags(struct walk *walk, const struct export_choice *ch
         }
     }
     if (!has_tags && !choice->is_match) {
-        return fail(why, ERROR_NOT_FOUND, "%s has no tags, or you may not pull from it",
+        return fail(why, ERROR_NOT_FOUND,
+                    "%s has no tags, or you do not have permission to pull from it",
                     walk->repository);
     }
     if (!has_tags) {
@@ -363,7 +364,7 @@ enum error export_plan_make(const struct export_request *request, struct export_
     }
     for (size_t i = 0; i < request->n && error == OK; i++) {
         if (!has_chosen[i]) {
-            error = fail(why, ERROR_NOT_FOUND, "%.300s chooses no image%s: nothing was exported",
+            error = fail(why, ERROR_NOT_FOUND, "%.300s matches no image%s: nothing was exported",
                          request->arguments[i],
                          request->platforms->n > 0 ? " of these platforms" : "");
         }

@@ -174,7 +174,7 @@ static void add_grant(struct harbor *harbor, const char *kind, const char *name,
             json_object_set_new(row, "problem",
                                 json_string(strcmp(kind, "group") == 0
                                                 ? "map it to a group here: caisson directory"
-                                                : "no name for an account here"));
+                                                : "not a valid account name in Caisson"));
         }
     }
     json_array_append_new(json_object_get(row, "grants"), json_sprintf("%s:%s", actions, pattern));
@@ -369,12 +369,11 @@ enum error harbor_read(const struct source_options *given, const struct names *n
                        struct reason *why)
 {
     struct harbor harbor = {.names = names, .out = json_array()};
-    enum error error =
-        given->user == NULL
-            ? fail(why, ERROR_INVALID,
-                   "Harbor tells its members only to administrators: give --source-user and "
-                   "--source-password-file")
-            : registry_source_reader(given, &harbor.reader, why);
+    enum error error = given->user == NULL
+                           ? fail(why, ERROR_INVALID,
+                                  "Harbor shows project members only to administrators: specify "
+                                  "--source-user and --source-password-file")
+                           : registry_source_reader(given, &harbor.reader, why);
 
     if (error == OK) {
         error = read_all(&harbor, why);

@@ -455,8 +455,8 @@ static enum error fetch(const struct image *image, const char *digest, struct so
         body->pushed_ms = image->order->pushed_ms;
     } else if (is_schema_1(buffer_view(&body->body))) { /* If signed, it fails its digest, too. */
         error = fail(why, ERROR_UNSUPPORTED,
-                     "it has the format of Docker before 2016 (schema 1): `skopeo copy --format "
-                     "v2s2` converts it, to another digest");
+                     "it uses the obsolete Docker schema 1 format: convert it with `skopeo copy "
+                     "--format v2s2`, which changes its digest");
     }
     return error == ERROR_CONFLICT ? ERROR_DENIED : error;
 }
@@ -493,8 +493,8 @@ bool image_copy_is_substitute(struct image_copier *copier, struct image_order *o
     order->substitute = substitute;
     digest_format(&substitute, text);
     snprintf(order->lacks.text, sizeof order->lacks.text,
-             "the file lacks %.240s. The rest is here as %s, without the digest and the signatures "
-             "of the whole index, which only allow_sparse would keep",
+             "the file lacks %.240s. The rest was imported as %s, without the digest and the "
+             "signatures of the whole index, which only allow_sparse would keep",
              lacks, text);
     return true;
 }

@@ -68,7 +68,7 @@ static enum error open_source(struct import *import, struct reason *why)
     }
     return error == ERROR_UNSUPPORTED
                ? fail(why, ERROR_INVALID,
-                      "%.200s is neither the URL of a registry nor a directory with one",
+                      "%.200s is neither the URL of a registry nor a registry's directory",
                       import->order.from.location)
                : error;
 }
@@ -83,14 +83,14 @@ static void add_remarks(const struct import *import, struct plan *plan, bool is_
     }
     if (hides_untagged && import->order.pinned == NULL) {
         plan_remark(plan, NULL,
-                    "the source cannot list its untagged images, so those are left out. If anybody "
-                    "pulls by digest, name the digests with --pinned FILE, or import the "
-                    "directory of a docker-registry, which has them all",
+                    "the source cannot list its untagged images, so they are skipped. If clients "
+                    "pull by digest, list the digests with --pinned FILE, or import the directory "
+                    "of a docker-registry, which has them all",
                     false);
     }
     if (is_moving) {
         plan_remark(plan, NULL,
-                    "people still push to the source: make it read-only, and import once more",
+                    "the source is still receiving pushes: make it read-only, and import again",
                     false);
     }
     plan_check_found(plan);
@@ -313,9 +313,9 @@ static enum error choose_image(struct import *import, struct reason *why)
         snprintf(import->image, sizeof import->image, "%s%s", repository,
                  import->order.from.location + strlen(import->repository_url)) >=
             (int)sizeof import->image) {
-        return fail(
-            why, ERROR_INVALID,
-            "the URL of one image is https://HOST/REPOSITORY:TAG, and takes no --repositories");
+        return fail(why, ERROR_INVALID,
+                    "the URL of one image must be https://HOST/REPOSITORY:TAG, and cannot be "
+                    "combined with --repositories");
     }
     import->order.only = (struct cli_list){{import->image}, 1};
     error = read_names(import, why);
@@ -348,10 +348,12 @@ static int run_with_source(struct import *import)
 int import_check_source(const struct source_options *from)
 {
     if ((from->user != NULL) != (from->password_file != NULL)) {
-        return cli_fail(CLI_USAGE, "--source-user and --source-password-file belong together");
+        return cli_fail(CLI_USAGE,
+                        "--source-user and --source-password-file must be used together");
     }
     if (has_login(from->location)) {
-        return cli_fail(CLI_USAGE, "give the login by --source-user and --source-password-file");
+        return cli_fail(CLI_USAGE,
+                        "specify the credentials with --source-user and --source-password-file");
     }
     return from->ca_file != NULL && cli_check_pem(from->ca_file) != CLI_OK ? CLI_USAGE : CLI_OK;
 }

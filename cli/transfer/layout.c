@@ -185,7 +185,7 @@ enum error layout_read_manifest(const struct layout *layout, const struct digest
         return error;
     }
     if (place.size > MANIFEST_SIZE_MAX) {
-        error = fail(why, ERROR_TOO_LARGE, "a manifest has more than 4 MiB");
+        error = fail(why, ERROR_TOO_LARGE, "a manifest is larger than 4 MiB");
     } else {
         buffer_reserve(out, (size_t)place.size + 1);
         error =
@@ -347,8 +347,8 @@ static enum error get_blob(struct source *source, const char *repository,
     }
     if (place.size != size || offset > size) {
         layout_place_close(&place);
-        return fail(why, ERROR_CORRUPT, "the blob %s does not have the size that its manifest says",
-                    text);
+        return fail(why, ERROR_CORRUPT,
+                    "the blob %s does not have the size that its manifest specifies", text);
     }
     stream = memory_zero(sizeof *stream);
     stream->stream = (struct source_stream){.read = read_stream, .close = close_stream};
@@ -437,7 +437,7 @@ enum error layout_open(const struct source_options *given, struct source **out, 
         error = read_layout(layout, why);
     }
     if (error == OK && layout_files_is_docker(files)) {
-        cli_note("%s is a Docker archive: its images get digests of their own here",
+        cli_note("%s is a Docker archive: its images get new digests when they are imported",
                  layout->source.name);
     }
     if (error != OK) {

@@ -61,13 +61,15 @@ static enum error compare_images(const struct layout *layout, const json_t *imag
         listed = json_member_string(images, buffer_string(&name));
         if (listed == NULL || strcmp(listed, text) != 0) {
             error = fail(why, ERROR_CORRUPT, "%s is %s the cluster signed", buffer_string(&name),
-                         listed == NULL ? "not in the list that" : "another image than");
+                         listed == NULL ? "not in the list that"
+                                        : "a different image from the one that");
         }
         json_object_del(rest, buffer_string(&name));
     }
     json_object_foreach(rest, key, value)
     {
-        error = error == OK ? fail(why, ERROR_CORRUPT, "%s is missing: the cluster signed it", key)
+        error = error == OK ? fail(why, ERROR_CORRUPT,
+                                   "%s is missing, although it is in the signed list", key)
                             : error;
     }
     buffer_release(&name);
@@ -97,10 +99,9 @@ static enum error check_list(struct layout *layout, struct signed_list *list, st
 
     if (!layout->is_signed) {
         return layout->must_be_signed
-                   ? fail(
-                         why, ERROR_DENIED,
-                         "no cluster signed it, so --trust cannot be fulfilled: only what `caisson "
-                         "image export` writes has a signed list")
+                   ? fail(why, ERROR_DENIED,
+                          "it is not signed by a cluster, which --trust requires: only files from "
+                          "`caisson image export` have a signed list")
                    : OK;
     }
     error = layout_file_read(layout->files, LAYOUT_LIST, SIGNED_LIST_MAX, &text, why);
@@ -182,11 +183,11 @@ static enum error check_blob(struct walk *walk, const struct reference *referenc
     if (error != OK) {
         return error;
     }
-    error = place.size != reference->size
-                ? fail(why, ERROR_CORRUPT,
-                       "it has %" PRIu64 " bytes instead of the %" PRIu64 " that its manifest says",
-                       place.size, reference->size)
-                : check_bytes(walk, &reference->digest, &place, why);
+    error = place.size != reference->size ? fail(why, ERROR_CORRUPT,
+                                                 "it has %" PRIu64 " bytes instead of the %" PRIu64
+                                                 " that its manifest specifies",
+                                                 place.size, reference->size)
+                                          : check_bytes(walk, &reference->digest, &place, why);
     if (error != OK) {
         reason_prefix(why, "the blob %s", text);
     }

@@ -192,8 +192,8 @@ static enum error read_entries(struct layout_files *files, struct reason *why)
                     "writes images, `docker export` only the files of a container)");
     }
     return error == OK && files->link[0] != '\0'
-               ? fail(why, ERROR_INVALID, "\"%.200s\" is a link, and a layout has none",
-                      files->link)
+               ? fail(why, ERROR_INVALID,
+                      "\"%.200s\" is a link, which is not allowed in an image layout", files->link)
                : error;
 }
 
@@ -253,7 +253,7 @@ enum error layout_files_open(const char *location, struct layout_files **out, st
 
     *out = NULL;
     if (descriptor < 0 || fstat(descriptor, &status) != 0) {
-        error = errno == ENOENT ? fail(why, ERROR_NOT_FOUND, "%s is not there", location)
+        error = errno == ENOENT ? fail(why, ERROR_NOT_FOUND, "%s does not exist", location)
                                 : fail_errno(why, errno, "%s", location);
         if (descriptor >= 0) {
             close(descriptor);
@@ -305,7 +305,8 @@ static enum error open_file(const struct layout_files *files, const char *path,
     if (descriptor < 0) {
         return errno == ENOENT ? ERROR_NOT_FOUND
                : errno == ELOOP
-                   ? fail(why, ERROR_INVALID, "%s is a link, and a layout has none", path)
+                   ? fail(why, ERROR_INVALID,
+                          "%s is a link, which is not allowed in an image layout", path)
                    : fail_errno(why, errno, "%s", path);
     }
     if (fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode)) {

@@ -199,7 +199,7 @@ static enum error visit_index(struct search *search, const struct digest *digest
         if (error == OK && layout->is_signed &&
             digest_set_has(&layout->gaps.absent, &child->digest) &&
             platform_is_wanted(&search->platforms, entries, i)) {
-            error = fail(why, ERROR_CORRUPT, "%s is missing: the cluster signed it",
+            error = fail(why, ERROR_CORRUPT, "%s is missing, although it is in the signed list",
                          json_member_string(json_array_get(entries, i), "digest"));
         }
     }

@@ -118,11 +118,11 @@ static enum error check_directory(const struct layout_writer *writer, struct rea
         }
     }
     closedir(directory);
-    return is_empty || is_ours
-               ? OK
-               : fail(why, ERROR_EXISTS,
-                      "%s has files that are from no earlier export: choose an empty directory",
-                      writer->location);
+    return is_empty || is_ours ? OK
+                               : fail(why, ERROR_EXISTS,
+                                      "%s contains files that are not from an earlier export: "
+                                      "choose an empty directory",
+                                      writer->location);
 }
 
 /* Call make for each directory of blobs: durable_make_directory() at the start,
@@ -152,7 +152,7 @@ static enum error open_part(struct layout_writer *writer, struct reason *why)
     if (flock(writer->descriptor, LOCK_EX | LOCK_NB) != 0) {
         close(writer->descriptor);
         writer->descriptor = -1;
-        return fail(why, ERROR_BUSY, "another export writes to %s", writer->part);
+        return fail(why, ERROR_BUSY, "another export is writing to %s", writer->part);
     }
     return OK;
 }
@@ -169,7 +169,7 @@ static enum error open_archive(struct layout_writer *writer, struct reason *why)
         fstat(writer->descriptor, &status) == 0 && status.st_size > 0) {
         close(writer->descriptor);
         writer->descriptor = -1;
-        return fail(why, ERROR_EXISTS, "%s was not written by an export: move it away",
+        return fail(why, ERROR_EXISTS, "%s was not written by an export: move it elsewhere",
                     writer->part);
     }
     return ftruncate(writer->descriptor, (off_t)writer->end) == 0

@@ -49,7 +49,7 @@ static enum error read_rule(const char *text, struct names_rule *out, struct rea
 
     if (sign == NULL) {
         return fail(why, ERROR_INVALID,
-                    "--map wants FROM=TO, such as 'team/**=dev/**', not '%.200s'", text);
+                    "--map requires FROM=TO, such as 'team/**=dev/**', not '%.200s'", text);
     }
     from = bytes_of(text, (size_t)(sign - text));
     out->text = text;
@@ -96,8 +96,8 @@ enum error names_read(const struct cli_list *map, const struct cli_list *only, c
         size--;
     }
     if (size > 0 && !repository_name_is_valid(bytes_of(into, size))) {
-        return fail(why, ERROR_INVALID, "--into '%.200s' cannot begin the name of a repository",
-                    into);
+        return fail(why, ERROR_INVALID,
+                    "--into '%.200s' is not a valid prefix for repository names", into);
     }
     snprintf(out->into, sizeof out->into, "%.*s", (int)size, size > 0 ? into : "");
     return OK;
@@ -230,14 +230,14 @@ enum error names_find(const struct names *names, const char *source, char out[NA
                  names->into[0] != '\0' && mapped.size > 0 ? "/" : "", buffer_string(&mapped));
     if (error == OK && whole.size == 0 && buffer_status(&whole) == OK) {
         error = fail(why, ERROR_INVALID,
-                     "the source has images without the name of a repository: say --into NAME");
+                     "the source has images without a repository name: specify --into NAME");
     } else if (error == OK && (buffer_status(&whole) != OK || buffer_status(&mapped) != OK ||
                                !repository_name_is_valid(buffer_view(&whole)))) {
-        error = fail(why, ERROR_INVALID,
-                     "%.200s cannot be the name of a repository here (lower-case letters and "
-                     "digits, with '/', '.', '_' or '-' between them, up to %d): give it another "
-                     "one by --map '%.200s=NAME'",
-                     buffer_string(&mapped), NAME_MAX_SIZE, source);
+        error =
+            fail(why, ERROR_INVALID,
+                 "%.200s is not a valid repository name (lower-case letters and digits, with '/', "
+                 "'.', '_' or '-' between them, up to %d): rename it with --map '%.200s=NAME'",
+                 buffer_string(&mapped), NAME_MAX_SIZE, source);
     }
     if (error == OK) {
         snprintf(out, NAME_MAX_SIZE + 1, "%s", buffer_string(&whole));

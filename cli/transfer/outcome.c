@@ -91,7 +91,7 @@ static void each_left_out(const struct plan *plan, left_out_visit visit, void *d
         } else if (repository->n_tags + repository->n_untagged == 0 &&
                    names_want_all(plan->names, repository->source)) {
             visit(data, &(struct left_out){repository->source, NULL,
-                                           "the source shows no tag in it", false});
+                                           "the source lists no tags in it", false});
         }
         each_image_left_out(repository->source, repository->tags, repository->n_tags, visit, data);
         each_image_left_out(repository->source, repository->untagged, repository->n_untagged, visit,

@@ -180,15 +180,16 @@ static enum error check_chosen(const struct filling *filling, const struct sourc
     if (plan->n + plan->n_remarks == 0 && filling->example[0] == '\0') {
         return fail(filling->why, ERROR_NOT_FOUND, "%.200s shows no repository%s", source->name,
                     strstr(source->name, "://") != NULL
-                        ? ": it may show them only to another login (--source-user)"
+                        ? ": they may be visible only to another user (--source-user)"
                         : "");
     }
     for (size_t i = 0; i < only->n; i++) {
         if (!filling->has_chosen[i]) {
-            (void)fail(&why, ERROR_NOT_FOUND,
-                       "'%.150s' matches no repository of the source, which has names such as "
-                       "'%s'; '*' stays within a part of a name, '**' does not",
-                       only->items[i], filling->example);
+            (void)fail(
+                &why, ERROR_NOT_FOUND,
+                "'%.150s' matches no repository of the source, which has names such as '%s'; '*' "
+                "matches within one path segment, and '**' matches across segments",
+                only->items[i], filling->example);
             plan_remark(plan, NULL, why.text, true);
         }
     }
@@ -389,9 +390,9 @@ void plan_check_found(struct plan *plan)
     }
     if (!has_any) {
         plan_remark(plan, NULL,
-                    "no image was found. The path of a URL must be a repository, or the beginning "
-                    "of their names, as `docker pull` takes them, not a page of a web interface; "
-                    "and registries hide what the login (--source-user) may not pull",
+                    "no image was found. The path of a URL must be a repository, or a prefix of "
+                    "repository names, as in `docker pull`, not a page of a web UI. Registries "
+                    "also hide images that the user (--source-user) cannot pull",
                     true);
     }
 }

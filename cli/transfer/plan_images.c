@@ -140,7 +140,7 @@ static enum error list_images(struct source *source, const struct names *names,
     if (error == OK || error == ERROR_UNSUPPORTED || !filling.wants_untagged) {
         return OK;
     }
-    reason_prefix(why, "its untagged images cannot be listed (--tagged-only does without)");
+    reason_prefix(why, "its untagged images cannot be listed (use --tagged-only to skip them)");
     return error;
 }
 

@@ -150,13 +150,13 @@ static void bring(const struct cli_client *client, const char *from,
     struct cli_reply reply = {0};
 
     if (cli_request(client, &call, &reply) != CLI_OK) {
-        repository->why = memory_string("the cluster did not answer: run the same command again");
+        repository->why = memory_string("the cluster did not respond: run the same command again");
     } else if (reply.status != 201) {
         const json_t *error = json_array_get(json_object_get(reply.body, "errors"), 0);
         const char *message = json_member_string(error != NULL ? error : reply.body, "message");
 
         repository->is_waiting = reply.status == 202;
-        repository->why = memory_string(message != NULL ? message : "the cluster refuses it");
+        repository->why = memory_string(message != NULL ? message : "the cluster rejected it");
     }
     cli_reply_release(&reply);
 }
@@ -180,7 +180,7 @@ static void finish(const struct cli_client *client, struct target *target, const
     struct reason why;
 
     if (lacks_images(repository)) {
-        repository->why = memory_string("it enters the stage only with all its images");
+        repository->why = memory_string("it can enter the stage only together with all its images");
     } else if (remove_others(target, first, repository, &why) == OK) {
         bring(client, first, repository);
     } else {

@@ -23,9 +23,8 @@ enum error signed_key_parse(struct bytes text, struct signed_key *out, struct re
         signature_key_of_pem(text, out->bytes)) {
         return OK;
     }
-    return fail(
-        why, ERROR_INVALID,
-        "it has no Ed25519 public key: `caisson signing-key show` prints that of a cluster");
+    return fail(why, ERROR_INVALID,
+                "it has no Ed25519 public key: `caisson signing-key show` prints a cluster's key");
 }
 
 enum error signed_key_read(const char *path, struct signed_key *out, struct reason *why)
@@ -86,7 +85,7 @@ static enum error check_signature(const json_t *signature, const char *type, str
                     : fail(why, ERROR_DENIED,
                            "the list of images was signed with the key %.64s, which is not known "
                            "here: get the public key from the cluster that it comes from (`caisson "
-                           "signing-key show`), and name the file by --trust",
+                           "signing-key show`), and specify that file with --trust",
                            key_id != NULL ? key_id : "of nobody");
 }
 

@@ -18,14 +18,18 @@
 
 #include <stdio.h>
 
-#define NAME_A_CLUSTER "name one cluster by letters, digits, '.', '_' and '-'"
+#define NAME_A_CLUSTER "specify one cluster name, made of letters, digits, '.', '_' and '-'"
 
 static struct {
     const char *file;
 } given;
 
 static const struct cli_column columns[] = {
-    {"CLUSTER", "name"}, {"KEY", "key"}, {"ADDED", "added", cli_cell_time}, {"BY", "by"}, {0},
+    {"CLUSTER", "name"},
+    {"KEY", "key"},
+    {"ADDED", "added", cli_cell_time},
+    {"BY", "by", .is_minor = true},
+    {0},
 };
 
 static void print_own_key(const json_t *body)
@@ -64,7 +68,7 @@ static int read_key(const struct setting_call *call, json_t *body)
     struct signed_key key;
 
     if (file == NULL) {
-        return cli_fail(CLI_USAGE, "name the file with the key: --key-file FILE");
+        return cli_fail(CLI_USAGE, "specify the key file: --key-file FILE");
     }
     if (signed_key_read(file, &key, &why) != OK) {
         return cli_fail(call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED, "%s", why.text);
@@ -129,9 +133,9 @@ const struct cli_command cli_signing_key_commands[] = {
     {"signing-key show", CLI_NEW, "print this cluster's public key, or a trusted one",
      "Usage: caisson signing-key show [NAME]\n"
      "\n"
-     "Without a name, prints the public key (Ed25519, PEM) of this cluster's exports,\n"
-     "receipts, proofs and drills. It never changes. Give it to the clusters that\n"
-     "import your exports.\n"
+     "Without a name, prints the public key (Ed25519, PEM) that verifies this\n"
+     "cluster's exports, receipts, proofs and drills. The key never changes. Give it\n"
+     "to the clusters that import your exports.\n"
      "\n"
      "Example:\n"
      "  caisson signing-key show > cluster.pub\n",
@@ -139,7 +143,7 @@ const struct cli_command cli_signing_key_commands[] = {
     {"signing-key create", CLI_NEW, "trust the exports of another cluster",
      "Usage: caisson signing-key create NAME --key-file FILE\n"
      "\n"
-     "  --key-file FILE  what `caisson signing-key show` prints there\n"
+     "  --key-file FILE  the output of `caisson signing-key show` on the other cluster\n"
      "\n"
      "Adds the key of another cluster, under any name. Its exports can then be\n"
      "imported without --trust.\n"
@@ -150,7 +154,7 @@ const struct cli_command cli_signing_key_commands[] = {
     {"signing-key update", CLI_NEW, "replace the key of another cluster",
      "Usage: caisson signing-key update NAME --key-file FILE\n"
      "\n"
-     "  --key-file FILE  what `caisson signing-key show` prints there\n"
+     "  --key-file FILE  the output of `caisson signing-key show` on the other cluster\n"
      "\n"
      "Exports that were signed with the old key then need --trust.\n"
      "\n"
@@ -160,7 +164,7 @@ const struct cli_command cli_signing_key_commands[] = {
     {"signing-key delete", CLI_NEW, "stop trusting another cluster",
      "Usage: caisson signing-key delete NAME\n"
      "\n"
-     "Removes the key. Images that were imported stay.\n"
+     "Removes the key. Images that were already imported are kept.\n"
      "\n"
      "Example:\n"
      "  caisson signing-key delete headquarters\n",

@@ -73,7 +73,8 @@ static enum error open_output(struct spool *spool, struct reason *why)
     spool->output = mkostemp(path, O_CLOEXEC);
     return spool->output >= 0 && unlink(path) == 0
                ? OK
-               : fail_errno(why, errno, "make a temporary file in %s (TMPDIR names another place)",
+               : fail_errno(why, errno,
+                            "create a temporary file in %s (set TMPDIR to use another location)",
                             spool->directory);
 }
 
@@ -82,11 +83,11 @@ static enum error put(struct spool *spool, const uint8_t *data, size_t size, str
     enum error error =
         size <= spool->room - spool->n_written
             ? durable_write_at(spool->output, bytes_of(data, size), spool->n_written, why)
-            : fail(why, ERROR_FULL, "it would take more than nine tenths of the free space");
+            : fail(why, ERROR_FULL, "it would use more than 90 percent of the free space");
     bool ends_header = spool->n_written < TAR_BLOCK && spool->n_written + size >= TAR_BLOCK;
 
     if (error != OK) {
-        reason_prefix(why, "its temporary copy in %s (TMPDIR names another place)",
+        reason_prefix(why, "its temporary copy in %s (set TMPDIR to use another location)",
                       spool->directory);
         return error;
     }
@@ -97,7 +98,7 @@ static enum error put(struct spool *spool, const uint8_t *data, size_t size, str
 
 static enum error cut(const struct spool *spool, const char *name, struct reason *why)
 {
-    return fail(why, ERROR_CORRUPT, "it is cut short: it ends at byte %" PRIu64 ", inside %s data",
+    return fail(why, ERROR_CORRUPT, "it is truncated: it ends at byte %" PRIu64 ", inside %s data",
                 spool->n_read, name);
 }
 

@@ -94,7 +94,7 @@ static enum error not_tar(struct reason *why)
 
 static enum error cut(const struct reader *in, struct reason *why)
 {
-    return fail(why, ERROR_CORRUPT, "it is cut short: it ends at byte %" PRIu64 ", inside an entry",
+    return fail(why, ERROR_CORRUPT, "it is truncated: it ends at byte %" PRIu64 ", inside an entry",
                 in->end);
 }
 
@@ -144,7 +144,7 @@ static enum error read_records(struct reader *in, struct bytes text, struct reas
             error = bytes_to_uint(value, &in->size) == OK ? OK : bad_records(in, why);
         } else if (bytes_starts_with(key, BYTES_LITERAL("GNU.sparse."))) {
             error = fail(why, ERROR_UNSUPPORTED,
-                         "it has sparse files: make the archive without --sparse");
+                         "it has sparse files: create the archive without --sparse");
         }
     }
     return error;
@@ -247,7 +247,7 @@ static enum error read_entry(struct reader *in, struct tar_entry *entry, tar_vis
         path += 2 + strspn(path + 2, "/");
     }
     if (leads_out(path)) {
-        return fail(why, ERROR_INVALID, "the path \"%.200s\" leads out of it", path);
+        return fail(why, ERROR_INVALID, "the path \"%.200s\" points outside the archive", path);
     }
     snprintf(link, sizeof link, BYTES_FMT, BYTES_ARG(field(in->block, LINK)));
     entry->link = strlen(link) < 100 ? link : "";
@@ -272,7 +272,7 @@ static enum error read_header(struct reader *in, struct tar_entry *entry, tar_vi
     }
     if (type == 'S') {
         return fail(why, ERROR_UNSUPPORTED,
-                    "it has sparse files: make the archive without --sparse");
+                    "it has sparse files: create the archive without --sparse");
     }
     if (type >= '1' && type <= '6') {
         entry->size = 0; /* Links, devices and directories have no content. */
@@ -308,7 +308,7 @@ enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *
     enum error error = OK;
 
     if (fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode)) {
-        return fail(why, ERROR_UNSUPPORTED, "it is not a file that can be read at any place");
+        return fail(why, ERROR_UNSUPPORTED, "it is not a seekable file");
     }
     in.end = (uint64_t)status.st_size;
     while (error == OK) {
@@ -318,8 +318,8 @@ enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *
         if (error == OK && n < TAR_BLOCK) {
             return in.at == 0 ? not_tar(why)
                               : fail(why, ERROR_CORRUPT,
-                                     "it is cut short: it ends at byte %" PRIu64
-                                     " without the mark of an end",
+                                     "it is truncated: it ends at byte %" PRIu64
+                                     " without an end-of-archive marker",
                                      in.end);
         }
         if (error == OK && is_zero(in.block)) {

@@ -299,7 +299,7 @@ void target_remove(struct target *target, const char *repository, const char *re
     }
     snprintf(path, sizeof path, "/v2/%s/manifests/%s", repository, reference);
     if (endpoint_ask(target->endpoint, &ask, &answer, &why) != OK) {
-        cli_note("%s of %s stays: %s", reference, repository, why.text);
+        cli_note("%s of %s could not be removed: %s", reference, repository, why.text);
     }
     endpoint_answer_release(&answer);
 }

@@ -181,8 +181,9 @@ static enum error replay_batches(struct replay *replay, size_t i, struct reason 
         replay->has_last = true;
         while (batch.n > 0) {
             if (!batch_view_record(&batch, &record) || !replay_record(replay, &record)) {
-                return fail(why, ERROR_CORRUPT, "%s: a record of the batch at offset %llu is wrong",
-                            image->path, (unsigned long long)batch.offset);
+                return fail(why, ERROR_CORRUPT,
+                            "%s: a record of the batch at offset %llu is invalid", image->path,
+                            (unsigned long long)batch.offset);
             }
         }
         replay->out->segments.items[i].end_index = replay->position.next_index;
@@ -198,7 +199,7 @@ static enum error check_header(const struct replay *replay, size_t i, struct rea
 
     if (strcmp(header->cluster, replay->cluster) != 0 || header->member != replay->member) {
         return fail(why, ERROR_FOREIGN,
-                    "%s is of member %016llx of cluster %s: check the configured data directory",
+                    "%s belongs to node %016llx of cluster %s: check the configured data directory",
                     image->path, (unsigned long long)header->member, header->cluster);
     }
     if (header->number != replay->out->segments.items[i].number ||
@@ -271,7 +272,8 @@ static enum error replay_segment(struct replay *replay, size_t i, struct reason 
         return drop_unused(replay, i, why);
     }
     if (replay->is_sealed && i + 1 == segments->n) {
-        return fail(why, ERROR_CORRUPT, "%s says that the log goes on, but segment %llu is missing",
+        return fail(why, ERROR_CORRUPT,
+                    "%s indicates that the log continues, but segment %llu is missing",
                     replay->image.path, (unsigned long long)segments->items[i].number + 1);
     }
     return OK;

@@ -239,7 +239,7 @@ static void switch_segment(struct log_thread *log, int fd, const struct segment_
     segment_list_add(&log->segments,
                      (struct segment_entry){.number = next->number, .size = next->file_size});
     count_bytes(log);
-    LOG_DEBUG("the log goes on in segment %llu at index %llu", (unsigned long long)next->number,
+    LOG_DEBUG("the log continues in segment %llu at index %llu", (unsigned long long)next->number,
               (unsigned long long)next->start.next_index);
 }
 

@@ -45,7 +45,7 @@ static enum error fill(int fd, uint64_t size, const char *path, struct reason *w
 
     /* Some file systems cannot preallocate; there, writing the zeros below allocates. */
     if (fallocate(fd, 0, 0, (off_t)size) != 0 && is_full(errno)) {
-        error = fail(why, ERROR_FULL, "no space for the %llu bytes of %s: make room",
+        error = fail(why, ERROR_FULL, "no space for the %llu bytes of %s: free some space",
                      (unsigned long long)size, path);
     }
     for (uint64_t offset = 0; offset < size && error == OK; offset += SEGMENT_PAGE) {

@@ -62,7 +62,7 @@ static void set_low(struct segment_preparer *preparer, bool is_low, const char *
         if (is_low) {
             LOG_ERROR("the log cannot prepare its next segment: %s; free some space", why);
         } else {
-            LOG_INFO("the log has its next segment again");
+            LOG_INFO("the log's next segment is available again");
         }
         preparer->low_changed(preparer->data);
     }
@@ -144,8 +144,8 @@ enum error segment_preparer_take(struct segment_preparer *preparer, uint64_t num
         was_low = preparer->is_low;
         if (preparer->is_low && !preparer->is_missed) {
             preparer->is_missed = true;
-            LOG_ERROR("the log is at its end and the disk is full: this member takes no entries "
-                      "until there is space");
+            LOG_ERROR(
+                "the log and the disk are full: this node accepts no entries until there is space");
         }
         uv_cond_wait(&preparer->changed, &preparer->lock);
     }

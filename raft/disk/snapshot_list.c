@@ -121,7 +121,7 @@ enum error snapshot_check(const char *path, const char *cluster, const struct sn
     error = snapshot_reader_verify(reader, why);
     *about = *snapshot_reader_about(reader); /* The reader still owns its configuration. */
     if (error == OK && (about->index != name->index || about->term != name->term)) {
-        error = fail(why, ERROR_CORRUPT, "%s has another index or term than its name", path);
+        error = fail(why, ERROR_CORRUPT, "the index or term in %s does not match its name", path);
     }
     if (error == OK) {
         error = configuration_decode(buffer_view(&about->configuration), &configuration, why);

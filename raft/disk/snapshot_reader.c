@@ -36,11 +36,11 @@ struct snapshot_reader {
     struct snapshot_about about;
 };
 
-#define TAKE_ANOTHER "it must come again from another member"
+#define TAKE_ANOTHER "it must be fetched again from another node"
 
 static enum error damaged(const struct snapshot_reader *reader, uint64_t offset, struct reason *why)
 {
-    return fail(why, ERROR_CORRUPT, "%s is damaged or cut at offset %llu; " TAKE_ANOTHER,
+    return fail(why, ERROR_CORRUPT, "%s is damaged or truncated at offset %llu; " TAKE_ANOTHER,
                 reader->path, (unsigned long long)offset);
 }
 
@@ -90,7 +90,7 @@ static enum error read_header(struct snapshot_reader *reader, const char *cluste
         return damaged(reader, 0, why);
     }
     if (memcmp(head + 8, cluster, CLUSTER_ID_SIZE) != 0) {
-        return fail(why, ERROR_FOREIGN, "%s is of cluster %.32s, not of %s", reader->path,
+        return fail(why, ERROR_FOREIGN, "%s belongs to cluster %.32s, not to %s", reader->path,
                     (const char *)head + 8, cluster);
     }
     reader->crc = crc32c(bytes_of(head, sizeof head));

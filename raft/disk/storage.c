@@ -106,7 +106,7 @@ static enum error check_terms(const struct storage *storage, struct reason *why)
         term = loaded->entries[loaded->n - 1].term;
     }
     if (term > storage->vote.term) {
-        return fail(why, ERROR_CORRUPT, "%s/vote is of term %llu, though the log reached term %llu",
+        return fail(why, ERROR_CORRUPT, "%s/vote has term %llu, though the log reached term %llu",
                     storage->log_directory, (unsigned long long)storage->vote.term,
                     (unsigned long long)term);
     }
@@ -181,7 +181,7 @@ static void advise_replacement(struct reason *why)
         const struct reason damage = *why;
 
         (void)fail(why, ERROR_CORRUPT,
-                   "%s; this member may have lost what it acknowledged and must not vote: wipe its "
+                   "%s; this node may have lost what it acknowledged and must not vote: wipe its "
                    "data directory and let it join again",
                    damage.text);
     }
@@ -374,7 +374,7 @@ enum error storage_bootstrap(struct storage *storage, const struct raft_configur
 
     PRE(!storage->is_loaded);
     if (!storage_is_empty(storage)) {
-        return fail(why, ERROR_EXISTS, "%s is a member's already", storage->log_directory);
+        return fail(why, ERROR_EXISTS, "%s already belongs to a node", storage->log_directory);
     }
     entry = raft_malloc(sizeof *entry);
     CHECK(entry != NULL);

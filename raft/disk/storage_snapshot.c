@@ -55,7 +55,7 @@ static enum error reconcile_without(struct storage *storage, size_t n_damaged, s
     }
     return fail(why, ERROR_CORRUPT, "%s: %s, and the log begins at index %llu",
                 storage->snapshot_directory,
-                n_damaged == 0 ? "no snapshot is there" : "no snapshot is intact",
+                n_damaged == 0 ? "there is no snapshot" : "no snapshot is intact",
                 (unsigned long long)storage->loaded.start_index);
 }
 
@@ -68,7 +68,7 @@ static enum error reconcile_with(struct storage *storage, size_t n_damaged, stru
 
     if (index + 1 < loaded->start_index) {
         return fail(why, ERROR_CORRUPT,
-                    "%s: the newest intact snapshot is of index %llu, and the log begins at %llu",
+                    "%s: the newest intact snapshot has index %llu, and the log begins at %llu",
                     storage->snapshot_directory, (unsigned long long)index,
                     (unsigned long long)loaded->start_index);
     }

@@ -146,7 +146,7 @@ static enum error take_slot(struct vote_file *file, const uint8_t *content, size
     if (memcmp(chosen->cluster, file->cluster, CLUSTER_ID_SIZE) != 0 ||
         chosen->member != file->member) {
         return fail(why, ERROR_FOREIGN,
-                    "%s is of member %016llx of cluster %.32s, not of member %016llx of cluster "
+                    "%s belongs to node %016llx of cluster %.32s, not to node %016llx of cluster "
                     "%.32s: check the configured data directory",
                     path, (unsigned long long)chosen->member, chosen->cluster,
                     (unsigned long long)file->member, file->cluster);

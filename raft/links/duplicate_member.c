@@ -63,11 +63,10 @@ static void count_refusal(struct transport *transport, uint64_t id)
         transport->twin_ms = now;
     }
     if (transport->n_refused == REFUSALS_N) {
-        LOG_ERROR(
-            "two processes run as %s: this node listens to one of them only. If one runs on a "
-            "copy of the data directory, stop it now: both could vote. To add a node, start "
-            "it with an empty directory",
-            member_name(transport->options.names, id).text);
+        LOG_ERROR("two processes are running as %s: this node listens to one of them only. If one "
+                  "runs on a copy of the data directory, stop it now: both could vote. To add a "
+                  "node, start it with an empty directory",
+                  member_name(transport->options.names, id).text);
     }
 }
 
@@ -104,6 +103,6 @@ enum error duplicate_member_refused(struct peer *peer, struct reason *why)
 {
     peer->backoff_ms = TRANSPORT_BACKOFF_MS_MAX;
     return fail(why, ERROR_FOREIGN,
-                "it listens to another process that runs as this member: is this one's data "
-                "directory a copy? Then stop this one");
+                "it is connected to another process that runs as this node: if this data directory "
+                "is a copy, stop this process");
 }

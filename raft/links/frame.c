@@ -122,7 +122,8 @@ enum error frame_append(struct buffer *out, unsigned kind, struct bytes body)
 static enum error end_decoding(const struct unpacker *in, unsigned kind, struct reason *why)
 {
     if (unpack_end(in) != OK) {
-        return fail(why, ERROR_INVALID, "the body of a %s frame is garbage", frame_kind_name(kind));
+        return fail(why, ERROR_INVALID, "the body of a %s frame is malformed",
+                    frame_kind_name(kind));
     }
     return OK;
 }
@@ -164,7 +165,7 @@ enum error frame_decode_hello(struct bytes body, struct hello *out, struct reaso
     copy_text(out->address, unpack_string(&in, HELLO_ADDRESS_MAX));
     error = end_decoding(&in, FRAME_HELLO, why);
     if (error == OK && (!bytes_equal_string(magic, "caisson") || out->id == 0)) {
-        error = fail(why, ERROR_INVALID, "the hello is not that of a caisson node");
+        error = fail(why, ERROR_INVALID, "the handshake is not from a caisson node");
     }
     return error;
 }
@@ -278,7 +279,7 @@ enum error frame_decode_offer(struct bytes body, struct snapshot_offer *offer,
     if (!valid || unpack_end(&in) != OK || message->last_index == 0) {
         raft_configuration_close(&message->conf);
         raft_configuration_init(&message->conf);
-        return fail(why, ERROR_INVALID, "the body of an install snapshot frame is garbage");
+        return fail(why, ERROR_INVALID, "the body of an install snapshot frame is malformed");
     }
     return OK;
 }

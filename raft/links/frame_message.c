@@ -259,7 +259,7 @@ enum error frame_encode_message(struct buffer *out, const struct raft_message *m
         encode_timeout_now(out, &message->timeout_now);
         return frame_end(out, begin);
     default:
-        IMPOSSIBLE("a message type that goes another way, or none");
+        IMPOSSIBLE("an unknown message type, or one that is not sent this way");
     }
 }
 
@@ -299,7 +299,8 @@ enum error frame_decode_message(unsigned kind, struct bytes body, struct raft_me
     unpack_start(&in, body);
     if (!decode(kind, &in, out) || unpack_end(&in) != OK) {
         frame_release_message(out);
-        return fail(why, ERROR_INVALID, "the body of a %s frame is garbage", frame_kind_name(kind));
+        return fail(why, ERROR_INVALID, "the body of a %s frame is malformed",
+                    frame_kind_name(kind));
     }
     return OK;
 }

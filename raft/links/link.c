@@ -55,8 +55,8 @@ static enum error check_hello(struct link *link, const struct hello *hello, stru
     uint64_t proved = stream_peer_node(&link->stream);
 
     if (strcmp(hello->cluster, link->self->cluster) != 0) {
-        return fail(why, ERROR_FOREIGN, "it is of cluster %s, this is cluster %s", hello->cluster,
-                    link->self->cluster);
+        return fail(why, ERROR_FOREIGN, "it belongs to cluster %s, but this is cluster %s",
+                    hello->cluster, link->self->cluster);
     }
     if (hello->id != proved) {
         return fail(why, ERROR_FOREIGN,
@@ -145,7 +145,7 @@ static void on_received(struct stream *stream, struct bytes bytes)
 
 static void on_ended(struct stream *stream)
 {
-    link_close(link_of(stream), ERROR_PEER, "the other side ended the connection");
+    link_close(link_of(stream), ERROR_PEER, "the other side closed the connection");
 }
 
 static void on_drained(struct stream *stream)
@@ -207,7 +207,7 @@ struct link *link_connect(uv_loop_t *loop, const char *address, uint64_t id,
     link->id = id;
     error = stream_connect(&link->stream, loop, address, tls, id, HANDSHAKE_MS, &stream_events);
     if (error != OK) {
-        (void)fail(why, error, "\"%.60s\" is no address", address);
+        (void)fail(why, error, "\"%.60s\" is not a valid address", address);
         buffer_release(&link->in);
         free(link);
         return NULL;

@@ -231,7 +231,8 @@ enum error snapshot_receive_piece(struct link *link, const struct frame *frame, 
         return fail(why, ERROR_INVALID, "a snapshot piece does not follow the one before");
     }
     if (piece.offset + piece.data.size - receive->written > (uint64_t)2 * SNAPSHOT_WINDOW) {
-        return fail(why, ERROR_INVALID, "snapshot pieces come faster than they are asked for");
+        return fail(why, ERROR_INVALID,
+                    "snapshot pieces are arriving faster than they were requested");
     }
     waiting = memory_alloc(sizeof *waiting + piece.data.size);
     waiting->size = piece.data.size;

@@ -124,7 +124,7 @@ static enum error incoming_up(struct transport *transport, struct link *link,
         struct link *other = container_of(item, struct link, item);
 
         if (other != link && other->up && other->id == link->id) {
-            link_close(other, ERROR_CANCELED, "the node opened a new one");
+            link_close(other, ERROR_CANCELED, "the node opened a new link");
         }
     }
     return OK;
@@ -140,7 +140,7 @@ static enum error on_link_up(struct link *link, const struct hello *hello, struc
     }
     peer = transport_find(transport, link->id);
     if (peer == NULL || peer->link != link) {
-        return fail(why, ERROR_CANCELED, "the link is not wanted any more");
+        return fail(why, ERROR_CANCELED, "the link is no longer needed");
     }
     peer->backoff_ms = TRANSPORT_BACKOFF_MS_MIN;
     peer->error[0] = '\0';
@@ -320,7 +320,7 @@ static void close_if_silent(const struct transport *transport, struct link *link
     char text[80];
 
     if (now > link->heard_ms && now - link->heard_ms > limit_ms) {
-        snprintf(text, sizeof text, "nothing was heard for %u ms", limit_ms);
+        snprintf(text, sizeof text, "nothing was received for %u ms", limit_ms);
         link_close(link, ERROR_TIMEOUT, text);
     }
 }

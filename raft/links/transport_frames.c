@@ -54,10 +54,10 @@ static enum error outgoing_frame(const struct transport *transport, struct peer 
     case FRAME_TWIN:
         return duplicate_member_refused(peer, why);
     case FRAME_REMOVED:
-        fail_stop("%s says that this one was removed from the cluster, or replaced by another node "
-                  "of its name. To have the node back, rename node.json in the data directory to "
-                  "given-up.json, and let it join again. It then keeps its blobs, which may be the "
-                  "last copies",
+        fail_stop("%s reports that this node was removed from the cluster, or replaced by another "
+                  "node with the same name. To add the node again, rename node.json in the data "
+                  "directory to given-up.json, and let it join again. It then keeps its blobs, "
+                  "which may be the last copies",
                   member_name(transport->options.names, peer->id).text);
     default:
         return fail(why, ERROR_INVALID, "a frame of kind %s does not belong on this link",

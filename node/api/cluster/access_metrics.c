@@ -64,7 +64,7 @@ static void add_ending_keys(struct worker *worker, struct buffer *out)
     ending = ending_keys_count(&txn, now_ms);
     catalog_read_end(&txn);
     buffer_print(out,
-                 "# HELP " ENDING " Keys that end soon.\n# TYPE " ENDING " gauge\n" ENDING
+                 "# HELP " ENDING " Keys that expire soon.\n# TYPE " ENDING " gauge\n" ENDING
                  "{owner=\"person\"} %zu\n" ENDING "{owner=\"robot\"} %zu\n",
                  ending.n_people, ending.n_robots);
 }
@@ -75,8 +75,9 @@ void access_metrics(struct worker *worker, struct buffer *out)
 {
     struct directory_logins *external = logins_directory(access_logins(worker->access));
 
-    buffer_append_string(out, "# HELP " SECONDS " Time of the steps of questions to directories.\n"
-                              "# TYPE " SECONDS " summary\n");
+    buffer_append_string(out, "# HELP " SECONDS
+                              " Duration of each step of directory queries.\n# TYPE " SECONDS
+                              " summary\n");
     directories_times(directory_logins_directories(external), add_time, out);
     buffer_append_string(out, "# HELP " LOGINS " Logins by directory and result.\n"
                               "# TYPE " LOGINS " counter\n");
@@ -84,8 +85,9 @@ void access_metrics(struct worker *worker, struct buffer *out)
     buffer_append_string(out, "# HELP " FAILED " Failures at directories and issuers, by kind.\n"
                               "# TYPE " FAILED " counter\n");
     provider_failures_walk(access_provider_failures(worker->access), add_failures, out);
-    buffer_append_string(out, "# HELP " AGE " Since the leader last looked up all people again.\n"
-                              "# TYPE " AGE " gauge\n");
+    buffer_append_string(out, "# HELP " AGE
+                              " Time since the leader last refreshed all users.\n# TYPE " AGE
+                              " gauge\n");
     recheck_ages(worker->upkeep->recheck, add_age, out);
     add_ending_keys(worker, out);
 }

@@ -126,19 +126,19 @@ static void gauge_metrics(const struct bucket_view *view, bool exists, struct bu
         const char *name, *help;
         uint64_t value;
     } gauges[] = {
-        {"caisson_bucket_up", "1 while the bucket answers this node.", view->status.is_up},
-        {"caisson_bucket_stored_bytes", "Content that has an object.", view->objects.stored.bytes},
-        {"caisson_bucket_waiting_bytes", "Content that waits to be written.",
+        {"caisson_bucket_up", "1 while this node can reach the bucket.", view->status.is_up},
+        {"caisson_bucket_stored_bytes", "Content that is stored in the bucket.",
+         view->objects.stored.bytes},
+        {"caisson_bucket_waiting_bytes", "Content waiting to be uploaded.",
          view->objects.waiting.bytes},
-        {"caisson_bucket_dead_bytes", "Objects that wait to be deleted.", view->objects.dead.bytes},
-        {"caisson_bucket_cache_bytes", "This node's copies that may leave its disk.",
+        {"caisson_bucket_dead_bytes", "Objects waiting to be deleted.", view->objects.dead.bytes},
+        {"caisson_bucket_cache_bytes", "Cached copies that this node can evict from its disk.",
          view->cache.bytes},
-        {"caisson_bucket_missing_objects", "Objects that are lost, and not written again yet.",
+        {"caisson_bucket_missing_objects", "Lost objects that have not been uploaded again yet.",
          view->objects.missing.blobs},
-        {"caisson_bucket_unreadable_objects",
-         "Of the missing objects: those that the bucket does not return.",
+        {"caisson_bucket_unreadable_objects", "Missing objects that the bucket fails to return.",
          view->objects.unreadable.blobs},
-        {"caisson_bucket_unknown_objects", "Keys that this node's last verify did not know.",
+        {"caisson_bucket_unknown_objects", "Unknown keys found by this node's last verification.",
          view->unknown_objects},
     };
 
@@ -154,7 +154,7 @@ static void gauge_metrics(const struct bucket_view *view, bool exists, struct bu
 static void request_metrics(const struct s3_counts *counts, struct buffer *out)
 {
     metric_heading(out, "caisson_bucket_requests_total", "counter",
-                   "Requests of this node to the bucket.");
+                   "Requests from this node to the bucket.");
     for (unsigned i = 0; counts != NULL && i < S3_OPERATIONS; i++) {
         for (unsigned k = 0; k < S3_RESULTS; k++) {
             uint64_t n = counts->requests[i][k];
@@ -168,7 +168,7 @@ static void request_metrics(const struct s3_counts *counts, struct buffer *out)
         }
     }
     metric_heading(out, "caisson_bucket_bytes_total", "counter",
-                   "Bytes between this node and the bucket.");
+                   "Bytes transferred between this node and the bucket.");
     if (counts != NULL) {
         buffer_print(out,
                      "caisson_bucket_bytes_total{direction=\"sent\"} %" PRIu64 "\n"
@@ -181,7 +181,7 @@ static void request_metrics(const struct s3_counts *counts, struct buffer *out)
 static void pull_metrics(const struct cold *cold, struct buffer *out)
 {
     metric_heading(out, "caisson_bucket_pulls_total", "counter",
-                   "Pulls at this node of blobs that have an object.");
+                   "Pulls from this node of blobs that are in the bucket.");
     if (cold != NULL) {
         buffer_print(out,
                      "caisson_bucket_pulls_total{source=\"disk\"} %" PRIu64 "\n"

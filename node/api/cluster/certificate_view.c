@@ -77,11 +77,10 @@ static void warn_of_peers(const struct member_view *member, uint64_t now_ms, jso
     }
     format_end(&member->peers, ends);
     json_array_append_new(
-        warnings,
-        json_sprintf("%s should have renewed its certificate for the other nodes, which %s %s: %s",
-                     member->name, has_ended ? "expired at" : "ends at", ends,
-                     member->reachable ? "its log says why it has not"
-                                       : "it does so when it is started"));
+        warnings, json_sprintf("%s should have renewed its cluster certificate, which %s %s: %s",
+                               member->name, has_ended ? "expired at" : "ends at", ends,
+                               member->reachable ? "its log shows the cause"
+                                                 : "it renews the certificate when it starts"));
 }
 
 static void warn_of_clients(const struct member_view *member, uint64_t now_ms, json_t *warnings)
@@ -95,11 +94,10 @@ static void warn_of_clients(const struct member_view *member, uint64_t now_ms, j
     }
     format_end(period, ends);
     json_array_append_new(
-        warnings,
-        json_sprintf("the certificate that %s shows clients %s %s: put a new one into its "
-                     "tls.certificate and tls.key; with acme.directory, the "
-                     "leader's log says why it was not renewed",
-                     member->name, has_ended ? "expired at" : "ends at", ends));
+        warnings, json_sprintf("the certificate that %s presents to clients %s %s: install a new "
+                               "one as its tls.certificate and tls.key; with acme.directory, the "
+                               "leader's log shows why it was not renewed",
+                               member->name, has_ended ? "expired at" : "ends at", ends));
 }
 
 void certificates_warn(const struct cluster_view *view, json_t *warnings)
@@ -108,10 +106,11 @@ void certificates_warn(const struct cluster_view *view, json_t *warnings)
 
     if (view->refuses_certificate) {
         json_array_append_new(
-            warnings, json_sprintf("%s cannot use what is in its tls.certificate and tls.key now: "
-                                   "it shows clients the old certificate, and would not start "
-                                   "with broken files. Its log says what is wrong",
-                                   view->node_name));
+            warnings,
+            json_sprintf(
+                "%s cannot load its current tls.certificate and tls.key: it still presents the old "
+                "certificate to clients, and would fail to restart. Its log shows the cause",
+                view->node_name));
     }
     for (size_t i = 0; i < view->n_members; i++) {
         warn_of_peers(&view->members[i], now_ms, warnings);

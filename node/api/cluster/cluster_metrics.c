@@ -31,18 +31,20 @@ static void log_metrics(const struct cluster_view *view, struct buffer *out)
 {
     const struct consensus_status *log = &view->log;
 
-    metric(out, "caisson_raft_is_leader", "gauge", "1 on the leader.", log->role == ROLE_LEADER);
+    metric(out, "caisson_raft_is_leader", "gauge", "1 if this node is the leader.",
+           log->role == ROLE_LEADER);
     metric(out, "caisson_raft_has_quorum", "gauge",
            "1 while this node is in contact with a majority.", log->has_quorum);
     metric(out, "caisson_raft_states_differ", "gauge",
-           "Members that had another state than this node at the same entry.", log->states_differ);
+           "Nodes whose state differed from this node's at the same log entry.",
+           log->states_differ);
     metric(out, "caisson_raft_term", "gauge", "Current term.", log->progress.term);
     metric(out, "caisson_raft_last_index", "gauge", "Index of the last entry in this node's log.",
            log->progress.last_index);
     metric(out, "caisson_raft_commit_index", "gauge", "Highest index known to be committed.",
            log->progress.commit_index);
-    metric(out, "caisson_raft_applied_index", "gauge", "Highest index in this node's catalog.",
-           view->catalog_index);
+    metric(out, "caisson_raft_applied_index", "gauge",
+           "Highest index applied to this node's metadata database.", view->catalog_index);
     metric(out, "caisson_raft_snapshot_index", "gauge", "Index of the newest snapshot.",
            log->progress.snapshot_index);
     metric(out, "caisson_raft_elections_total", "counter", "Elections that this node won.",
@@ -51,12 +53,12 @@ static void log_metrics(const struct cluster_view *view, struct buffer *out)
            log->progress.log_bytes);
     metric(out, "caisson_raft_snapshot_bytes", "gauge", "Bytes of the newest snapshot.",
            log->progress.snapshot_bytes);
-    metric(out, "caisson_raft_guard_held_total", "counter", "Results held by the guard's gate.",
-           log->guard_held);
+    metric(out, "caisson_raft_guard_held_total", "counter",
+           "Results held back by the Raft safety guard.", log->guard_held);
     metric(out, "caisson_raft_guard_clamped_acks_total", "counter",
-           "Acknowledgements cut by the guard.", log->guard_clamped_acks);
+           "Acknowledgments capped by the Raft safety guard.", log->guard_clamped_acks);
     metric(out, "caisson_raft_guard_clamped_commits_total", "counter",
-           "Commit indexes cut by the guard.", log->guard_clamped_commits);
+           "Commit indexes capped by the Raft safety guard.", log->guard_clamped_commits);
 }
 
 /* --- log syncs ------------------------------------------------------------------------------- */
@@ -65,8 +67,8 @@ static void fsync_metrics(const struct consensus_status *log, struct buffer *out
 {
     uint64_t n = 0;
 
-    buffer_append_string(out, "# HELP caisson_raft_fsync_seconds How long syncs of the log took.\n"
-                              "# TYPE caisson_raft_fsync_seconds histogram\n");
+    buffer_append_string(out, "# HELP caisson_raft_fsync_seconds Duration of log syncs.\n# TYPE "
+                              "caisson_raft_fsync_seconds histogram\n");
     for (size_t i = 0; i < FSYNC_CLASSES_N; i++) {
         n += log->fsync_classes[i];
         buffer_print(out, "caisson_raft_fsync_seconds_bucket{le=\"%g\"} %" PRIu64 "\n",
@@ -103,15 +105,15 @@ static const struct member_metric {
     const char *name, *help;
     size_t offset; /* Of a uint64_t in struct member_status. */
 } member_metrics[] = {
-    {"caisson_member_applied_index", "What the member has applied, by its own word.",
+    {"caisson_member_applied_index", "Highest log index that the node reports as applied.",
      offsetof(struct member_status, progress.applied_index)},
-    {"caisson_member_commit_index", "What the member knows to be committed.",
+    {"caisson_member_commit_index", "Highest log index that the node knows to be committed.",
      offsetof(struct member_status, progress.commit_index)},
-    {"caisson_member_log_bytes", "Bytes of the member's log segments.",
+    {"caisson_node_log_bytes", "Bytes of the member's log segments.",
      offsetof(struct member_status, progress.log_bytes)},
-    {"caisson_member_free_bytes", "Free bytes on the member's disk.",
+    {"caisson_node_free_bytes", "Free bytes on the member's disk.",
      offsetof(struct member_status, free_bytes)},
-    {"caisson_member_round_trip_microseconds", "Last round trip to the member.",
+    {"caisson_node_round_trip_microseconds", "Last round trip to the member.",
      offsetof(struct member_status, round_trip_us)},
 };
 
@@ -132,14 +134,15 @@ static void member_metric(const struct cluster_view *view, const struct member_m
 
 static void state_metrics(const struct cluster_view *view, struct buffer *out)
 {
-    buffer_append_string(out, "# HELP caisson_member_up 1 while this node has a link to it.\n"
-                              "# TYPE caisson_member_up gauge\n");
+    buffer_append_string(out, "# HELP caisson_member_up 1 while this node is connected to the "
+                              "other node.\n# TYPE caisson_member_up gauge\n");
     for (size_t i = 0; i < view->n_members; i++) {
         label(out, "caisson_member_up", view->members[i].name);
         buffer_print(out, "%d\n", view->members[i].reachable);
     }
-    buffer_append_string(out, "# HELP caisson_member_clock_skew_seconds Its wall clock less this "
-                              "node's.\n# TYPE caisson_member_clock_skew_seconds gauge\n");
+    buffer_append_string(out,
+                         "# HELP caisson_member_clock_skew_seconds The other node's wall clock "
+                         "minus this node's.\n# TYPE caisson_member_clock_skew_seconds gauge\n");
     for (size_t i = 0; i < view->n_members; i++) {
         const struct member_status *told = view_status(view, view->members[i].id);
 
@@ -152,7 +155,8 @@ static void state_metrics(const struct cluster_view *view, struct buffer *out)
 
 static void health_metrics(const struct cluster_view *view, struct buffer *out)
 {
-    metric_heading(out, "caisson_member_health", "gauge", "1 for the state that it reports.");
+    metric_heading(out, "caisson_member_health", "gauge",
+                   "1 for the health state that the node reports.");
     for (size_t i = 0; i < view->n_members; i++) {
         const struct member_status *told = view_status(view, view->members[i].id);
         enum member_health health = told != NULL ? told->health : HEALTH_UNKNOWN;
@@ -163,7 +167,7 @@ static void health_metrics(const struct cluster_view *view, struct buffer *out)
         }
     }
     metric_heading(out, "caisson_member_disk_wait_seconds", "gauge",
-                   "How long its disk keeps it waiting.");
+                   "Time that the node has been waiting for its disk.");
     for (size_t i = 0; i < view->n_members; i++) {
         const struct member_status *told = view_status(view, view->members[i].id);
 
@@ -172,7 +176,7 @@ static void health_metrics(const struct cluster_view *view, struct buffer *out)
             buffer_print(out, "%.3f\n", (double)told->disk_wait_ms / 1e3);
         }
     }
-    metric_heading(out, "caisson_cluster_problems", "gauge", "Problems of the cluster.");
+    metric_heading(out, "caisson_cluster_problems", "gauge", "Current problems in the cluster.");
     for (size_t i = 0; i < PROBLEM_KINDS_N; i++) {
         buffer_print(out, "caisson_cluster_problems{kind=\"%s\"} %u\n", problem_words[i].name,
                      view->verdict.counts[i]);
@@ -200,10 +204,9 @@ static void certificate_sample(const struct certificate_gauge *gauge, const char
 static void certificate_metrics(const struct cluster_view *view, struct buffer *out)
 {
     static const struct certificate_gauge gauges[] = {
-        {"caisson_certificate_expiry_seconds", "Until the certificate ends; negative: since.",
-         false},
-        {"caisson_certificate_lifetime_seconds", "From the certificate's beginning to its end.",
-         true},
+        {"caisson_certificate_expiry_seconds",
+         "Time until the certificate expires; negative if it has expired.", false},
+        {"caisson_certificate_lifetime_seconds", "Total validity period of the certificate.", true},
     };
 
     for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
@@ -219,7 +222,7 @@ static void certificate_metrics(const struct cluster_view *view, struct buffer *
         certificate_sample(gauge, view->node_name, "ca", &view->ca, out);
     }
     metric(out, "caisson_certificate_files_refused", "gauge",
-           "1 while this node cannot use the changed files of its certificate for clients.",
+           "1 while this node cannot load the changed files of its client-facing certificate.",
            view->refuses_certificate);
 }
 
@@ -230,71 +233,73 @@ static void repair_metrics(const struct cluster_view *view, struct buffer *out)
     const struct repair_status *repair = &view->repair;
 
     metric(out, "caisson_repair_missing_blobs", "gauge",
-           "Blobs that this node should get from others.", repair->missing);
-    metric(out, "caisson_repair_missing_bytes", "gauge", "Their bytes that have not arrived yet.",
+           "Blobs that this node still has to fetch from other nodes.", repair->missing);
+    metric(out, "caisson_repair_missing_bytes", "gauge", "Bytes that this node still has to fetch.",
            repair->missing_bytes);
     metric(out, "caisson_repair_moving_blobs", "gauge",
-           "Blobs that have enough copies and belong on this node.", repair->moving);
+           "Fully replicated blobs that rebalancing will move to this node.", repair->moving);
     metric(out, "caisson_repair_moving_bytes", "gauge", "Their bytes.", repair->moving_bytes);
-    metric(out, "caisson_repair_bytes_per_second", "gauge", "Over the last seconds.",
-           repair->bytes_per_second);
-    metric(out, "caisson_repair_fetched_blobs_total", "counter", "Blobs fetched from others.",
+    metric(out, "caisson_repair_bytes_per_second", "gauge",
+           "Repair transfer rate over the last few seconds.", repair->bytes_per_second);
+    metric(out, "caisson_repair_fetched_blobs_total", "counter", "Blobs fetched from other nodes.",
            repair->fetched);
     metric(out, "caisson_repair_fetched_bytes_total", "counter", "Their bytes.",
            repair->fetched_bytes);
     metric(out, "caisson_repair_failed_fetches_total", "counter",
-           "Fetches that no holder could serve, or that could not be stored; they are tried again.",
+           "Fetches that no node could serve or that could not be stored; they are retried.",
            repair->failed);
     metric(out, "caisson_repair_is_full", "gauge",
-           "1 while nothing is fetched because the disk has too little room.", repair->is_full);
+           "1 while repair is paused because the disk is low on space.", repair->is_full);
     metric(out, "caisson_repair_cannot_write", "gauge",
-           "1 while this node fails to write the file of a copy.",
+           "1 while this node cannot write blob copies to its disk.",
            repair->write_failure.text[0] != '\0');
-    metric(out, "caisson_lost_blobs", "gauge", "Blobs that no node has a good copy of.",
+    metric(out, "caisson_lost_blobs", "gauge", "Blobs with no intact copy on any node.",
            repair->lost);
-    metric(out, "caisson_quarantined_blobs_total", "counter",
-           "Copies of this node that were found bad.", view->quarantined);
+    metric(out, "caisson_quarantined_blobs_total", "counter", "Damaged copies found on this node.",
+           view->quarantined);
 }
 
 static void collection_metrics(const struct cluster_view *view, struct buffer *out)
 {
     metric(out, "caisson_collected_manifests_total", "counter",
-           "Untagged manifests that this node collected as the leader.", view->collector.manifests);
+           "Untagged manifests that this node garbage collected as the leader.",
+           view->collector.manifests);
     metric(out, "caisson_collected_blobs_total", "counter",
-           "Blobs that this node collected as the leader.", view->collector.blobs);
-    metric(out, "caisson_collected_bytes_total", "counter", "Their bytes, of one copy each.",
-           view->collector.bytes);
+           "Blobs that this node garbage collected as the leader.", view->collector.blobs);
+    metric(out, "caisson_collected_bytes_total", "counter",
+           "Bytes of garbage collected blobs, counting one copy of each.", view->collector.bytes);
     metric(out, "caisson_collection_due_leases", "gauge",
-           "Expired leases that are not collected yet; 1000: or more.", view->collector.due);
+           "Expired leases that are not yet collected, capped at 1000.", view->collector.due);
     metric(out, "caisson_collection_starts_in_seconds", "gauge",
-           "Time until the leader begins to collect due content; 0: it does already.",
+           "Time until the leader starts garbage collection; 0 if it has started.",
            view->collection.waits_ms / 1000);
     metric(out, "caisson_collection_last_timestamp_seconds", "gauge",
-           "When something was collected last, by any leader; 0: never.",
+           "Time when any leader last garbage collected content; 0 if never.",
            view->collection.last.ended_ms / 1000);
     metric(out, "caisson_collection_lag_seconds", "gauge",
-           "Time since the oldest of these leases expired.", view->collector.lag_ms / 1000);
+           "Time since the oldest uncollected lease expired.", view->collector.lag_ms / 1000);
     metric(out, "caisson_backup_last_timestamp_seconds", "gauge",
-           "When the last complete backup ended; 0: never.", view->collection.backup_ms / 1000);
+           "Time when the last complete backup finished; 0 if never.",
+           view->collection.backup_ms / 1000);
     metric(out, "caisson_backup_partial_last_timestamp_seconds", "gauge",
-           "When the last backup without the bucket's content ended; 0: never.",
+           "Time when the last backup without the bucket's content finished; 0 if never.",
            view->collection.partial_backup.ended_ms / 1000);
     metric(out, "caisson_backup_partial_expiry_timestamp_seconds", "gauge",
-           "When that backup expires; 0: there is none.",
+           "Time when the last backup without the bucket's content expires; 0 if none.",
            view->collection.partial_backup.good_until_ms / 1000);
     metric(out, "caisson_removed_files_total", "counter",
            "Files of collected blobs that this node removed.", view->sweep.files);
     metric(out, "caisson_removed_bytes_total", "counter", "Their bytes.", view->sweep.bytes);
     metric(out, "caisson_unknown_files_total", "counter",
-           "Files on this node's disk that the catalog did not know.", view->sweep.unknown);
+           "Orphaned files found on this node's disk.", view->sweep.unknown);
 }
 
 static void history_metrics(const struct cluster_view *view, struct buffer *out)
 {
-    metric(out, "caisson_events_total", "counter", "Events of the cluster so far.",
+    metric(out, "caisson_events_total", "counter", "Total number of events in the cluster.",
            view->last_event);
-    buffer_print(out, "# HELP caisson_history_records Records of the history in the catalog.\n"
-                      "# TYPE caisson_history_records gauge\n");
+    buffer_print(out, "# HELP caisson_history_records History records in the metadata database.\n# "
+                      "TYPE caisson_history_records gauge\n");
     for (size_t i = 0; i < HISTORY_PARTS; i++) {
         buffer_print(out, "caisson_history_records{part=\"%s\"} %" PRIu64 "\n",
                      history_part_names[i], view->history_records[i]);
@@ -304,9 +309,9 @@ static void history_metrics(const struct cluster_view *view, struct buffer *out)
 void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
 {
     buffer_print(out,
-                 "# HELP caisson_build_info The program of this node; always 1.\n"
-                 "# TYPE caisson_build_info gauge\n"
-                 "caisson_build_info{version=\"%s\",commit=\"%s\",feature_level=\"%u\"} 1\n",
+                 "# HELP caisson_build_info Build information of this node; always 1.\n# TYPE "
+                 "caisson_build_info "
+                 "gauge\ncaisson_build_info{version=\"%s\",commit=\"%s\",feature_level=\"%u\"} 1\n",
                  program_version, build_commit, view->own_level);
     log_metrics(view, out);
     fsync_metrics(&view->log, out);
@@ -316,23 +321,23 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     state_metrics(view, out);
     health_metrics(view, out);
     certificate_metrics(view, out);
-    metric(out, "caisson_feature_level", "gauge", "Lowest level that all members have announced.",
-           view->level);
-    metric(out, "caisson_members", "gauge", "Members of the cluster.", view->n_members);
+    metric(out, "caisson_feature_level", "gauge",
+           "Lowest feature level that all nodes have announced.", view->level);
+    metric(out, "caisson_members", "gauge", "Nodes in the cluster.", view->n_members);
     metric(out, "caisson_underreplicated_blobs", "gauge",
            "Blobs with fewer copies than they should have.", view->under_replicated);
     repair_metrics(view, out);
     collection_metrics(view, out);
     history_metrics(view, out);
     metric(out, "caisson_receipts_pending", "gauge",
-           "Images that wait for the receipts of their stage.", view->receipts_pending);
-    metric(out, "caisson_can_lose_a_node", "gauge", "1 when any one node may go now.",
+           "Images waiting for the receipts of their stage.", view->receipts_pending);
+    metric(out, "caisson_can_lose_a_node", "gauge", "1 if any one node can be taken down now.",
            view->verdict.can_lose_a_node == VERDICT_YES);
-    metric(out, "caisson_disk_free_bytes", "gauge", "Free bytes where blobs are kept.",
-           view->space.free_bytes);
-    metric(out, "caisson_disk_total_bytes", "gauge", "Size of that file system.",
+    metric(out, "caisson_disk_free_bytes", "gauge",
+           "Free bytes on the file system that stores blobs.", view->space.free_bytes);
+    metric(out, "caisson_disk_total_bytes", "gauge", "Size of the file system that stores blobs.",
            view->space.total_bytes);
     metric(out, "process_resident_memory_bytes", "gauge", "Resident memory.", view->resident_bytes);
-    metric(out, "caisson_uptime_milliseconds", "gauge", "Since this process started.",
+    metric(out, "caisson_uptime_milliseconds", "gauge", "Time since this process started.",
            view->uptime_ms);
 }

@@ -163,13 +163,13 @@ static void judge_collection(struct cluster_view *view)
         why = "nothing is due";
     } else if (collection->is_held_up) {
         collection->state = "waiting";
-        why = "a backup is being made";
+        why = "a backup is running";
     } else if (collection->waits_ms > 0) {
         collection->state = "waiting";
-        why = "the leader was just started, or a clock was set";
+        why = "the leader has just started, or a clock was changed";
     } else {
         collection->state = "running";
-        why = "leases that ended are being taken";
+        why = "expired leases are being collected";
     }
     snprintf(collection->why, sizeof collection->why, "%s", why);
 }

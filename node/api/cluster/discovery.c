@@ -101,7 +101,7 @@ static void get_successor(struct exchange *exchange)
         !exchange_query(exchange, "name", 0, &name) ||
         !exchange_query(exchange, "raft_address", 0, &address)) {
         exchange_fail(exchange, ERROR_INVALID,
-                      &(struct reason){"member, name and raft_address are needed"});
+                      &(struct reason){"member, name and raft_address are required"});
         return;
     }
     control_status(worker->control, &log);

@@ -83,12 +83,12 @@ static enum error find(struct api_call *call, struct drill_record *out)
     }
     if (n > 1 && !is_latest) {
         return fail(call->why, ERROR_INVALID,
-                    BYTES_FMT " fits several drills: see `caisson drill list`",
+                    BYTES_FMT " matches several drills: see `caisson drill list`",
                     BYTES_ARG(call->name));
     }
     return n > 0 ? OK
                  : fail(call->why, ERROR_NOT_FOUND,
-                        "there is no such drill; `caisson drill list` shows those that are kept");
+                        "there is no such drill; `caisson drill list` lists the stored drills");
 }
 
 static enum error drill_view(struct api_call *call)
@@ -117,7 +117,7 @@ static enum error complete(struct api_call *call, const char *id, struct buffer 
     json_t *report = call->body;
     enum error error = json_is_object(report) ? drill_facts_read(report, &facts, call->why)
                                               : fail(call->why, ERROR_INVALID,
-                                                     "the body is a drill's report, as JSON");
+                                                     "the body must be a drill report in JSON");
 
     if (error != OK) {
         return error;
@@ -128,7 +128,7 @@ static enum error complete(struct api_call *call, const char *id, struct buffer 
     json_write(out, report);
     return buffer_status(out) == OK
                ? OK
-               : fail(call->why, ERROR_TOO_LARGE, "a drill's report has at most %u bytes",
+               : fail(call->why, ERROR_TOO_LARGE, "a drill report can have at most %u bytes",
                       DRILL_DOCUMENT_MAX);
 }
 

@@ -156,8 +156,8 @@ static void answer(struct joining *joining)
     char member[17];
 
     snprintf(member, sizeof member, "%016llx", (unsigned long long)joining->member);
-    LOG_INFO("%s joins as member %s, its log at %s%s", joining->name, member, joining->raft_address,
-             joining->has_shared_secret ? ", by the join secret" : "");
+    LOG_INFO("%s is joining as node %s, with Raft address %s%s", joining->name, member,
+             joining->raft_address, joining->has_shared_secret ? ", using the join secret" : "");
     if (warning != NULL) {
         LOG_WARN("%s", warning);
     }
@@ -215,11 +215,11 @@ static void propose_cb(struct control_propose *request, enum error error,
         exchange_fail(exchange, result->error, &result->why);
     } else if (is_used_up(joining)) {
         exchange_fail(exchange, ERROR_EXISTS,
-                      &(struct reason){"the member that joined with this request has run already, "
-                                       "or was removed: join with a new one"});
+                      &(struct reason){"the node that joined with this request has already run, or "
+                                       "was removed: join with a new request"});
     } else if (is_outdated(joining)) {
         exchange_fail(exchange, ERROR_UNAVAILABLE,
-                      &(struct reason){"the CA was replaced meanwhile: ask again"});
+                      &(struct reason){"the CA was replaced during the request: try again"});
     } else {
         answer(joining);
     }
@@ -275,7 +275,7 @@ static enum error read_request(struct joining *joining, struct reason *why)
     const char *secret = json_member_string(joining->body, "secret");
 
     if (secret == NULL || json_member_string(joining->body, "csr") == NULL) {
-        return fail(why, ERROR_INVALID, "secret and csr are needed");
+        return fail(why, ERROR_INVALID, "secret and csr are required");
     }
     join_token_hash(secret, joining->token_sha256);
     derive_ids(joining, json_member_string(joining->body, "csr"));
@@ -300,20 +300,21 @@ static enum error check_level(struct joining *joining, struct reason *why)
          address_is_name(joining->client_address))) {
         /* Or the first member has not announced its version yet, and the node should ask again. */
         return fail(why, ERROR_UNAVAILABLE,
-                    "not all members run a version that looks names up: upgrade them first, or "
-                    "give this node an IP address");
+                    "some nodes run a version that cannot resolve host names: upgrade them first, "
+                    "or give this node an IP address");
     }
     if (wanted < LEVEL_GUARANTEES && joining->is_witness) {
-        return fail(why, ERROR_UNAVAILABLE,
-                    "not all members run a version that knows a witness (%s): upgrade them first",
-                    versions);
+        return fail(
+            why, ERROR_UNAVAILABLE,
+            "some nodes run a version that does not support witnesses (%s): upgrade them first",
+            versions);
     }
     if (level >= (int64_t)wanted) {
         return OK;
     }
     return fail(why, ERROR_UNSUPPORTED,
-                "the cluster is at feature level %u, the program that wants to join knows %lld; "
-                "%s: install that version",
+                "the cluster is at feature level %u, but the joining node supports only level "
+                "%lld; %s: install that version",
                 wanted, (long long)level, versions);
 }
 
@@ -348,7 +349,7 @@ static enum error check_place(struct joining *joining, struct reason *why)
                 BYTES_ARG(member.name), BYTES_ARG(member.raft_address),
                 bytes_equal_string(member.name, joining->name)
                     ? ", and would be replaced: give this node another name, or stop that one first"
-                    : ": give this node addresses of its own");
+                    : ": give this node different addresses");
             break;
         }
     }
@@ -431,8 +432,8 @@ static void read_cb(struct control_read *read, enum error error)
         LOG_WARN("a join as %s was refused: its token is unknown, used up or expired",
                  joining->name);
         exchange_fail(exchange, ERROR_DENIED,
-                      &(struct reason){"the join token is unknown, used up or expired: make a new "
-                                       "one with 'caisson join-token create'"});
+                      &(struct reason){"the join token is unknown, used up or expired: create a "
+                                       "new one with 'caisson join-token create'"});
     }
     exchange_release(exchange);
 }
@@ -444,8 +445,9 @@ static void look_further(struct joining *joining)
 
     if (!access_join_attempt(exchange_worker(exchange)->access)) {
         exchange_set_header(exchange, "Retry-After", "%d", ACCESS_JOIN_MS / 1000);
-        exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                         "too many joins with a wrong token; try again in a few seconds");
+        exchange_fail_as(
+            exchange, 429, "TOOMANYREQUESTS", NULL,
+            "too many join attempts with an invalid token; try again in a few seconds");
         return;
     }
     joining->read.data = joining;

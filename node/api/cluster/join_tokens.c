@@ -122,7 +122,7 @@ static enum error invitation_delete(struct api_call *call)
         }
         if (hash.size > 0) {
             return fail(call->why, ERROR_INVALID,
-                        "the ids of several join tokens begin with " BYTES_FMT,
+                        "the IDs of several join tokens begin with " BYTES_FMT,
                         BYTES_ARG(call->name));
         }
         hash = row.key;

@@ -114,19 +114,20 @@ static enum error find_member(struct worker *worker, const json_t *body, uint64_
         return OK;
     }
     if (wanted == NULL) {
-        return fail(why, ERROR_INVALID, "member must be text: a node's name, or its id");
+        return fail(why, ERROR_INVALID, "member must be a string with a node's name or ID");
     }
     catalog_read(worker->catalog, &txn);
     *id = member_find(&txn, bytes_of_string(wanted), &member) ? member.id : 0;
     catalog_read_end(&txn);
     if (*id != 0 && member.is_witness) {
         return fail(why, ERROR_INVALID,
-                    "%.64s is a witness, and would hand back at once: name another node", wanted);
+                    "%.64s is a witness and cannot remain the leader: specify another node",
+                    wanted);
     }
-    return *id != 0
-               ? OK
-               : fail(why, ERROR_NOT_FOUND,
-                      "no member is called \"%.64s\": `caisson cluster status` lists them", wanted);
+    return *id != 0 ? OK
+                    : fail(why, ERROR_NOT_FOUND,
+                           "no node is named \"%.64s\": `caisson cluster status` lists the nodes",
+                           wanted);
 }
 
 static enum error read_body(struct handover *handover, struct bytes bytes, struct reason *why)
@@ -167,13 +168,14 @@ static void body_cb(struct exchange *exchange, struct bytes bytes)
     error = read_body(handover, bytes, &why);
     control_status(worker->control, &log);
     if (error == OK && log.leader == 0) {
-        error = fail(&why, ERROR_UNAVAILABLE, "there is no leader now: nothing to hand over");
+        error = fail(&why, ERROR_UNAVAILABLE,
+                     "there is currently no leader, so leadership cannot be transferred");
     }
     if (error == OK && handover->to == log.leader) {
-        error = fail(&why, ERROR_EXISTS, "that member leads already");
+        error = fail(&why, ERROR_EXISTS, "that node is already the leader");
     }
     if (error == OK && log.leader != log.id && exchange_is_internal(exchange)) {
-        error = fail(&why, ERROR_UNAVAILABLE, "leadership moved meanwhile; ask again");
+        error = fail(&why, ERROR_UNAVAILABLE, "the leader changed during the request; try again");
     }
     if (error != OK) {
         exchange_fail(exchange, error, &why);

@@ -103,8 +103,8 @@ static enum error check_quorum(struct api_call *call, const struct removal *remo
         return OK;
     }
     return fail(call->why, ERROR_BUSY,
-                "without %s there would be %u voting members, and this node reaches %u of them: no "
-                "quorum. Start the others, or add nodes, first",
+                "without %s there would be %u voting nodes, and this node reaches %u of them: no "
+                "quorum. Start the other nodes or add nodes first",
                 removal->name, n_voters, n_reachable);
 }
 
@@ -118,12 +118,12 @@ static enum error check_records(struct api_call *call, const struct removal *rem
     if (n == 0) {
         return OK;
     }
-    return fail(call->why, ERROR_BUSY,
-                "without %s, %" PRIu64
-                " blob%s would be on fewer than %u nodes, and could be lost: "
-                "wait until they are copied (under_replicated of `caisson cluster status`), or say "
-                "--force (lose_data=true)",
-                removal->name, n, n == 1 ? "" : "s", others);
+    return fail(
+        call->why, ERROR_BUSY,
+        "without %s, %" PRIu64
+        " blob%s would be on fewer than %u nodes, and could be lost: wait until they are copied "
+        "(under_replicated of `caisson cluster status`), or use --force (lose_data=true)",
+        removal->name, n, n == 1 ? "" : "s", others);
 }
 
 static bool is_check_wanted(void *data)
@@ -173,10 +173,10 @@ static enum error check_content(struct api_call *call, struct removal *removal)
         return OK;
     }
     if (removal->check_error == ERROR_BUSY) {
-        return fail(call->why, ERROR_BUSY,
-                    "without %s, %.380s: try again when they are repaired, or say --force "
-                    "(lose_data=true)",
-                    removal->name, removal->check_why.text);
+        return fail(
+            call->why, ERROR_BUSY,
+            "without %s, %.380s: try again when they are repaired, or use --force (lose_data=true)",
+            removal->name, removal->check_why.text);
     }
     return removal->check_error == OK
                ? OK
@@ -193,7 +193,7 @@ static enum error member_delete(struct api_call *call)
 
     if (!member_find(call->txn, call->name, &member)) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "no member is called \"" BYTES_FMT "\": `caisson cluster status` lists them",
+                    "no node is named \"" BYTES_FMT "\": `caisson cluster status` lists the nodes",
                     BYTES_ARG(call->name));
     }
     removal->member = member.id;
@@ -215,7 +215,7 @@ static enum error removal_view(struct api_call *call)
 {
     const struct removal *removal = call->state;
 
-    LOG_INFO("member %016" PRIx64 " (%s) was removed", removal->member, removal->name);
+    LOG_INFO("node %016" PRIx64 " (%s) was removed", removal->member, removal->name);
     call->answer = json_pack("{s:o, s:s}", "removed", json_sprintf("%016" PRIx64, removal->member),
                              "name", removal->name);
     return OK;
@@ -257,7 +257,7 @@ static enum error proof_view(struct api_call *call)
                              call->worker->self->cluster);
     return member_proof_add(call->answer, key.hash, api_query(call, "nonce"))
                ? OK
-               : fail(call->why, ERROR_UNAVAILABLE, "a member's address is not text");
+               : fail(call->why, ERROR_UNAVAILABLE, "a node's address is not a string");
 }
 
 const struct route routes_members[] = {

@@ -41,7 +41,7 @@ static void read_run(struct pool_work *work)
     enum error error = shared_secret_read(reading->path, reading->secret, &why);
 
     if (error != OK && error != ERROR_NOT_FOUND && may_tell()) {
-        LOG_WARN("no node can join here by join.secret_file: %s", why.text);
+        LOG_WARN("nodes cannot join through this node with join.secret_file: %s", why.text);
     }
 }
 

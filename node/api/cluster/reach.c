@@ -46,7 +46,7 @@ static void get_reach(struct exchange *exchange)
     uint64_t member;
 
     if (!hex_parse_u64(exchange_parameter(exchange, "member"), &member)) {
-        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"not the id of a member"});
+        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"not a valid node ID"});
         return;
     }
     ping = memory_alloc(sizeof *ping);
@@ -104,7 +104,7 @@ static enum error explain(struct worker *worker, const struct roll_reply *reply,
                                         : BYTES_FMT " cannot reach this node (%s)",
                      BYTES_ARG(member.name),
                      reply->status == 0 || reply->status == 502 ? reply->text.text
-                                                                : "it refuses to try");
+                                                                : "it refused to run the check");
     }
     catalog_read_end(&txn);
     return error;

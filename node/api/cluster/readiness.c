@@ -37,8 +37,8 @@
 #define COMPLAIN_MS       30000u
 
 #define READY       "ready"
-#define LOOKING     "looking for content that this node lacks"
-#define STANDING_IN "ready for now, although this node lacks content"
+#define LOOKING     "checking for content that this node is missing"
+#define STANDING_IN "ready for now, although this node is missing content"
 
 enum stage { STAGE_STARTED, STAGE_READY, STAGE_SAFE };
 
@@ -72,7 +72,7 @@ static const char *missing_of_log(const struct consensus_status *log)
         return health_text(log->health);
     }
     if (!log->has_quorum) {
-        return "no quorum: too few members reachable, or an election is under way";
+        return "no quorum: too few nodes are reachable, or an election is in progress";
     }
     return log->health == HEALTH_BEHIND || member_is_behind(log, log->id, &lag)
                ? "catching up with the log"
@@ -111,7 +111,7 @@ static uint64_t look_at_reach(struct readiness *readiness, const struct consensu
             publish(readiness, STAGE_STARTED, why.text);
             return LOOK_REACH_MS;
         }
-        LOG_WARN("this node waits no longer, but uploads through a load balancer may fail: %s",
+        LOG_WARN("this node has stopped waiting, but uploads through a load balancer may fail: %s",
                  why.text);
         readiness->is_past_links = true;
     }
@@ -138,7 +138,7 @@ static bool waits_for_links(struct readiness *readiness)
         return true;
     }
     if (problem != NULL) {
-        LOG_WARN("this node waits no longer for its links: %s", problem->text);
+        LOG_WARN("this node has stopped waiting for its connections: %s", problem->text);
     }
     publish(readiness, STAGE_READY, LOOKING);
     readiness->is_past_links = true;
@@ -188,7 +188,7 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     struct reason why;
 
     if (log->role == ROLE_LEARNER) {
-        publish(readiness, STAGE_READY, "this node does not vote yet");
+        publish(readiness, STAGE_READY, "this node is not a voter yet");
         return LOOK_REACH_MS;
     }
     if (waits_for_links(readiness)) {
@@ -205,7 +205,7 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
         publish(readiness, STAGE_READY, "");
         break;
     case ARREARS_STUCK:
-        LOG_WARN("this node waits no longer, and reports that it is safe: %s", why.text);
+        LOG_WARN("this node has stopped waiting, and reports that it is safe: %s", why.text);
         publish(readiness, STAGE_SAFE, "");
         break;
     case ARREARS_NONE:
@@ -255,7 +255,7 @@ struct readiness *readiness_open(struct worker *first)
 
     readiness->worker = first;
     CHECK(uv_mutex_init(&readiness->lock) == 0);
-    publish(readiness, STAGE_STARTED, "asking the members whether they reach this node");
+    publish(readiness, STAGE_STARTED, "checking whether the other nodes can reach this node");
     periodic_init(&readiness->job, &first->loop, tick, NULL);
     roll_call_init(&readiness->call, first, &readiness->job);
     arrears_init(&readiness->arrears, first);

@@ -44,7 +44,7 @@ static void metric(struct buffer *out, const char *name, const char *type, const
 static void request_metrics(const struct registries *registries, struct buffer *out)
 {
     metric_heading(out, "caisson_remote_requests_total", "counter",
-                   "Requests of this node to registries, by kind and result.");
+                   "Requests from this node to upstream registries, by kind and result.");
     for (size_t i = 0; i < registries->n; i++) {
         const struct upstream_status *status = &registries->items[i];
 
@@ -65,19 +65,19 @@ static void request_metrics(const struct registries *registries, struct buffer *
 
 static void registry_metrics(const struct registries *registries, struct buffer *out)
 {
-    metric_heading(out, "caisson_remote_up", "gauge", "1 if the registry's last answer was good.");
+    metric_heading(out, "caisson_remote_up", "gauge",
+                   "1 if the last request to the upstream registry succeeded.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_up{remote=\"%s\"} %d\n", registries->items[i].name,
                      registries->items[i].is_up);
     }
-    metric_heading(out, "caisson_remote_queue", "gauge",
-                   "Requests that wait for a free connection.");
+    metric_heading(out, "caisson_remote_queue", "gauge", "Requests waiting for a free connection.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_queue{remote=\"%s\"} %" PRIu64 "\n",
                      registries->items[i].name, registries->items[i].waiting);
     }
     metric_heading(out, "caisson_remote_limit_remaining", "gauge",
-                   "Pulls that the registry still allows, if it says so.");
+                   "Remaining pulls in the upstream registry's rate limit, if it reports one.");
     for (size_t i = 0; i < registries->n; i++) {
         if (registries->items[i].limit_remaining >= 0) {
             buffer_print(out, "caisson_remote_limit_remaining{remote=\"%s\"} %" PRId64 "\n",
@@ -85,7 +85,7 @@ static void registry_metrics(const struct registries *registries, struct buffer 
         }
     }
     metric_heading(out, "caisson_remote_bytes_total", "counter",
-                   "Bytes of blobs from the registry.");
+                   "Blob bytes downloaded from the upstream registry.");
     for (size_t i = 0; i < registries->n; i++) {
         buffer_print(out, "caisson_remote_bytes_total{remote=\"%s\"} %" PRIu64 "\n",
                      registries->items[i].name, registries->items[i].bytes);
@@ -100,7 +100,7 @@ static void gone_metrics(struct worker *worker, struct buffer *out)
     struct catalog_txn txn;
 
     metric_heading(out, "caisson_remote_gone_tags", "gauge",
-                   "Cached tags that the registry does not have any more.");
+                   "Cached tags that no longer exist in the upstream registry.");
     catalog_read(worker->catalog, &txn);
     REMOTE_FOR_EACH (remote, &txn) {
         struct gone_tag gone;
@@ -127,18 +127,18 @@ static void mirror_metrics(struct worker *worker, struct buffer *out)
     n = catalog_mirror_progress(&txn, mirrors, MIRRORS_MAX);
     catalog_read_end(&txn);
     metric_heading(out, "caisson_mirror_lag_seconds", "gauge",
-                   "Maximum age of the mirror's content: the time since all of it was compared.");
+                   "Maximum age of the mirror's content: the time since the last complete sync.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_lag_seconds{mirror=\"%s\"} %" PRIu64 "\n",
                      mirrors[i].name, mirror_lag_s(&mirrors[i], now_ms));
     }
     metric_heading(out, "caisson_mirror_failed", "gauge",
-                   "Repositories of the mirror whose last look failed.");
+                   "Repositories of the mirror whose last sync failed.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_failed{mirror=\"%s\"} %" PRIu64 "\n", mirrors[i].name,
                      mirrors[i].failed);
     }
-    metric_heading(out, "caisson_mirror_tags", "gauge", "Tags that the mirror has chosen.");
+    metric_heading(out, "caisson_mirror_tags", "gauge", "Tags selected by the mirror.");
     for (i = 0; i < n; i++) {
         buffer_print(out, "caisson_mirror_tags{mirror=\"%s\"} %" PRIu64 "\n", mirrors[i].name,
                      mirrors[i].tags);
@@ -160,16 +160,17 @@ void remote_metrics(struct worker *worker, struct buffer *out)
     gone_metrics(worker, out);
     mirror_metrics(worker, out);
     remotes_status(worker->remotes, &status);
-    metric(out, "caisson_remote_fetches", "gauge", "Blobs on their way to this node.",
+    metric(out, "caisson_remote_fetches", "gauge", "Blobs that this node is downloading.",
            status.fetches);
-    metric(out, "caisson_remote_followers", "gauge", "Clients and nodes that get them meanwhile.",
-           status.followers);
+    metric(out, "caisson_remote_followers", "gauge",
+           "Clients and nodes that are streaming blobs during their download.", status.followers);
     metric(out, "caisson_remote_stale_answers_total", "counter",
-           "Cached answers that a registry did not confirm in time.", status.stale_answers);
+           "Cached responses that an upstream registry did not revalidate in time.",
+           status.stale_answers);
     metric(out, "caisson_remote_wrong_total", "counter",
-           "Downloads whose content had another digest.", status.wrong);
+           "Downloads whose content did not match the digest.", status.wrong);
     metric(out, "caisson_remote_evicted_images_total", "counter",
-           "Images of remotes that this node evicted.", status.evicted);
-    metric(out, "caisson_remote_evicted_bytes_total", "counter", "Their bytes, of one copy each.",
-           status.evicted_bytes);
+           "Cached remote images that this node evicted.", status.evicted);
+    metric(out, "caisson_remote_evicted_bytes_total", "counter",
+           "Bytes of evicted images, counting one copy of each.", status.evicted_bytes);
 }

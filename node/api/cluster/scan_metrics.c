@@ -16,16 +16,16 @@ enum figure { WAITING, OLDEST, FAILED, FINISHED, WORKERS, DATABASE_AGE, DATABASE
 static const struct {
     const char *name, *type, *help;
 } metrics[FIGURES] = {
-    [WAITING] = {"caisson_scan_waiting_images", "gauge", "Images that wait for a worker."},
-    [OLDEST] = {"caisson_scan_oldest_wait_seconds", "gauge", "The longest of their waits."},
+    [WAITING] = {"caisson_scan_waiting_images", "gauge", "Images waiting for a worker."},
+    [OLDEST] = {"caisson_scan_oldest_wait_seconds", "gauge", "Longest wait of a queued image."},
     [FAILED] = {"caisson_scan_failed_images", "gauge", "Images whose last scan failed."},
-    [FINISHED] = {"caisson_scans_total", "counter", "Scans that ended under this leader."},
+    [FINISHED] = {"caisson_scans_total", "counter", "Scans that finished under this leader."},
     [WORKERS] = {"caisson_scan_workers", "gauge",
-                 "Workers with a database that have asked within ten minutes."},
+                 "Workers with a database that have polled in the last ten minutes."},
     [DATABASE_AGE] = {"caisson_scan_database_age_seconds", "gauge",
                       "Age of the workers' newest database."},
     [DATABASE_MAX_AGE] = {"caisson_scan_database_max_age_seconds", "gauge",
-                          "The age that the scanner's settings allow."},
+                          "Maximum database age that the scanner's settings allow."},
 };
 
 struct figures {

@@ -26,35 +26,36 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                            true},
     [PROBLEM_TOO_FEW_DISKS] = {"too_few_disks",
                                "Repair the disks of the nodes that are not ready, and start those "
-                               "that are down. Pulls go on at the other nodes.",
+                               "that are down. Pulls continue on the other nodes.",
                                true},
     [PROBLEM_UNREACHABLE] = {"unreachable",
-                             "On that machine: systemctl status caisson. If it runs, its ports for "
-                             "members are closed, or its address has changed.",
+                             "On that machine, run systemctl status caisson. If the node is "
+                             "running, its cluster ports are blocked or its address has changed.",
                              true},
     [PROBLEM_UNFINISHED_JOIN] = {"unfinished_join",
-                                 "On that machine: systemctl start caisson. If it runs, its ports "
-                                 "for members are closed.",
+                                 "On that machine, run systemctl start caisson. If the node is "
+                                 "already running, its cluster ports are blocked.",
                                  true},
     [PROBLEM_STOPPING] = {"stopping", "", false},
     [PROBLEM_SICK] = {"sick",
-                      "Look at its disk and its log: journalctl -u caisson. It serves again by "
-                      "itself when it has recovered.",
+                      "Check the node's disk and its log (journalctl -u caisson). The node resumes "
+                      "serving automatically when it recovers.",
                       true},
     [PROBLEM_SLOW_DISK] = {"slow_disk",
-                           "Pushes wait for it: find other programs that write there, or use a "
-                           "faster disk.",
+                           "Pushes wait for this disk. Check for other programs that write to it, "
+                           "or use a faster disk.",
                            false},
     [PROBLEM_CATCHING_UP] = {"catching_up", "", false},
-    [PROBLEM_CLONE] = {"clone",
-                       "Somebody started a copy of its disk, which can lose writes. Stop both at "
-                       "once, and let the node join again with an empty data directory.",
-                       true},
-    [PROBLEM_STATES_DIFFER] = {"states_differ", "Keep the logs of all nodes, and report it.", true},
-    [PROBLEM_CANNOT_WRITE] = {"cannot_write",
-                              "Check its disk and its data directory. The node tries again by "
-                              "itself.",
-                              true},
+    [PROBLEM_CLONE] =
+        {"clone",
+         "A copy of the node's disk was started, which can cause lost writes. Stop both processes "
+         "immediately, and let the node join again with an empty data directory.",
+         true},
+    [PROBLEM_STATES_DIFFER] = {"states_differ",
+                               "Keep the logs of all nodes, and report this as a bug.", true},
+    [PROBLEM_CANNOT_WRITE] =
+        {"cannot_write", "Check its disk and its data directory. The node retries automatically.",
+         true},
     [PROBLEM_LOG_LINK] = {"log_link", "Open this port between all nodes, in both directions.",
                           true},
     [PROBLEM_CONTENT_LINK] = {"content_link",
@@ -63,16 +64,16 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                               true},
     [PROBLEM_LOST_CONTENT] =
         {"lost_content",
-         "caisson cluster status lists their images and receipts. Push the images again, "
-         "scan those of the receipts again, or run caisson backup repair PLACE.",
+         "Run caisson cluster status to list the affected images and receipts. Push the images "
+         "again, rescan the images of the receipts, or run caisson backup repair PLACE.",
          true},
     [PROBLEM_FEW_COPIES] = {"few_copies", "", false},
     [PROBLEM_NO_ROOM] = {"no_room", "Free some space, or use a larger disk.", true},
     [PROBLEM_NO_ROOM_FOR_COPIES] = {"no_room_for_copies",
                                     "Free some space on its disk, or add a node.", true},
     [PROBLEM_UNKNOWN] = {"unknown",
-                         "This is normal for some seconds after a start. If it stays, look at that "
-                         "node's load and log: journalctl -u caisson.",
+                         "This is normal for a few seconds after a start. If it persists, check "
+                         "that node's load and log: journalctl -u caisson.",
                          false},
 };
 
@@ -208,7 +209,8 @@ static void judge_clone(struct judge *judge, const struct node_facts *node)
         is_seen |= (judge->nodes[i].troubles & (TROUBLE_SEES_CLONE | TROUBLE_ABOUT_MASK)) == sign;
     }
     if (is_seen) {
-        add(judge, PROBLEM_CLONE, node, NULL, "two processes run as %s", node->member->name);
+        add(judge, PROBLEM_CLONE, node, NULL, "two processes are running as %s",
+            node->member->name);
     }
 }
 
@@ -247,7 +249,7 @@ static void judge_progress(struct judge *judge, const struct node_facts *node)
         add(judge, PROBLEM_CATCHING_UP, node, NULL, "%s is %" PRIu64 " log entries behind", name,
             lag);
     } else {
-        add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not said yet how far it is", name);
+        add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its log position yet", name);
     }
 }
 
@@ -264,13 +266,14 @@ static void judge_health(struct judge *judge, const struct node_facts *node)
             "the disk of %s is slow: it has waited %" PRIu64 " ms", name, node->told->disk_wait_ms);
     } else if (health == HEALTH_UNKNOWN && !is_learner(node)) {
         if (judge->view->log.health != HEALTH_STUCK) {
-            add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its health lately", name);
+            add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its health recently",
+                name);
         }
     } else if (!health_has_bad_disk(health)) {
         judge_progress(judge, node);
         if (node->tells_links && !node->has_report) {
-            add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported lately whom it reaches",
-                name);
+            add(judge, PROBLEM_UNKNOWN, node, NULL,
+                "%s has not recently reported which nodes it can reach", name);
         }
     }
 }
@@ -288,7 +291,7 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
     if (is_self ? own->write_failure.text[0] != '\0'
                 : (node->troubles & TROUBLE_CANNOT_WRITE) != 0) {
         add(judge, PROBLEM_CANNOT_WRITE, node, NULL, "%s cannot store copies: %s", name,
-            is_self ? own->write_failure.text : "caisson doctor at that node says why");
+            is_self ? own->write_failure.text : "run caisson doctor on that node for the cause");
     }
     if (is_self ? own->is_full : (node->troubles & TROUBLE_REPAIR_FULL) != 0) {
         add(judge, PROBLEM_NO_ROOM_FOR_COPIES, node, NULL,
@@ -383,7 +386,7 @@ static void judge_content_link(struct judge *judge, const struct node_facts *fro
             to->member->name, port);
     } else {
         add(judge, PROBLEM_UNKNOWN, from, to,
-            "%s has not said yet whether it reaches %s on port %s", from->member->name,
+            "%s has not reported yet whether it reaches %s on port %s", from->member->name,
             to->member->name, port);
     }
 }
@@ -398,7 +401,7 @@ static void judge_pair(struct judge *judge, const struct node_facts *a, const st
     /* A link counts only if it works both ways, so neither end can tell which way fails. */
     if (misses(a, b) || misses(b, a)) {
         add(judge, PROBLEM_LOG_LINK, a, b,
-            "%s and %s cannot reach each other on port %s%s%s, which carries the log",
+            "%s and %s cannot reach each other on port %s%s%s, which carries the Raft log",
             a->member->name, b->member->name, port_a, is_same ? "" : " or ", is_same ? "" : port_b);
     } else {
         judge_content_link(judge, a, b);
@@ -446,11 +449,12 @@ static void judge_content(struct judge *judge)
     const struct cluster_view *view = judge->view;
 
     if (view->lost > 0) {
-        add(judge, PROBLEM_LOST_CONTENT, NULL, NULL, "%" PRIu64 " blob%s no good copy on any node",
-            view->lost, view->lost == 1 ? " has" : "s have");
+        add(judge, PROBLEM_LOST_CONTENT, NULL, NULL,
+            "%" PRIu64 " blob%s no intact copy on any node", view->lost,
+            view->lost == 1 ? " has" : "s have");
     }
     if (view->under_replicated > 0 && !is_under_way(judge)) {
-        add(judge, PROBLEM_FEW_COPIES, NULL, NULL, "%" PRIu64 " blob%s fewer copies than wanted",
+        add(judge, PROBLEM_FEW_COPIES, NULL, NULL, "%" PRIu64 " blob%s fewer copies than required",
             view->under_replicated, view->under_replicated == 1 ? " has" : "s have");
     }
 }
@@ -472,18 +476,19 @@ static void judge_rest(const struct judge *judge)
     n_left = n_with_room > 0 ? n_with_room - 1 : 0;
     if (judge->n < 3) {
         snprintf(why, sizeof why,
-                 "%zu voting member%s: losing one leaves no quorum; three or more are needed",
+                 "%zu voting node%s: losing one leaves no quorum; three or more are needed",
                  judge->n, judge->n == 1 ? "" : "s");
     } else if (view->single > 0) {
-        snprintf(why, sizeof why,
-                 "%" PRIu64 " blob%s on one node only: `caisson replication list` says for which "
-                 "repositories",
-                 view->single, view->single == 1 ? " is" : "s are");
+        snprintf(
+            why, sizeof why,
+            "%" PRIu64
+            " blob%s on one node only: `caisson replication list` shows the affected repositories",
+            view->single, view->single == 1 ? " is" : "s are");
     } else if (n_left < view->write_quorum) {
         snprintf(
             why, sizeof why, "a push waits for %u cop%s, and %zu node%s would be left for them%s%s",
             view->write_quorum, view->write_quorum == 1 ? "y" : "ies", n_left,
-            n_left == 1 ? "" : "s", full != NULL ? ": no room on " : "", full != NULL ? full : "");
+            n_left == 1 ? "" : "s", full != NULL ? ": no space on " : "", full != NULL ? full : "");
     } else {
         return;
     }
@@ -492,8 +497,8 @@ static void judge_rest(const struct judge *judge)
 
 static void explain_yes(const struct judge *judge)
 {
-    const char *copies = judge->view->under_replicated > 0 ? "only new blobs wait for a copy"
-                                                           : "every blob has its copies";
+    const char *copies = judge->view->under_replicated > 0 ? "only new blobs are waiting for a copy"
+                                                           : "all blobs are fully replicated";
     char *why = judge->out->why;
     const char *old = NULL;
     size_t n_old = 0;
@@ -509,7 +514,7 @@ static void explain_yes(const struct judge *judge)
     } else {
         snprintf(why, VERDICT_TEXT_MAX,
                  "all %zu voters reachable, %s; nodes of an earlier version, such as %s, do not "
-                 "report on their disks and links, and were only checked from the others",
+                 "report on their disks and connections, and were only checked from the others",
                  judge->n, copies, old);
     }
 }

@@ -22,7 +22,7 @@ static void delivery_metrics(struct worker *worker, struct catalog_txn *txn, str
     struct webhook_record webhook;
 
     metric_heading(out, "caisson_webhook_deliveries_total", "counter",
-                   "Attempts of this node to send an event to a webhook, by result.");
+                   "Attempts by this node to send an event to a webhook, by result.");
     WEBHOOK_FOR_EACH (webhook, txn) {
         uint64_t counts[POST_RESULT_N];
 
@@ -60,13 +60,13 @@ void webhook_metrics(struct worker *worker, struct buffer *out)
     catalog_read(worker->catalog, &txn);
     delivery_metrics(worker, &txn, out);
     metric_heading(out, "caisson_webhook_lag_seconds", "gauge",
-                   "Age of the oldest event that the webhook has yet to get.");
+                   "Age of the oldest event not yet delivered to the webhook.");
     WEBHOOK_FOR_EACH (webhook, &txn) {
         buffer_print(out, "caisson_webhook_lag_seconds{webhook=\"" BYTES_FMT "\"} %" PRIu64 "\n",
                      BYTES_ARG(webhook.name), lag_s(&txn, &webhook, now_ms));
     }
     metric_heading(out, "caisson_webhook_dropped_events_total", "counter",
-                   "Events that had left the log when the webhook got to them.");
+                   "Events that expired from the log before they could be delivered.");
     WEBHOOK_FOR_EACH (webhook, &txn) {
         struct webhook_state state;
 
