@@ -14,7 +14,7 @@ ANSWERS = {
     "/api/v1/access/failures": {"failures": [
         {"source": source, "kind": "silent", "time": "2026-01-01T00:00:00Z", "reason": "timeout", "is_over": False}
         for source in ("corp", "sso")]},
-    "/api/v1/drills/latest": {"report": {"passed": False, "why": ["node-2 was not mended after pause"]}},
+    "/api/v1/drills/latest": {"id": "1", "report": {"passed": False, "why": ["node-2 was not mended after pause"]}},
 }
 
 
