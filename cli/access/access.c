@@ -16,7 +16,7 @@
 /* `caisson access ...`: the grants of one subject. */
 
 #define SUBJECTS           "/api/v1/access/subjects/"
-#define NAME_A_SUBJECT     "name a subject (a user or robot, group:NAME or anonymous)"
+#define NAME_A_SUBJECT     "specify a subject (a user or robot, group:NAME or anonymous)"
 #define SUBJECT_AND_GRANTS {2, CLI_ANY, NAME_A_SUBJECT ", then grants such as pull,push:dev/**"}
 
 static void print_rows(struct cli_table *table, const json_t *list, const char *says)
@@ -105,40 +105,43 @@ static int run_deny(const struct cli_args *args)
 }
 
 const struct cli_command cli_access_commands[] = {
-    {"access list", CLI_KEPT, "list rights, and the groups that give them",
+    {"access list", CLI_KEPT, "list permissions and where they come from",
      "Usage: caisson access list [SUBJECT]\n"
      "\n"
-     "A subject is a user or robot, group:NAME, or anonymous: everybody, also without\n"
-     "a login. Without one, these are your own rights.\n"
+     "SUBJECT is a user, a robot, group:NAME, or anonymous (everyone, including\n"
+     "clients that are not logged in). Without SUBJECT, the command lists your own\n"
+     "permissions.\n"
      "\n"
      "Example:\n"
      "  caisson access list alice\n",
      CLI_ACTION(run_list, {0, 1, NAME_A_SUBJECT})},
-    {"access grant", CLI_KEPT, "grant rights to a user, a group or everybody",
+    {"access grant", CLI_KEPT, "grant permissions to a user, a group or everyone",
      "Usage: caisson access grant SUBJECT ACTIONS:PATTERN...\n"
      "\n"
-     "A subject is a user or robot, group:NAME, or anonymous: everybody, also without\n"
-     "a login. Actions and patterns are those of `caisson user create`. A grant ends\n"
-     "a refusal of the same actions and pattern.\n"
+     "SUBJECT is a user, a robot, group:NAME, or anonymous (everyone, including\n"
+     "clients that are not logged in). For actions and patterns, see\n"
+     "`caisson help user create`. A grant removes a deny rule that has the same\n"
+     "actions and pattern.\n"
      "\n"
      "Examples:\n"
      "  caisson access grant alice 'add,attach:dev/**'\n"
      "  caisson access grant anonymous 'pull:public/**'\n",
      CLI_ACTION(run_grant, SUBJECT_AND_GRANTS, .changes = true)},
-    {"access revoke", CLI_KEPT, "take back grants or refusals",
+    {"access revoke", CLI_KEPT, "revoke grants or deny rules",
      "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN...\n"
      "\n"
-     "Ends a grant with exactly this pattern, or else a refusal of `access deny`.\n"
+     "Revokes the grant that has exactly this pattern. If there is no such grant, the\n"
+     "command removes the deny rule that `caisson access deny` created.\n"
      "\n"
      "Example:\n"
      "  caisson access revoke alice 'push:dev/**'\n",
      CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS, .changes = true)},
-    {"access deny", CLI_KEPT, "refuse actions, even if a grant allows them",
+    {"access deny", CLI_KEPT, "deny actions, even if a grant allows them",
      "Usage: caisson access deny SUBJECT ACTIONS:PATTERN...\n"
      "\n"
-     "Applies to the subject, or to all members of a group, and overrides all grants.\n"
-     "push includes all narrower actions. Refusals do not apply to administrators of\n"
-     "the cluster.\n"
+     "Creates a deny rule for the subject, or for all members of a group. A deny rule\n"
+     "overrides all grants. Denying push also denies all narrower actions. Deny rules\n"
+     "do not apply to cluster administrators.\n"
      "\n"
      "Example:\n"
      "  caisson access deny alice 'push:dev/secret/**'\n",

@@ -8,6 +8,7 @@
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -17,7 +18,7 @@
 
 /* `caisson directory ...`: the company's directory of people. */
 
-#define ONE_DIRECTORY {1, 1, "name one directory", cli_is_name}
+#define ONE_DIRECTORY {1, 1, "specify one directory", cli_is_name}
 
 static struct {
     struct edit_list urls;
@@ -92,7 +93,7 @@ static int read_directory(const struct setting_call *call, json_t *body)
         return CLI_OK;
     }
     return user[0] != '\0' ? cli_add_password(call->args, body, &password)
-                           : cli_fail(CLI_USAGE, "a password needs its --search-user");
+                           : cli_fail(CLI_USAGE, "a search password requires --search-user");
 }
 
 static int prepare_directory(struct setting_call *call)
@@ -100,10 +101,11 @@ static int prepare_directory(struct setting_call *call)
     int code;
 
     if (call->verb == SETTING_DELETE) {
-        edit_warn(call, "the people of %s keep their accounts, but cannot log in", call->name);
+        edit_warn(call, "the users of %s keep their accounts, but cannot log in", call->name);
         return CLI_OK;
     }
-    edit_done(call, "%s Try it: caisson directory test %s USER", call->change.done, call->name);
+    edit_done(call, "%s To test it, run: caisson directory test %s USER", call->change.done,
+              call->name);
     edit_keep_members(call, members);
     code = edit_apply(call, members);
     return code == CLI_OK && names_urls() ? edit_urls(call->change.call.body, call->current) : code;
@@ -153,15 +155,20 @@ static const struct cli_setting directory_setting = {
 /* --- commands --------------------------------------------------------------------------------- */
 
 #define OPTIONS_HELP                                                                               \
-    "  --search-user USER           the account for searches; it needs only to read\n"             \
-    "  --search-password-file FILE  its password; without it, that is asked for\n"                 \
-    "  --directory-ca-file FILE     the servers' CA, unless the system knows it\n"                 \
-    "  --base DN                    where people are, unless the server says it\n"                 \
-    "  --group-base DN              where groups are, unless below the base\n"                     \
-    "  --login-attribute NAME       in place of uid or sAMAccountName, such as mail\n"             \
-    "  --user-filter FILTER         only these have access: (employeeType=staff)\n"                \
+    "  --search-user USER           the service account for searches, which needs\n"               \
+    "                               only read access\n"                                            \
+    "  --search-password-file FILE  read its password from FILE instead of prompting\n"            \
+    "  --directory-ca-file FILE     the servers' CA; default: the system's CAs\n"                  \
+    "  --base DN                    the search base for users; default: the one that\n"            \
+    "                               the server reports\n"                                          \
+    "  --group-base DN              the search base for groups; default: --base\n"                 \
+    "  --login-attribute NAME       the attribute with the login name, such as mail;\n"            \
+    "                               default: uid or sAMAccountName\n"                              \
+    "  --user-filter FILTER         allow only users who match this LDAP filter, such\n"           \
+    "                               as (employeeType=staff)\n"                                     \
     "  --recheck DURATION           how often users are looked up again\n"                         \
-    "  --offline DURATION           how long passwords work while it is down\n"                    \
+    "  --offline DURATION           how long cached passwords are accepted while the\n"            \
+    "                               directory is down\n"                                           \
     "  --tls yes|no                 with no, ldap:// sends passwords unencrypted\n"
 
 #define OPTIONS                                                                                    \
@@ -176,10 +183,12 @@ static const struct cli_setting directory_setting = {
 static const char create_usage[] =
     "Usage: caisson directory create NAME --url URL... [OPTIONS]\n"
     "\n"
-    "  --url URL                    a server: ldaps://, or ldap:// for StartTLS\n" OPTIONS_HELP "\n"
-    "Lets users of a company's directory (LDAP, Active Directory) log in with their\n"
-    "password. If it has a private address, access_networks in the configuration of\n"
-    "the nodes must allow it. `caisson group create` gives its groups rights.\n"
+    "  --url URL                    a server URL: ldaps://, or ldap:// for StartTLS\n" OPTIONS_HELP
+    "\n"
+    "Lets users of an LDAP or Active Directory server log in with their password. If\n"
+    "the server has a private address, allow it with access_networks in the\n"
+    "configuration of each node. To grant permissions to its groups, use\n"
+    "`caisson group create`.\n"
     "\n"
     "Example:\n"
     "  caisson directory create corp --url ldaps://dc1.example.com \\\n"
@@ -191,19 +200,19 @@ static const struct cli_option create_options[] = {
 static int run_create(const struct cli_args *args)
 {
     return names_urls() ? cli_setting_create(args)
-                        : cli_fail(CLI_USAGE, "--url is needed, such as ldaps://dc1.example.com");
+                        : cli_fail(CLI_USAGE, "--url is required, such as ldaps://dc1.example.com");
 }
 
 static const char update_usage[] =
     "Usage: caisson directory update NAME [OPTIONS]\n"
     "\n"
-    "  --add-url URL                one more server\n"
-    "  --remove-url URL             one less\n"
-    "  --search-password            ask for a new password of the search user\n" OPTIONS_HELP
-    "  --unset NAME                 return an option to its default: --unset base\n"
+    "  --add-url URL                add a server\n"
+    "  --remove-url URL             remove a server\n"
+    "  --search-password            prompt for a new password for the search user\n" OPTIONS_HELP
+    "  --unset NAME                 reset an option to its default, such as base\n"
     "\n"
-    "Changes only what is named. The stored password stays, but other servers,\n"
-    "another CA or another user need it again.\n"
+    "Changes only the options that you specify. The stored password is kept, but you\n"
+    "must enter it again if you change the servers, the CA or the search user.\n"
     "\n"
     "Example:\n"
     "  caisson directory update corp --recheck 5m --unset user-filter\n";
@@ -237,10 +246,10 @@ static int run_put(const struct cli_args *args)
     }
     if (!cli_is_name(name)) {
         json_decref(body);
-        return cli_fail(CLI_USAGE,
-                        "%s: \"directory\" is its name here: letters, digits, '.', '_' "
-                        "and '-', such as corp",
-                        args->items[0]);
+        return cli_fail(
+            CLI_USAGE,
+            "%s: \"directory\" must be a name of letters, digits, '.', '_' and '-', such as corp",
+            args->items[0]);
     }
     json_object_del(body, "directory");
     if (!take_file(body, "password_file", "password", cli_add_secret) ||
@@ -253,11 +262,11 @@ static int run_put(const struct cli_args *args)
 
 static void print_directories(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"DIRECTORY", "name", .absent = "-"},
         {"STATE", "state", state_cell},
         {"SERVERS", "url", .absent = "-"},
-        {"SEARCHES AS", "user", .absent = "-"},
+        {cli_heading("SEARCH USER", "SEARCHES AS"), "user", .absent = "-", .is_minor = true},
         {0},
     };
 
@@ -273,7 +282,7 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &directory_setting)
 
 const struct cli_command cli_directory_commands[] = {
-    {"directory list", CLI_KEPT, "list directories, and whether they answer",
+    {"directory list", CLI_KEPT, "list directories and their status",
      "Usage: caisson directory list\n"
      "\n"
      "Example:\n"
@@ -285,19 +294,20 @@ const struct cli_command cli_directory_commands[] = {
      "Example:\n"
      "  caisson directory show corp\n",
      CLI_SETTING_SHOW(directory_setting, ONE_DIRECTORY)},
-    {"directory create", CLI_NEW, "let users of a company's directory log in", create_usage,
+    {"directory create", CLI_NEW, "let users of an LDAP directory log in", create_usage,
      CHANGE(run_create, ONE_DIRECTORY, create_options)},
-    {"directory update", CLI_NEW, "change settings of a directory", update_usage,
+    {"directory update", CLI_NEW, "change the settings of a directory", update_usage,
      CHANGE(cli_setting_update, ONE_DIRECTORY, update_options)},
-    {"directory delete", CLI_NEW, "delete a directory; accounts stay, but cannot log in",
+    {"directory delete", CLI_NEW, "delete a directory, so its users cannot log in",
      "Usage: caisson directory delete NAME\n"
      "\n"
      "Example:\n"
      "  caisson directory delete corp\n",
      CHANGE(cli_setting_delete, ONE_DIRECTORY)},
-    CLI_OLD_SPELLING("directory put", "directory create",
-                     "`caisson group create --directory` gives its groups rights.\n",
-                     CHANGE(run_put, {1, 1, "name one file"})),
+    CLI_OLD_SPELLING(
+        "directory put", "directory create",
+        "To grant permissions to its groups, use `caisson group create --directory`.\n",
+        CHANGE(run_put, {1, 1, "specify one file"})),
     CLI_OLD_SPELLING("directory remove", "directory delete", "",
                      CHANGE(cli_setting_delete, ONE_DIRECTORY)),
     {0},

@@ -54,9 +54,9 @@ static void print_handled(const json_t *handled)
 {
     static const struct cli_column columns[] = {
         {"NODE", "node", .absent = "-"},
-        {"TIME", "time", .absent = "-"},
+        {"TIME", "time", .absent = "-", .is_minor = true},
         {"STATUS", .cell = status_cell},
-        {"MS", "ms", cli_cell_number},
+        {"MS", "ms", cli_cell_number, .is_minor = true},
         {"REQUEST", .cell = request_cell},
         {"BECAUSE", "because", .absent = "-"},
         {0},
@@ -91,7 +91,7 @@ static void print_answer(const json_t *answer)
         print_grant(grant);
     }
     if (way_out != NULL) {
-        cli_line("way out: %s", way_out);
+        cli_line("to fix: %s", way_out);
     }
     print_handled(json_object_get(answer, "handled"));
 }
@@ -149,33 +149,32 @@ static int run_explain(const struct cli_args *args)
 }
 
 const struct cli_command cli_explain_commands[] = {
-    {"access why", CLI_NEW, "show why a user may do something, or not",
+    {"access why", CLI_NEW, "explain why a user is allowed or denied an action",
      "Usage: caisson access why [USER] ACTION REPOSITORY\n"
      "\n"
-     "REPOSITORY may end with :TAG, for promote (may the next stage have this tag?),\n"
-     "or with @DIGEST, for delete (is the image in use?). Without USER, the answer is\n"
-     "about you; only administrators may ask about others.\n"
+     "For promote, add :TAG to REPOSITORY to check whether the next stage accepts the\n"
+     "tag. For delete, add @DIGEST to check whether the image is in use. Without USER,\n"
+     "the command checks your own access. Only administrators can check other users.\n"
      "\n"
-     "Exit codes: 0 allowed, 2 not\n"
+     "Exit codes: 0 allowed, 2 denied\n"
      "\n"
      "Example:\n"
      "  caisson access why alice push prod/shop/web\n",
-     CLI_ACTION(run_why,
-                {2, 3, "name a user (or none, for yourself), an action and a repository"})},
+     CLI_ACTION(run_why, {2, 3, "specify a user (optional), an action and a repository"})},
     {"request show", CLI_NEW, "show how each node handled a request",
      "Usage: caisson request show ID\n"
      "\n"
-     "The answer to a request has its id, in the header X-Request-Id.\n"
+     "ID is the value of the X-Request-Id header in the response to the request.\n"
      "\n"
-     "Exit codes: 0 it was allowed, 2 not\n"
+     "Exit codes: 0 it was allowed, 2 denied\n"
      "\n"
      "Example:\n"
      "  caisson request show 4c6f0a94d7e21b35\n",
-     CLI_ACTION(run_request, {1, 1, "name one request by its X-Request-Id"})},
+     CLI_ACTION(run_request, {1, 1, "specify one request by its X-Request-Id"})},
     CLI_OLD_SPELLING(
-        "explain", "access why", "Exit codes: 0 allowed, 2 not\n",
+        "explain", "access why", "Exit codes: 0 allowed, 2 denied\n",
         CLI_ACTION(run_explain,
-                   {0, 3, "name a user, an action and a repository, or only --request ID"},
+                   {0, 3, "specify a user, an action and a repository, or only --request ID"},
                    explain_options)),
     {0},
 };

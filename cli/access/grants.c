@@ -22,8 +22,10 @@ json_t *cli_grants_read(const char *const *texts, size_t n)
         json_t *grant = form_grant_read(bytes_of_string(texts[i]));
 
         if (grant == NULL) {
-            cli_fail(CLI_USAGE, "a grant is ACTIONS:PATTERN such as pull,push:dev/**, not '%s'",
-                     texts[i]);
+            cli_fail(
+                CLI_USAGE,
+                "a grant must have the form ACTIONS:PATTERN, such as pull,push:dev/**, not '%s'",
+                texts[i]);
             json_decref(list);
             return NULL;
         }

@@ -106,10 +106,12 @@ static const struct cli_setting group_setting = {"group", "/api/v1/groups", .rea
 static const char create_usage[] =
     "Usage: caisson group create NAME [OPTIONS]\n"
     "\n"
-    "  --member NAME            a user or robot, or group:NAME for all of a group\n"
-    "  --grant ACTIONS:PATTERN  what the members may do (`caisson help user create`)\n"
-    "  --directory NAME:GROUP   all of this group of a directory, by its full name\n"
-    "  --claim ISSUER:VALUE     all whose token of this issuer has the group VALUE\n"
+    "  --member NAME            add a user, a robot, or a group as group:NAME\n"
+    "  --grant ACTIONS:PATTERN  grant permissions to the members; see\n"
+    "                           `caisson help user create`\n"
+    "  --directory NAME:GROUP   include a directory group, by its full name\n"
+    "  --claim ISSUER:VALUE     include users whose token from this issuer has the\n"
+    "                           group VALUE\n"
     "\n"
     "Each option may be repeated.\n"
     "\n"
@@ -128,16 +130,16 @@ static const struct cli_option put_options[] = {
 static const char update_usage[] =
     "Usage: caisson group update NAME [OPTIONS]\n"
     "\n"
-    "  --add-member NAME              a user or robot, or group:NAME\n"
-    "  --remove-member NAME           one of its direct members\n"
-    "  --add-grant ACTIONS:PATTERN    what the members may do besides\n"
-    "  --remove-grant GRANT           take these actions from this pattern's grant\n"
-    "  --add-directory NAME:GROUP     all of this group of a directory\n"
-    "  --remove-directory NAME:GROUP  no longer those\n"
-    "  --add-claim ISSUER:VALUE       all whose token has the group VALUE\n"
-    "  --remove-claim ISSUER:VALUE    no longer those\n"
+    "  --add-member NAME              add a user, a robot, or group:NAME\n"
+    "  --remove-member NAME           remove a direct member\n"
+    "  --add-grant ACTIONS:PATTERN    add a grant\n"
+    "  --remove-grant GRANT           remove actions from a pattern's grant\n"
+    "  --add-directory NAME:GROUP     include a directory group\n"
+    "  --remove-directory NAME:GROUP  remove this mapping\n"
+    "  --add-claim ISSUER:VALUE       include users with the group VALUE in a token\n"
+    "  --remove-claim ISSUER:VALUE    remove this mapping\n"
     "\n"
-    "Changes only what is named. Each option may be repeated.\n"
+    "Changes only the options that you specify. Each option may be repeated.\n"
     "\n"
     "Example:\n"
     "  caisson group update web --add-member carol --remove-member bob\n";
@@ -206,14 +208,15 @@ const struct cli_command cli_group_commands[] = {
      "Example:\n"
      "  caisson group show web\n",
      CLI_SETTING_SHOW(group_setting, ONE_GROUP)},
-    {"group create", CLI_NEW, "create a group of users who share rights", create_usage,
+    {"group create", CLI_NEW, "create a group of users who share permissions", create_usage,
      CLI_SETTING(create, group_setting, ONE_GROUP, create_options)},
     {"group update", CLI_NEW, "add or remove members and grants", update_usage,
      CLI_SETTING(update, group_setting, ONE_GROUP, update_options)},
-    {"group delete", CLI_NEW, "delete a group; its members stay",
+    {"group delete", CLI_NEW, "delete a group, but not its members",
      "Usage: caisson group delete NAME\n"
      "\n"
-     "Names the gates and votes that can no longer pass without the group.\n"
+     "Lists the gates and pipeline changes whose approvals can no longer be given\n"
+     "without the group.\n"
      "\n"
      "Example:\n"
      "  caisson group delete web\n",

@@ -135,9 +135,10 @@ static int make_subject(const struct cli_client *client, json_t *row)
     if (is_kind(row, "user") && json_is_true(json_object_get(row, "is_local"))) {
         return make_user(client, row);
     }
-    return cli_fail(CLI_FAILED, "there is no %s %s here yet: %s, then run this again",
+    return cli_fail(CLI_FAILED,
+                    "the %s %s does not exist in this cluster yet: %s, then run this command again",
                     json_member_string(row, "kind"), name,
-                    is_kind(row, "group") ? "make it with `caisson group create`"
+                    is_kind(row, "group") ? "create it with `caisson group create`"
                                           : "connect the directory that Harbor used");
 }
 
@@ -204,7 +205,7 @@ static void print_secrets(const json_t *rows)
             cli_line("robot %s has the key %s", name, key);
         }
         if (password != NULL) {
-            cli_line("user %s is new, with the password %s", name, password);
+            cli_line("created the user %s with the password %s", name, password);
         }
     }
 }
@@ -230,7 +231,7 @@ static int report_left_out(const json_t *rows)
         const char *problem = json_member_string(row, "problem");
 
         if (problem != NULL) {
-            code = cli_fail(CLI_FAILED, "the %s %s is left out: %s",
+            code = cli_fail(CLI_FAILED, "the %s %s was skipped: %s",
                             json_member_string(row, "kind"), json_member_string(row, "name"),
                             problem);
         }
@@ -266,7 +267,7 @@ int harbor_import(const struct cli_args *args, const struct import_order *order,
         print_rows(rows);
     }
     if (is_wanted) {
-        code = cli_confirm(args, "Make Harbor's accounts, rights and quotas here?");
+        code = cli_confirm(args, "Import Harbor's accounts, permissions and quotas?");
         code = code == CLI_OK ? make_rows(args->client, rows) : code;
     } else {
         fprintf(stderr, "Nothing was changed: %s.\n",

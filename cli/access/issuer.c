@@ -80,13 +80,14 @@ static int prepare_issuer(struct setting_call *call)
     }
     if (moves && given.secret_file == NULL &&
         json_is_true(json_object_get(call->current, "has_secret"))) {
-        return cli_fail(CLI_USAGE, "a stored secret is never sent to another URL: give "
-                                   "--client-secret-file, too");
+        return cli_fail(
+            CLI_USAGE,
+            "a stored secret is never sent to a different URL: also specify --client-secret-file");
     }
     if (moves && given.keys_file == NULL && !edit_unsets("jwks-file") &&
         json_object_get(call->current, "jwks") != NULL) {
-        return cli_fail(CLI_USAGE, "the stored keys belong to the old URL: give --jwks-file, too, "
-                                   "or --unset jwks-file to fetch them");
+        return cli_fail(CLI_USAGE, "the stored keys belong to the old URL: also specify "
+                                   "--jwks-file, or use --unset jwks-file to fetch the keys");
     }
     edit_keep_members(call, members);
     return edit_apply(call, members);
@@ -135,29 +136,35 @@ static const struct cli_setting issuer_setting = {"issuer",
 /* --- create, update --------------------------------------------------------------------------- */
 
 #define OPTIONS_HELP                                                                               \
-    "  --url URL                   exactly as in its tokens (iss), to the last slash\n"            \
+    "  --url URL                   the issuer URL, exactly as in the iss claim,\n"                 \
+    "                              including any trailing slash\n"                                 \
     "  --preset NAME               github, gitlab, kubernetes, buildkite, circleci,\n"             \
     "                              google, entra, okta or keycloak; default: NAME\n"               \
-    "  --audience AUDIENCE         of the tokens of jobs; default: the client's id\n"              \
-    "  --client-id ID              this registry's id there, for logins of people\n"               \
-    "  --client-secret-file FILE   the secret for this id\n"                                       \
-    "  --client-auth HOW           send secrets by basic or post; default: auto\n"                 \
+    "  --audience AUDIENCE         the audience of job tokens; default: the client id\n"           \
+    "  --client-id ID              the OAuth client id, for user logins\n"                         \
+    "  --client-secret-file FILE   read the client secret from FILE\n"                             \
+    "  --client-auth HOW           how to send the secret: basic or post; default:\n"              \
+    "                              auto\n"                                                         \
     "  --device-client-id ID       a second client, if `login --device` needs one\n"               \
-    "  --device-client-secret-file FILE  its secret, if it has one\n"                              \
-    "  --name-claim CLAIM          has a person's name; default: preferred_username\n"             \
-    "  --groups-claim CLAIM        has their groups; default: groups\n"                            \
-    "  --recheck DURATION          ask for refresh tokens, and use them this often\n"              \
-    "                              to find out who has left, such as 15m\n"                        \
-    "  --lapse DURATION            how long access lasts unconfirmed: 30d\n"                       \
-    "  --jwks-file FILE            its keys, if the nodes cannot reach it\n"                       \
-    "  --issuer-ca-file FILE       the CA of its certificate; default: the nodes'\n"               \
-    "  --certificate-ca-file FILE  alone: the CA that signs certificates of clients\n"
+    "  --device-client-secret-file FILE  the second client's secret, if any\n"                     \
+    "  --name-claim CLAIM          the claim with the user name; default:\n"                       \
+    "                              preferred_username\n"                                           \
+    "  --groups-claim CLAIM        the claim with the groups; default: groups\n"                   \
+    "  --recheck DURATION          use refresh tokens at this interval, such as 15m,\n"            \
+    "                              to detect users who have lost access\n"                         \
+    "  --lapse DURATION            how long access lasts if the issuer does not\n"                 \
+    "                              confirm it; default: 30d\n"                                     \
+    "  --jwks-file FILE            the issuer's keys, if the nodes cannot reach it\n"              \
+    "  --issuer-ca-file FILE       the CA of the issuer's TLS certificate; default:\n"             \
+    "                              the CAs that the nodes trust\n"                                 \
+    "  --certificate-ca-file FILE  the CA of client certificates; use it without the\n"            \
+    "                              other options\n"
 
 static const char create_usage[] =
     "Usage: caisson issuer create NAME [OPTIONS]\n\n" OPTIONS_HELP "\n"
-    "Accepts the tokens of an issuer (OpenID Connect), or the certificates of a CA,\n"
-    "as logins. People need --client-id. Jobs of CI systems and clusters need\n"
-    "--audience, and a rule: `caisson trust create`.\n"
+    "Accepts tokens from an OpenID Connect issuer, or client certificates from a CA,\n"
+    "for authentication. User logins require --client-id. Jobs in CI systems and\n"
+    "clusters require --audience and a trust rule (see `caisson trust create`).\n"
     "\n"
     "Examples:\n"
     "  caisson issuer create github --audience registry.example.com\n"
@@ -167,9 +174,9 @@ static const char create_usage[] =
 
 static const char update_usage[] =
     "Usage: caisson issuer update NAME [OPTIONS]\n\n" OPTIONS_HELP
-    "  --unset NAME                return an option to its default: --unset recheck\n"
+    "  --unset NAME                reset an option to its default, such as recheck\n"
     "\n"
-    "Changes only what is named; the secrets stay.\n"
+    "Changes only the options that you specify. Stored secrets are kept.\n"
     "\n"
     "Example:\n"
     "  caisson issuer update okta --recheck 15m --unset groups-claim\n";
@@ -209,10 +216,10 @@ static int check_keys(const struct cli_args *args, int code)
         }
         if (json_member_int(issuer, "keys", 0) == 0) {
             code = cli_fail(CLI_FAILED,
-                            "the issuer %s is set, but its keys could not be fetched: %s",
+                            "the issuer %s was saved, but its keys could not be fetched: %s",
                             args->items[0], problem);
         } else { /* The keys of --jwks-file, or those fetched earlier, stay valid. */
-            cli_note("the issuer cannot be asked for newer keys: %s", problem);
+            cli_note("cannot fetch newer keys from the issuer: %s", problem);
         }
     }
     json_decref(answer);
@@ -255,7 +262,7 @@ static void print_issuers(const json_t *body)
     static const struct cli_column columns[] = {
         {"ISSUER", "name"},
         {"URL", .cell = url_cell},
-        {"CLIENT", .cell = client_cell},
+        {"CLIENT", .cell = client_cell, .is_minor = true},
         {"KEYS", "keys", cli_cell_number},
         {"PROBLEM", "problem"},
         {0},
@@ -273,7 +280,7 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, ONE_ISSUER, options, .changes = true, .setting = &issuer_setting)
 
 const struct cli_command cli_issuer_commands[] = {
-    {"issuer list", CLI_KEPT, "list issuers, and whether they have keys",
+    {"issuer list", CLI_KEPT, "list issuers and the status of their keys",
      "Usage: caisson issuer list\n"
      "\n"
      "Example:\n"
@@ -285,11 +292,11 @@ const struct cli_command cli_issuer_commands[] = {
      "Example:\n"
      "  caisson issuer show github\n",
      CLI_SETTING_SHOW(issuer_setting, ONE_ISSUER)},
-    {"issuer create", CLI_NEW, "accept tokens or certificates of an issuer", create_usage,
+    {"issuer create", CLI_NEW, "accept tokens or certificates from an issuer", create_usage,
      CHANGE(run_create, options)},
-    {"issuer update", CLI_NEW, "change settings of an issuer", update_usage,
+    {"issuer update", CLI_NEW, "change the settings of an issuer", update_usage,
      CHANGE(run_update, update_options)},
-    {"issuer delete", CLI_NEW, "delete an issuer, whose tokens are then refused",
+    {"issuer delete", CLI_NEW, "delete an issuer and stop accepting its tokens",
      "Usage: caisson issuer delete NAME\n"
      "\n"
      "Example:\n"

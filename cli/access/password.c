@@ -27,11 +27,11 @@ static int ask(json_t *body, const struct cli_password *password)
     int code = CLI_OK;
 
     if (first == NULL) {
-        code = cli_fail(CLI_FAILED, "no password was typed: nothing was changed");
+        code = cli_fail(CLI_FAILED, "no password was entered, so nothing was changed");
     } else if (password->is_new && (second == NULL || strcmp(first, second) != 0)) {
-        code = cli_fail(CLI_FAILED, "the two passwords differ: nothing was changed");
+        code = cli_fail(CLI_FAILED, "the passwords do not match, so nothing was changed");
     } else if (json_object_set_new(body, "password", json_string(first)) != 0) {
-        code = cli_fail(CLI_USAGE, "the password is not UTF-8, as clients send passwords");
+        code = cli_fail(CLI_USAGE, "the password must be valid UTF-8");
     }
     forget(first);
     forget(second);
@@ -49,7 +49,7 @@ int cli_add_password(const struct cli_args *args, json_t *body, const struct cli
     }
     if (isatty(STDIN_FILENO) != 1) {
         return cli_fail(CLI_USAGE,
-                        "there is no terminal to ask for the password of %s: give %s FILE",
+                        "cannot prompt for the password of %s without a terminal: use %s FILE",
                         password->owner, password->option);
     }
     return ask(body, password);

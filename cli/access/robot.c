@@ -4,6 +4,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/setting.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"
@@ -71,10 +72,10 @@ static void print_robot(const json_t *robot)
         {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
         {0},
     };
-    static const struct cli_column keys[] = {
+    const struct cli_column keys[] = {
         {"KEY", NULL, key_cell},
-        {"MADE", "made", cli_cell_time},
-        {"ENDS", "expires", cli_cell_time},
+        {cli_heading("CREATED", "MADE"), "made", cli_cell_time},
+        {cli_heading("EXPIRES", "ENDS"), "expires", cli_cell_time},
         {"VALID", NULL, cli_cell_valid},
         {0},
     };
@@ -94,8 +95,9 @@ static const char create_usage[] =
     "\n"
     "  --person USER            the responsible user, who cannot approve images\n"
     "                           that the robot pushed; robots never approve\n"
-    "  --grant ACTIONS:PATTERN  what it may do (`caisson help user create`)\n"
-    "  --for DURATION           how long its key is valid: 90d by default\n"
+    "  --grant ACTIONS:PATTERN  grant permissions to the robot; see\n"
+    "                           `caisson help user create`\n"
+    "  --for DURATION           how long the key is valid; default: 90d\n"
     "\n"
     "Prints the key, which is shown only once. Clients log in with the robot's name\n"
     "and this key.\n"
@@ -120,18 +122,20 @@ static int run_create(const struct cli_args *args)
 {
     return given.person != NULL
                ? cli_setting_create(args)
-               : cli_fail(CLI_USAGE,
-                          "--person is needed: the user who is responsible for the robot");
+               : cli_fail(
+                     CLI_USAGE,
+                     "--person is required: specify the user who is responsible for the robot");
 }
 
 static const char update_usage[] =
     "Usage: caisson robot update NAME [OPTIONS]\n"
     "\n"
-    "  --add-grant GRANT     ACTIONS:PATTERN, as for `caisson user create`\n"
-    "  --remove-grant GRANT  take these actions from the grant of this pattern\n"
-    "  --person USER         another responsible user\n"
+    "  --add-grant GRANT     add a grant, in the form ACTIONS:PATTERN\n"
+    "  --remove-grant GRANT  remove actions from a pattern's grant\n"
+    "  --person USER         change the responsible user\n"
     "\n"
-    "Changes only what is named. The keys stay; `caisson robot rotate` makes one.\n"
+    "Changes only the options that you specify. Existing keys remain valid. To create\n"
+    "a new key, use `caisson robot rotate`.\n"
     "\n"
     "Example:\n"
     "  caisson robot update ci --add-grant 'pull:base/**'\n";
@@ -146,10 +150,12 @@ static const struct cli_option update_options[] = {
 static const char rotate_usage[] =
     "Usage: caisson robot rotate NAME [OPTIONS]\n"
     "\n"
-    "  --overlap DURATION  how long the old key works: 24h by default; 0 ends it now\n"
-    "  --for DURATION      how long the new key is valid: by default as the old one\n"
+    "  --overlap DURATION  how long the old key remains valid; 0 revokes it\n"
+    "                      immediately; default: 24h\n"
+    "  --for DURATION      how long the new key is valid; default: as long as the old\n"
+    "                      key\n"
     "\n"
-    "Prints a new key for the robot. The old one keeps working for a while, so that\n"
+    "Prints a new key for the robot. The old key keeps working for a while, so that\n"
     "you have time to replace it.\n"
     "\n"
     "Example:\n"
@@ -176,7 +182,9 @@ static int run_rotate(const struct cli_args *args)
 
 static void print_robots(const json_t *reply)
 {
-    static const char *const headings[] = {"ROBOT", "PERSON", "KEY", "MADE", "ENDS", "VALID"};
+    const char *const headings[] = {
+        "ROBOT", "PERSON", "KEY", cli_heading("CREATED", "MADE"), cli_heading("EXPIRES", "ENDS"),
+        "VALID"};
     struct cli_table table;
     json_t *robot, *key;
     size_t i, k;
@@ -215,7 +223,7 @@ const struct cli_command cli_robot_commands[] = {
      "Example:\n"
      "  caisson robot list\n",
      CLI_ACTION(run_list)},
-    {"robot show", CLI_NEW, "show the rights and keys of a robot",
+    {"robot show", CLI_NEW, "show the permissions and keys of a robot",
      "Usage: caisson robot show NAME\n"
      "\n"
      "Example:\n"
@@ -223,17 +231,17 @@ const struct cli_command cli_robot_commands[] = {
      CLI_SETTING_SHOW(robot_setting, ONE_ROBOT)},
     {"robot create", CLI_NEW, "create an account for a program, with a key", create_usage,
      CHANGE(run_create, create_options)},
-    {"robot update", CLI_NEW, "change the rights or the person of a robot", update_usage,
+    {"robot update", CLI_NEW, "change a robot's permissions or responsible user", update_usage,
      CHANGE(cli_setting_update, update_options)},
-    {"robot delete", CLI_NEW, "delete a robot; its keys end at once",
+    {"robot delete", CLI_NEW, "delete a robot and revoke its keys",
      "Usage: caisson robot delete NAME\n"
      "\n"
-     "Names the gates that can no longer pass without the robot's reports.\n"
+     "Lists the gates that can no longer pass without the robot's reports.\n"
      "\n"
      "Example:\n"
      "  caisson robot delete ci\n",
      CHANGE(cli_setting_delete, NULL)},
-    {"robot rotate", CLI_KEPT, "give a robot a new key", rotate_usage,
+    {"robot rotate", CLI_KEPT, "create a new key for a robot", rotate_usage,
      CLI_ACTION(run_rotate, ONE_ROBOT, rotate_options, .changes = true)},
     CLI_OLD_SPELLING("robot add", "robot create", "", CHANGE(run_create, add_options)),
     CLI_OLD_SPELLING("robot remove", "robot delete", "", CHANGE(cli_setting_delete, NULL)),

@@ -67,20 +67,20 @@ static int add_tokens(json_t *body, const char *path)
     buffer_release(&text);
     return code != CLI_OK || json_member_bytes(body, "id_token").size > 0
                ? code
-               : cli_fail(CLI_USAGE, "%s holds no ID token", path);
+               : cli_fail(CLI_USAGE, "%s does not contain an ID token", path);
 }
 
 static void print_trial(const json_t *trial)
 {
     print_steps(trial);
     if (json_object_get(trial, "user") != NULL) {
-        cli_line("The account here is called %s.", cli_text(trial, "user"));
+        cli_line("The account name in Caisson is %s.", cli_text(trial, "user"));
     }
     if (json_object_get(trial, "problem") != NULL) {
-        cli_line("It does not work: %s", cli_text(trial, "problem"));
+        cli_line("The test failed: %s", cli_text(trial, "problem"));
     } else if (json_object_get(trial, "user") == NULL) {
-        cli_line("These steps work. Not tested: the claims of tokens. For that, use --token-file, "
-                 "or `caisson trust test` for a job.");
+        cli_line("These steps succeeded. Token claims were not tested. To test them, use "
+                 "--token-file, or `caisson trust test` for a job.");
     }
 }
 
@@ -149,11 +149,11 @@ static void print_test(const json_t *reply)
 
     print_steps(reply);
     if (user != NULL) {
-        cli_line("The account here is called %s. There it is: %s", user,
+        cli_line("The account name in Caisson is %s. The directory entry is: %s", user,
                  account != NULL ? account : "?");
     }
     if (problem != NULL) {
-        cli_line("It does not work: %s", problem);
+        cli_line("The test failed: %s", problem);
     } else if (refusal != NULL) {
         cli_line("For now, %s", refusal);
     }
@@ -178,7 +178,7 @@ static int test_directory(const struct cli_args *args)
                                   .body = json_pack("{s:s}", "user", args->items[1])};
 
     if (call.body == NULL) {
-        return cli_fail(CLI_USAGE, "the name is not UTF-8");
+        return cli_fail(CLI_USAGE, "the name is not valid UTF-8");
     }
     return cli_show(args->client, &call, print_test, judge_test);
 }
@@ -197,26 +197,28 @@ static int test_either(const struct cli_args *args)
 }
 
 const struct cli_command cli_trial_commands[] = {
-    {"directory test", CLI_NEW, "look a user up in a directory, step by step",
+    {"directory test", CLI_NEW, "test the lookup of a user in a directory",
      "Usage: caisson directory test DIRECTORY USER\n"
      "\n"
-     "Shows the time and the result of each step: the connection, the search, the\n"
-     "groups. It takes the path of a login, but needs no password of the user. It\n"
-     "also checks all mapped groups, and what the account for searches may read.\n"
+     "Shows the duration and result of each step: the connection, the user search and\n"
+     "the group lookup. The test follows the same steps as a login, but does not need\n"
+     "the user's password. It also checks all mapped groups, and what the search\n"
+     "account can read.\n"
      "\n"
      "Exit codes: 1 a step failed, the login would be refused, or there is a warning\n"
      "\n"
      "Example:\n"
      "  caisson directory test corp alice\n",
-     CLI_ACTION(test_directory, {2, 2, "name a directory and a user there", cli_is_name})},
-    {"issuer test", CLI_NEW, "try a login at an issuer, step by step",
+     CLI_ACTION(test_directory,
+                {2, 2, "specify a directory and a user in that directory", cli_is_name})},
+    {"issuer test", CLI_NEW, "test the login settings of an issuer",
      "Usage: caisson issuer test NAME [OPTIONS]\n"
      "\n"
-     "  --token-file FILE  a person's ID token, or the token endpoint's whole answer:\n"
-     "                     also show their account and groups\n"
+     "  --token-file FILE  also show the account and groups for this ID token, or for\n"
+     "                     a full response of the token endpoint\n"
      "\n"
-     "The steps are the issuer's keys, its document, the client's secret and its page\n"
-     "for logins. For the token of a job, there is `caisson trust test`.\n"
+     "Checks the issuer's keys, its discovery document, the client secret and the\n"
+     "login page. To test the token of a job, use `caisson trust test`.\n"
      "\n"
      "Exit codes: 1 a step failed\n"
      "\n"
@@ -225,8 +227,9 @@ const struct cli_command cli_trial_commands[] = {
      CLI_ACTION(test_issuer, CLI_ONE_NAME("issuer"), test_options)},
     CLI_OLD_SPELLING(
         "access test", "directory test", "Exit code 1: a step failed, or there is a warning.\n",
-        CLI_ACTION(test_either,
-                   {1, 2, "name a directory and a user there, or an issuer", cli_is_name},
-                   test_options)),
+        CLI_ACTION(
+            test_either,
+            {1, 2, "specify a directory and a user in that directory, or an issuer", cli_is_name},
+            test_options)),
     {0},
 };

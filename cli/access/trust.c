@@ -49,13 +49,15 @@ static json_t *read_claims(const struct cli_list *list)
 
         if (equal == NULL || equal == list->items[i] || equal[1] == '\0' ||
             (size_t)(equal - list->items[i]) >= sizeof name) {
-            (void)cli_fail(CLI_USAGE, "--claim %s: it is written NAME=VALUE", list->items[i]);
+            (void)cli_fail(CLI_USAGE, "--claim %s: use the form NAME=VALUE", list->items[i]);
             json_decref(claims);
             return NULL;
         }
         snprintf(name, sizeof name, "%.*s", (int)(equal - list->items[i]), list->items[i]);
         if (json_object_get(claims, name) != NULL) {
-            (void)cli_fail(CLI_USAGE, "--claim %s is given twice, and a token has one value", name);
+            (void)cli_fail(
+                CLI_USAGE,
+                "--claim %s is specified twice, but a token has only one value for a claim", name);
             json_decref(claims);
             return NULL;
         }
@@ -79,7 +81,7 @@ static int keep_claims(json_t *body, const json_t *current)
 
     for (size_t i = 0; i < given.fewer_claims.n && code == CLI_OK; i++) {
         if (json_object_del(kept, given.fewer_claims.items[i]) != 0) {
-            code = cli_fail(CLI_FAILED, "cannot remove %s: the rule has no claim of this name",
+            code = cli_fail(CLI_FAILED, "cannot remove %s: the rule has no claim with this name",
                             given.fewer_claims.items[i]);
         }
     }
@@ -156,19 +158,23 @@ static const struct cli_setting trust_setting = {"trust",
 static const char create_usage[] =
     "Usage: caisson trust create NAME --issuer ISSUER --claim K=V... [OPTIONS]\n"
     "\n"
-    "  --issuer ISSUER          as in `caisson issuer list`\n"
+    "  --issuer ISSUER          an issuer from `caisson issuer list`\n"
     "  --claim K=V              a claim that the token must have; may be repeated\n"
-    "  --grant ACTIONS:PATTERN  what the jobs may do (`caisson help user create`)\n"
-    "  --for DURATION           how long their keys are valid: 1h, at most 6h\n"
-    "  --person USER            the responsible user, who cannot approve their\n"
-    "                           images\n"
-    "  --person-claim K         the same for whoever started the job: the claim\n"
-    "                           with their id (`caisson user link`)\n"
+    "  --grant ACTIONS:PATTERN  grant permissions to the jobs; see\n"
+    "                           `caisson help user create`\n"
+    "  --for DURATION           how long the jobs' keys are valid, at most 6h;\n"
+    "                           default: 1h\n"
+    "  --person USER            the responsible user, who cannot approve images that\n"
+    "                           the jobs pushed\n"
+    "  --person-claim K         the claim with the id of the user who started the\n"
+    "                           job, who also cannot approve those images; see\n"
+    "                           `caisson user link`\n"
     "\n"
-    "Lets jobs log in with the token of their CI system or cluster, and programs\n"
-    "with their certificate. NAME is their user name here. One claim must be an id\n"
-    "of the owner, and only ref takes a pattern: ref=refs/tags/*. A certificate has\n"
-    "one claim, its URI: uri=spiffe://example.org/web.\n"
+    "Lets jobs log in with the token from their CI system or cluster, and programs\n"
+    "with their client certificate. NAME is their user name in Caisson. One claim\n"
+    "must be an id of the owner. Only the ref claim accepts a pattern, such as\n"
+    "ref=refs/tags/*. A certificate has one claim, its URI, such as\n"
+    "uri=spiffe://example.org/web.\n"
     "\n"
     "Example:\n"
     "  caisson trust create web-ci --issuer github --claim repository_id=456789 \\\n"
@@ -204,17 +210,17 @@ static int run_create(const struct cli_args *args)
 static const char update_usage[] =
     "Usage: caisson trust update NAME [OPTIONS]\n"
     "\n"
-    "  --add-claim K=V       one more claim, or another value for one\n"
-    "  --remove-claim K      no longer ask for this claim, so that more jobs fit\n"
-    "  --add-grant GRANT     ACTIONS:PATTERN, as for `caisson user create`\n"
-    "  --remove-grant GRANT  take these actions from the grant of this pattern\n"
-    "  --issuer ISSUER       another issuer\n"
-    "  --for DURATION        how long the keys of jobs are valid\n"
+    "  --add-claim K=V       add a claim, or change its value\n"
+    "  --remove-claim K      stop requiring this claim, so that more jobs match\n"
+    "  --add-grant GRANT     add a grant, in the form ACTIONS:PATTERN\n"
+    "  --remove-grant GRANT  remove actions from a pattern's grant\n"
+    "  --issuer ISSUER       change the issuer\n"
+    "  --for DURATION        how long the jobs' keys are valid\n"
     "  --person USER         the responsible user\n"
-    "  --person-claim K      the claim with the id of whoever started the job\n"
-    "  --unset NAME          return an option to its default: --unset person\n"
+    "  --person-claim K      the claim with the id of the user who started the job\n"
+    "  --unset NAME          reset an option to its default, such as person\n"
     "\n"
-    "Changes only what is named.\n"
+    "Changes only the options that you specify.\n"
     "\n"
     "Example:\n"
     "  caisson trust update web-ci --add-claim 'ref=refs/tags/*' --unset person\n";
@@ -268,10 +274,10 @@ static const char test_usage[] =
     "Usage: caisson trust test FILE\n"
     "\n"
     "Shows which rule a token or a certificate matches, and why the others do not.\n"
-    "FILE has the token, or the certificate in PEM with its intermediates; '-' is\n"
-    "standard input.\n"
+    "FILE contains the token, or the PEM certificate with its intermediates. Use '-'\n"
+    "for standard input.\n"
     "\n"
-    "Exit codes: 0 a job could log in with it, 2 not\n"
+    "Exit codes: 0 a job could log in with it, 2 it would be rejected\n"
     "\n"
     "Example:\n"
     "  caisson trust test token.jwt\n";
@@ -287,7 +293,7 @@ static void print_trial(const json_t *trial)
         bool fits = json_is_true(json_object_get(one, "fits"));
 
         cli_line("%s: %s%s", cli_text(one, "name"),
-                 fits ? "fits" : "does not fit: ", cli_text(one, "because"));
+                 fits ? "matches" : "does not match: ", cli_text(one, "because"));
     }
     if (rule != NULL) {
         cli_line("the job logs in as %s", rule);
@@ -312,8 +318,8 @@ static json_t *trial_of(json_t *token)
     }
     if (strstr(text, "PRIVATE KEY-----") != NULL) {
         json_decref(token);
-        (void)cli_fail(CLI_USAGE, "the file contains a private key, which must stay secret: give "
-                                  "a file with certificates only");
+        (void)cli_fail(CLI_USAGE, "the file contains a private key, which must stay secret: use a "
+                                  "file that contains only certificates");
         return NULL;
     }
     return json_pack("{s:o}", "certificate", token);
@@ -333,7 +339,8 @@ static json_t *read_token(const char *path)
         }
         token = n > 0 && n <= JWT_MAX ? json_stringn(buffer_string(&text), n) : NULL;
         if (token == NULL) {
-            (void)cli_fail(CLI_USAGE, "%s holds no token or certificate of at most %zu bytes", path,
+            (void)cli_fail(CLI_USAGE,
+                           "%s does not contain a token or certificate of at most %zu bytes", path,
                            JWT_MAX);
         }
     }
@@ -354,13 +361,13 @@ static int run_test(const struct cli_args *args)
     CLI_ACTION(run, ONE_RULE, options, .changes = true, .setting = &trust_setting)
 
 const struct cli_command cli_trust_commands[] = {
-    {"trust list", CLI_KEPT, "list the rules for jobs",
+    {"trust list", CLI_KEPT, "list trust rules",
      "Usage: caisson trust list\n"
      "\n"
      "Example:\n"
      "  caisson trust list\n",
      CLI_ACTION(run_list)},
-    {"trust show", CLI_NEW, "show the claims and rights of a rule",
+    {"trust show", CLI_NEW, "show the claims and permissions of a trust rule",
      "Usage: caisson trust show NAME\n"
      "\n"
      "Example:\n"
@@ -368,9 +375,9 @@ const struct cli_command cli_trust_commands[] = {
      CLI_SETTING_SHOW(trust_setting, ONE_RULE)},
     {"trust create", CLI_NEW, "let jobs log in with their own tokens", create_usage,
      CHANGE(run_create, create_options)},
-    {"trust update", CLI_NEW, "change the claims or rights of a rule", update_usage,
+    {"trust update", CLI_NEW, "change the claims or permissions of a trust rule", update_usage,
      CHANGE(cli_setting_update, update_options)},
-    {"trust delete", CLI_NEW, "delete a rule; the keys of its jobs end at once",
+    {"trust delete", CLI_NEW, "delete a trust rule and revoke its jobs' keys",
      "Usage: caisson trust delete NAME\n"
      "\n"
      "Example:\n"
@@ -378,7 +385,7 @@ const struct cli_command cli_trust_commands[] = {
      CHANGE(cli_setting_delete, NULL)},
     {"trust test", CLI_KEPT, "show which rule a token or certificate matches", test_usage,
      CLI_ACTION(run_test,
-                {1, 1, "name one file with a token or certificate, or - for standard input"})},
+                {1, 1, "specify one file with a token or certificate, or - for standard input"})},
     CLI_OLD_SPELLING("trust add", "trust create", "", CHANGE(run_create, add_options)),
     CLI_OLD_SPELLING("trust remove", "trust delete", "", CHANGE(cli_setting_delete, NULL)),
     {0},

@@ -20,7 +20,7 @@
 
 /* `caisson user ...`: users and their grants. */
 
-#define ONE_USER {1, 1, "name one user"}
+#define ONE_USER {1, 1, "specify one user"}
 #define USERS    "/api/v1/users"
 
 static struct {
@@ -117,8 +117,8 @@ static int prepare_user(struct setting_call *call)
     if (json_array_size(sources) > 0) {
         cli_join(sources, " or ", names, sizeof names);
         edit_warn(call,
-                  "as long as %s admits %s, the next login makes the account "
-                  "anew: disable the person there",
+                  "as long as %s accepts %s, the next login recreates the account: disable the "
+                  "user there",
                   names, call->name);
     }
     losses_of_gates(call->args, change);
@@ -203,7 +203,7 @@ static int update_password(const struct cli_args *args)
     }
     old = cli_ask("Your current password: ", true);
     if (old == NULL) {
-        return cli_fail(CLI_FAILED, "no password was typed: nothing was changed");
+        return cli_fail(CLI_FAILED, "no password was entered, so nothing was changed");
     }
     client.user = args->items[0];
     client.password = old;
@@ -219,16 +219,16 @@ static int update_password(const struct cli_args *args)
 static const char create_usage[] =
     "Usage: caisson user create NAME [OPTIONS]\n"
     "\n"
-    "  --grant ACTIONS:PATTERN   what the user may do; may be repeated\n"
-    "  --new-password-file FILE  has the password in its first line ('-': standard\n"
-    "                            input); without it, the password is asked for\n"
-    "  --person NAME             the owner, if a person has several accounts:\n"
-    "                            approvals count people, not accounts\n"
+    "  --grant ACTIONS:PATTERN   grant permissions; may be repeated\n"
+    "  --new-password-file FILE  read the password from the first line of FILE ('-'\n"
+    "                            for standard input) instead of prompting\n"
+    "  --person NAME             the person who owns the account; all accounts of one\n"
+    "                            person count as one approver\n"
     "\n"
-    "Actions, joined by commas: pull, push, approve, admin, and the narrower add,\n"
-    "retag, delete, attach, promote, audit and lease; or the roles reader,\n"
-    "developer, approver and auditor. A pattern names repositories: '*' stays within\n"
-    "a component of the path, and '**' does not.\n"
+    "ACTIONS is a comma-separated list of pull, push, approve and admin, the narrower\n"
+    "actions add, retag, delete, attach, promote, audit and lease, or the roles\n"
+    "reader, developer, approver and auditor. PATTERN selects repositories: '*'\n"
+    "matches within one path component, and '**' matches across components.\n"
     "\n"
     "Example:\n"
     "  caisson user create alice --grant 'pull,push:dev/**' --grant 'pull:**'\n";
@@ -243,15 +243,15 @@ static const struct cli_option create_options[] = {
 static const char update_usage[] =
     "Usage: caisson user update NAME [OPTIONS]\n"
     "\n"
-    "  --add-grant GRANT         ACTIONS:PATTERN, as for `caisson user create`\n"
-    "  --remove-grant GRANT      take these actions from the grant of this pattern\n"
-    "  --password                ask for a new password\n"
-    "  --new-password-file FILE  take it from a file ('-': standard input)\n"
-    "  --person NAME             the owner of the account\n"
-    "  --unset NAME              with person: it has no other owner\n"
+    "  --add-grant GRANT         add a grant, in the form ACTIONS:PATTERN\n"
+    "  --remove-grant GRANT      remove actions from a pattern's grant\n"
+    "  --password                prompt for a new password\n"
+    "  --new-password-file FILE  read it from FILE ('-' for standard input)\n"
+    "  --person NAME             the person who owns the account\n"
+    "  --unset NAME              use --unset person to remove the owner\n"
     "\n"
-    "Changes only what is named. Everybody may change their own password; all else\n"
-    "takes an administrator.\n"
+    "Changes only the options that you specify. All users can change their own\n"
+    "password. Other changes require an administrator.\n"
     "\n"
     "Examples:\n"
     "  caisson user update alice --add-grant 'approve:prod/**'\n"
@@ -306,8 +306,8 @@ static int run_passwd(const struct cli_args *args)
     return given.password_file != NULL
                ? set_password(args, CLI_FAILED)
                : cli_fail(CLI_USAGE,
-                          "--new-password-file is needed; `caisson user update %s "
-                          "--password` asks for the password",
+                          "--new-password-file is required; to be prompted for the password, run "
+                          "`caisson user update %s --password`",
                           args->items[0]);
 }
 
@@ -375,13 +375,13 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, ONE_USER, options, .changes = true, .setting = &user_setting)
 
 const struct cli_command cli_user_commands[] = {
-    {"user list", CLI_KEPT, "list users and their rights",
+    {"user list", CLI_KEPT, "list users and their permissions",
      "Usage: caisson user list\n"
      "\n"
      "Example:\n"
      "  caisson user list\n",
      CLI_ACTION(run_list)},
-    {"user show", CLI_NEW, "show a user's groups and rights",
+    {"user show", CLI_NEW, "show a user's groups and permissions",
      "Usage: caisson user show NAME\n"
      "\n"
      "Example:\n"
@@ -389,14 +389,15 @@ const struct cli_command cli_user_commands[] = {
      CLI_ACTION(run_show, ONE_USER, .setting = &user_setting)},
     {"user create", CLI_NEW, "create a user with a password", create_usage,
      CHANGE(run_create, create_options)},
-    {"user update", CLI_NEW, "change a user's rights or password", update_usage,
+    {"user update", CLI_NEW, "change a user's permissions or password", update_usage,
      CHANGE(run_update, update_options)},
     {"user delete", CLI_NEW, "delete a user",
      "Usage: caisson user delete NAME\n"
      "\n"
-     "Names the gates and votes that can no longer pass without the user. Somebody\n"
-     "whom a directory or an issuer still admits gets a new account at the next\n"
-     "login, with the rights of their groups: disable them there first.\n"
+     "Lists the gates and pipeline changes whose approvals can no longer be given\n"
+     "without the user. If a directory or an issuer still accepts the user, the next\n"
+     "login creates a new account with the permissions of their groups. To prevent\n"
+     "this, disable the user there first.\n"
      "\n"
      "Example:\n"
      "  caisson user delete bob\n",

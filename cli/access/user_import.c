@@ -33,22 +33,23 @@ static const char *const import_usage =
     "Usage: caisson user import --htpasswd FILE [--grant ACTIONS:PATTERN]...\n"
     "       caisson user import --from URL [OPTIONS]\n"
     "\n"
-    "  --htpasswd FILE              the file ('-': standard input)\n"
-    "  --grant ACTIONS:PATTERN      what each of its users may do\n"
-    "  --from URL                   a Harbor\n"
-    "  --source-user NAME           an administrator there\n"
-    "  --source-password-file FILE  the password ('-': standard input)\n"
-    "  --source-ca-file FILE        the CA of its certificate\n"
-    "  --repositories PATTERN       as for `caisson image import`\n"
-    "  --into PREFIX                the same\n"
-    "  --map 'FROM=TO'              the same\n"
+    "  --htpasswd FILE              an htpasswd file ('-' for standard input)\n"
+    "  --grant ACTIONS:PATTERN      grant permissions to each user in the file\n"
+    "  --from URL                   the URL of a Harbor registry\n"
+    "  --source-user NAME           a Harbor administrator\n"
+    "  --source-password-file FILE  that user's password ('-' for standard input)\n"
+    "  --source-ca-file FILE        the CA of Harbor's TLS certificate\n"
+    "  --repositories PATTERN       see `caisson help image import`\n"
+    "  --into PREFIX                see `caisson help image import`\n"
+    "  --map 'FROM=TO'              see `caisson help image import`\n"
     "\n"
-    "From a file, it imports users with their passwords, which must be bcrypt hashes,\n"
-    "as `htpasswd -B` writes them. Lines with other hashes are reported and skipped.\n"
-    "Existing users stay unchanged.\n"
+    "With --htpasswd, imports users with their passwords, which must be bcrypt hashes\n"
+    "as written by `htpasswd -B`. Lines with other hashes are reported and skipped.\n"
+    "Existing users are not changed.\n"
     "\n"
-    "From Harbor, it imports users, rights, robots and quotas, and prints the new\n"
-    "passwords and keys once. At a terminal it shows them first, and asks.\n"
+    "With --from, imports users, permissions, robots and quotas from Harbor, and\n"
+    "prints the new passwords and keys once. At a terminal, the command first shows\n"
+    "the changes and asks for confirmation.\n"
     "\n"
     "Examples:\n"
     "  caisson user import --htpasswd htpasswd --grant 'pull:**'\n"
@@ -73,7 +74,7 @@ static const char *refusal_of(struct bytes hash)
                  {"{SSHA}", "a SHA-1 hash"},
                  {"$5$", "a SHA-256 hash"},
                  {"$6$", "a SHA-512 hash"},
-                 {"$2", "a bcrypt hash that is damaged, or takes longer than a second"}};
+                 {"$2", "a bcrypt hash that is damaged, or takes more than a second to check"}};
 
     if (bcrypt_is_one(hash)) {
         return NULL;
@@ -83,7 +84,7 @@ static const char *refusal_of(struct bytes hash)
             return kinds[i].what;
         }
     }
-    return "no hash that Caisson knows";
+    return "an unknown type of hash";
 }
 
 /* Send one request. CLI_OK also if the user is refused; other codes mean that further requests
@@ -103,7 +104,7 @@ static int import_user(struct import *import, struct bytes name, struct bytes ha
              import->is_dry_run ? "dry-run/" : "", BYTES_ARG(name));
     code = cli_request(&import->client, &call, &reply);
     if (code == CLI_OK && (reply.status == 409 || reply.status == 412)) {
-        fprintf(stderr, "%s:%u: the user %.*s already exists, and stays unchanged\n", given.file,
+        fprintf(stderr, "%s:%u: the user %.*s already exists, and was not changed\n", given.file,
                 import->line, BYTES_ARG(name));
         import->n_kept++;
     } else if (code == CLI_OK) {
@@ -150,16 +151,16 @@ static int import_line(struct import *import, struct bytes line)
     hash = colon < 0 ? BYTES_NONE : bytes_slice(line, (size_t)colon + 1, line.size);
     end = bytes_find(hash, ':'); /* Some programs write more fields after the hash. */
     hash = bytes_trim(bytes_slice(hash, 0, end < 0 ? hash.size : (size_t)end));
-    refusal = colon < 0 ? "no line of NAME:HASH"
+    refusal = colon < 0 ? "not a line of the form NAME:HASH"
               : !account_name_is_plain(name)
-                  ? "a name with other characters than letters, digits and '._-@~'"
+                  ? "a name with characters other than letters, digits and '._-@~'"
                   : refusal_of(hash);
     if (refusal == NULL) {
         return import_user(import, name, hash);
     }
     /* A line without a colon may be a secret, and a name may control a terminal. */
     is_shown = colon >= 0 && account_name_is_valid(name);
-    fprintf(stderr, "%s:%u: %.*s%snot taken: this is %s\n", given.file, import->line,
+    fprintf(stderr, "%s:%u: %.*s%snot imported: this is %s\n", given.file, import->line,
             is_shown ? (int)name.size : 0, (const char *)name.data, is_shown ? " was " : "",
             refusal);
     name_odd_character(import, line);
@@ -186,7 +187,7 @@ static void print_result(const struct import *import)
         printf(", %u kept", import->n_kept);
     }
     if (import->n_refused > 0) {
-        printf(", %u not taken: make them with `caisson user create`", import->n_refused);
+        printf(", %u not imported: create them with `caisson user create`", import->n_refused);
     }
     puts("");
 }
@@ -225,8 +226,8 @@ static int run_harbor(const struct cli_args *args)
     struct cli_args new_form = *args;
 
     if (given.file != NULL || given.grants.n > 0) {
-        return cli_fail(CLI_USAGE, "--from takes users and rights from Harbor, so it takes neither "
-                                   "--htpasswd nor --grant");
+        return cli_fail(CLI_USAGE, "--from imports users and permissions from Harbor, and cannot "
+                                   "be combined with --htpasswd or --grant");
     }
     new_form.spelling = CLI_NEW; /* No released script has --from, so it may ask. */
     return harbor_import(&new_form, &given.harbor, !args->is_dry_run);
@@ -264,8 +265,9 @@ static int run_import(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_import_commands[] = {
-    {"user import", CLI_KEPT, "import users of another registry", import_usage,
-     CLI_ACTION(run_import, {0, 0, "name the file: --htpasswd FILE, or a Harbor: --from URL"},
+    {"user import", CLI_KEPT, "import users from another registry", import_usage,
+     CLI_ACTION(run_import,
+                {0, 0, "specify a file with --htpasswd FILE, or a Harbor registry with --from URL"},
                 options, .changes = true)},
     {0},
 };

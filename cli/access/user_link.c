@@ -7,7 +7,7 @@
 
 /* `caisson user link` and `unlink`: which person of a directory or an issuer a user is. */
 
-#define ONE_USER {1, 1, "name one user, and --directory or --issuer"}
+#define ONE_USER {1, 1, "specify one user, and --directory or --issuer"}
 
 static struct {
     const char *directory, *issuer, *id;
@@ -53,15 +53,16 @@ static int run_link(const struct cli_args *args)
         return CLI_USAGE;
     }
     if (given.issuer != NULL && given.id == NULL) {
-        return cli_fail(CLI_USAGE, "--id is needed: what does %s call this user?", source);
+        return cli_fail(CLI_USAGE, "--id is required: specify the id that %s uses for this user",
+                        source);
     }
     change.call.body = given.id != NULL ? json_pack("{s:s}", "id", given.id) : json_object();
     change.done =
         given.id != NULL
             ? CLI_TEXT_OF("%s is linked to %s at %s.", name, given.id, source)
-            : CLI_TEXT_OF("%s logs in with the password of the directory %s.", name, source);
+            : CLI_TEXT_OF("%s now logs in with the password from the directory %s.", name, source);
     return change.call.body != NULL ? cli_change(args, &change)
-                                    : cli_fail(CLI_USAGE, "the id is not UTF-8");
+                                    : cli_fail(CLI_USAGE, "the id is not valid UTF-8");
 }
 
 static int run_unlink(const struct cli_args *args)
@@ -79,26 +80,26 @@ static int run_unlink(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_link_commands[] = {
-    {"user link", CLI_KEPT, "link a user to a person of a directory or an issuer",
+    {"user link", CLI_KEPT, "link a user to a directory or issuer identity",
      "Usage: caisson user link NAME [OPTIONS]\n"
      "\n"
-     "  --directory DIRECTORY  to the person of the same name in this directory\n"
-     "  --issuer ISSUER        or to a person at this issuer\n"
-     "  --id ID                what the issuer calls them\n"
+     "  --directory DIRECTORY  link to the user with the same name in this directory\n"
+     "  --issuer ISSUER        link to an identity at this issuer\n"
+     "  --id ID                the user's id at the issuer\n"
      "\n"
-     "The user keeps all grants, and from the next login on also has the password\n"
-     "and the groups of that person. Without a link, nobody in a directory can take\n"
-     "over the name of a user here.\n"
+     "The user keeps all grants. From the next login on, the user also has the\n"
+     "password and groups of the linked identity. Without a link, a directory user\n"
+     "cannot take over the name of an existing Caisson user.\n"
      "\n"
      "Examples:\n"
      "  caisson user link alice --directory corp\n"
      "  caisson user link alice --issuer github --id 583231\n",
      CLI_ACTION(run_link, ONE_USER, link_options, .changes = true)},
-    {"user unlink", CLI_KEPT, "remove such a link; the user stays",
+    {"user unlink", CLI_KEPT, "remove a user's link to a directory or issuer",
      "Usage: caisson user unlink NAME [OPTIONS]\n"
      "\n"
-     "  --directory DIRECTORY  the link to this directory\n"
-     "  --issuer ISSUER        or the one to this issuer\n"
+     "  --directory DIRECTORY  remove the link to this directory\n"
+     "  --issuer ISSUER        remove the link to this issuer\n"
      "\n"
      "Example:\n"
      "  caisson user unlink alice --directory corp\n",

@@ -10,6 +10,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -20,6 +21,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define PATH_MAX_SIZE 4096
@@ -35,7 +37,7 @@ enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
 static const char *const filter_names[FILTERS] = {"actor", "from", "action", "object"};
 
 static struct {
-    const char *since, *until, *filters[FILTERS];
+    const char *since, *until, *limit, *filters[FILTERS];
     bool follows;
 } given;
 
@@ -43,6 +45,7 @@ struct request {
     struct cli_client client;
     struct buffer path; /* With the filters. */
     int64_t after;      /* Number of the last entry read. */
+    size_t most;        /* Entries to print; 0: all. */
     const struct cli_column *columns;
     json_t *all; /* Gathers the entries for one document; NULL: each is printed when it comes. */
     bool has_headings;
@@ -215,12 +218,18 @@ static void shorten_digests(char *text)
 
 static void change_cell(struct cli_table *table, const json_t *entry)
 {
+    const char *sentence = cli_text(entry, "sentence");
     char summary[SUMMARY_MAX], whole[WHOLE_MAX];
     struct buffer text;
 
     buffer_init(&text, CLI_REPLY_MAX);
+    buffer_append_string(&text, sentence);
     add_members(&text, json_object_get(entry, "before"), json_object_get(entry, "after"));
-    add_members(&text, NULL, json_object_get(entry, "details"));
+    /* The sentence about a pipeline or a promotion replaces its details, which are mostly hashes.
+     */
+    if (sentence[0] == '\0' || cli_text(entry, "pipeline")[0] == '\0') {
+        add_members(&text, NULL, json_object_get(entry, "details"));
+    }
     snprintf(whole, sizeof whole, "%s", buffer_string(&text));
     if (terminal_columns(STDOUT_FILENO) > 0) {
         shorten_digests(whole);
@@ -255,9 +264,9 @@ static void old_change_cell(struct cli_table *table, const json_t *entry)
 static const struct cli_column list_columns[] = {
     {"ENTRY", "number", cli_cell_number},
     {"TIME", "time", cli_cell_time},
-    {"BY", "actor"},
-    {"ACTION", "action"},
-    {"OBJECT", "object"},
+    {"BY", "actor", .is_minor = true},
+    {"ACTION", "action", .is_minor = true},
+    {"OBJECT", "object", .is_minor = true},
     {"CHANGE", NULL, change_cell},
     {0},
 };
@@ -307,7 +316,7 @@ static bool page_cb(void *data, const json_t *page)
 
     if (cut != NULL) {
         request->is_cut = true;
-        cli_note("the entries until %s were cut from the audit trail (see caisson gc show)",
+        cli_note("the entries up to %s were removed from the audit trail (see caisson gc show)",
                  cli_text(cut, "time"));
     }
     if (json_array_size(entries) > 0) {
@@ -325,6 +334,7 @@ static int print_new(struct request *request, bool is_repeated)
                                   .path = buffer_string(&request->path),
                                   .is_repeated = is_repeated,
                                   .after = after,
+                                  .most = given.follows ? 0 : request->most,
                                   .page_cb = page_cb,
                                   .data = request};
     json_t *last;
@@ -334,6 +344,49 @@ static int print_new(struct request *request, bool is_repeated)
     code = cli_fetch(&request->client, &call, &last);
     json_decref(last);
     return ferror(stdout) == 0 ? code : CLI_FAILED;
+}
+
+/* The search backward for the first entry that --limit shows. */
+struct search {
+    size_t left;
+    int64_t oldest; /* Number of the oldest entry found; 0: none. */
+    int64_t before; /* Where the next page begins; 0: at the newest entry, or there is no more. */
+};
+
+static bool search_page_cb(void *data, const json_t *page)
+{
+    const json_t *entries = json_object_get(page, "entries");
+    struct search *search = data;
+
+    for (size_t i = 0; i < json_array_size(entries) && search->left > 0; i++, search->left--) {
+        search->oldest = json_member_int(json_array_get(entries, i), "number", 0);
+    }
+    search->before = json_member_int(page, "last", 0);
+    return false; /* The client can only page forward. */
+}
+
+/* Move the request's position to just before the newest `most` entries that match. */
+static int skip_older(struct request *request)
+{
+    const char *path = buffer_string(&request->path);
+    struct search search = {.left = request->most};
+
+    do {
+        const struct cli_call call = {.method = "GET",
+                                      .path = CLI_PATH("%s%corder=newest&before=%" PRId64, path,
+                                                       strchr(path, '?') == NULL ? '?' : '&',
+                                                       search.before),
+                                      .most = search.left,
+                                      .page_cb = search_page_cb,
+                                      .data = &search};
+        int code = cli_fetch(&request->client, &call, NULL);
+
+        if (code != CLI_OK) {
+            return code;
+        }
+    } while (search.left > 0 && search.before > 0);
+    request->after = search.left == 0 ? search.oldest - 1 : 0;
+    return CLI_OK;
 }
 
 /* A node may be down for a while; the next answer continues after the last entry read. */
@@ -352,6 +405,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--follow", given.follows),
     CLI_OPTION("--since", given.since),
     CLI_OPTION("--until", given.until),
+    CLI_OPTION("--limit", given.limit),
     CLI_OPTION("--actor", given.filters[ACTOR]),
     CLI_OPTION("--from", given.filters[FROM]),
     CLI_OPTION("--action", given.filters[ACTION]),
@@ -367,8 +421,9 @@ static int run_list(const struct cli_args *args)
     int code = check_actor(given.filters[ACTOR]);
 
     if (given.follows && cli_wants_yaml()) {
-        return cli_fail(CLI_USAGE,
-                        "--follow prints a table, or with -o json an object in each line");
+        return cli_fail(
+            CLI_USAGE,
+            "--follow supports only a table or -o json, which prints one object per line");
     }
     if (cli_wants_yaml() || (is_new && cli_wants_data() && !given.follows)) {
         request.all = json_array();
@@ -384,11 +439,18 @@ static int run_list(const struct cli_args *args)
         code = add_time(&request, "since", given.since);
     }
     if (code == CLI_OK && given.until != NULL) {
-        code = given.follows ? cli_fail(CLI_USAGE, "--follow has no end: leave out --until")
+        code = given.follows ? cli_fail(CLI_USAGE, "--follow cannot be combined with --until")
                              : add_time(&request, "until", given.until);
     }
+    if (!cli_wants_data() && terminal_columns(STDOUT_FILENO) > 0) {
+        add_query(&request.path, "sentences", "true");
+    }
     if (code == CLI_OK && buffer_status(&request.path) != OK) {
-        code = cli_fail(CLI_USAGE, "these values are too long");
+        code = cli_fail(CLI_USAGE, "the filter values are too long");
+    }
+    code = code != CLI_OK ? code : cli_limit_read(given.limit, &request.most);
+    if (code == CLI_OK && request.most > 0) {
+        code = skip_older(&request);
     }
     if (code == CLI_OK) {
         code = print_all(&request);
@@ -447,7 +509,8 @@ static int run_show(const struct cli_args *args)
         &page);
     entry = json_array_get(json_object_get(page, "entries"), 0);
     if (code == CLI_OK && (uint64_t)json_member_int(entry, "number", 0) != number) {
-        code = cli_fail(CLI_FAILED, "there is no entry %" PRIu64 " that you may see", number);
+        code = cli_fail(CLI_FAILED, "there is no entry %" PRIu64 " that you have permission to see",
+                        number);
     } else if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(entry);
     } else if (code == CLI_OK) {
@@ -458,33 +521,34 @@ static int run_show(const struct cli_args *args)
 }
 
 static const struct cli_action list_action = {
-    run_list, {0, 0, "this command takes no names: see caisson audit list --help"}, options};
+    run_list, {0, 0, "this command accepts no arguments: see caisson audit list --help"}, options};
 
 const struct cli_command cli_audit_commands[] = {
-    {"audit list", CLI_NEW, "show who changed what, and what it was before",
+    {"audit list", CLI_NEW, "list who changed what, and when",
      "Usage: caisson audit list [OPTIONS]\n"
      "\n"
-     "  --since TIME     only the last 90s, 1h or 7d, or from 2026-11-23 on\n"
-     "  --until TIME     only entries from before that time\n"
-     "  --actor NAME     only actions of this user\n"
+     "  --since TIME     only entries since a time (2026-11-23) or a duration ago (1h)\n"
+     "  --until TIME     only entries before this time\n"
+     "  --actor NAME     only actions by this user\n"
      "  --from ADDRESS   only requests from this IP address\n"
-     "  --action ACTION  such as user.changed, tag.removed or promotion.committed\n"
-     "  --object NAME    such as alice, dev/web:1.0 or the id of a promotion\n"
-     "  --follow         keep printing new entries; as JSON, one object in each line\n"
+     "  --action ACTION  only this action, such as user.changed or tag.removed\n"
+     "  --object NAME    only this object: alice, dev/web:1.0 or a promotion id\n"
+     "  --limit N        only the N newest entries that match\n"
+     "  --follow         keep printing new entries; JSON has one object per line\n"
      "\n"
-     "Prints the audit trail, oldest entries first. Long changes are cut here, and\n"
-     "whole in `caisson audit show`.\n"
+     "Prints the audit trail, oldest entries first. Long changes are shortened. To see\n"
+     "an entry in full, use `caisson audit show`.\n"
      "\n"
      "Examples:\n"
      "  caisson audit list --since 1h\n"
      "  caisson audit list --follow --action user.changed\n",
      &list_action},
-    {"audit show", CLI_NEW, "show all of one entry of the audit trail",
+    {"audit show", CLI_NEW, "show one entry of the audit trail in full",
      "Usage: caisson audit show ENTRY\n"
      "\n"
      "Example:\n"
      "  caisson audit show 42\n",
-     CLI_ACTION(run_show, {1, 1, "name one entry by its number in `caisson audit list`"})},
+     CLI_ACTION(run_show, {1, 1, "specify one entry by its number in `caisson audit list`"})},
     CLI_OLD_SPELLING("audit", "audit list", "", &list_action),
     {0},
 };

@@ -21,7 +21,7 @@
 
 #define PATH         "/api/v1/config"
 #define DRY_RUN_PATH "/api/v1/dry-run/config"
-#define IS_CURRENT   "The cluster has the settings in the files."
+#define IS_CURRENT   "The cluster's settings already match the files."
 
 struct applying {
     const struct cli_args *args;
@@ -250,9 +250,9 @@ static void warn_of_votes(const json_t *trial, json_t *warnings)
 
     json_array_foreach(json_object_get(json_object_get(trial, "waits"), "changes"), i, change)
     {
-        json_array_append_new(warnings,
-                              json_sprintf("%s would wait for the people of pipeline %s to approve",
-                                           cli_text(change, "what"), cli_text(change, "pipeline")));
+        json_array_append_new(
+            warnings, json_sprintf("%s would wait for approval by the approvers of pipeline %s",
+                                   cli_text(change, "what"), cli_text(change, "pipeline")));
     }
 }
 
@@ -412,19 +412,21 @@ static int check_one(const struct applying *applying, enum setting_verb verb, co
 
     if (json_object_size(applying->files.settings) != 1 || json_array_size(list) != 1) {
         return cli_fail(CLI_USAGE,
-                        "%s must have one %s and nothing else; caisson apply -f takes more", path,
-                        noun);
+                        "%s must have one %s and nothing else; to apply several documents, use "
+                        "caisson apply -f",
+                        path, noun);
     }
     if (wanted != NULL && strcmp(name, wanted) != 0) {
         return cli_fail(CLI_USAGE, "%s has the %s %s, not %s", path, noun, name, wanted);
     }
     if (verb == SETTING_CREATE && !is_new) {
-        return cli_fail(CLI_CONFLICT, "the %s %s exists already: caisson %s update changes it",
-                        noun, name, noun);
+        return cli_fail(CLI_CONFLICT,
+                        "the %s %s already exists: to change it, use caisson %s update", noun, name,
+                        noun);
     }
     if (verb == SETTING_UPDATE && is_new) {
-        return cli_fail(CLI_FAILED, "there is no %s %s: caisson %s create makes it", noun, name,
-                        noun);
+        return cli_fail(CLI_FAILED, "there is no %s %s: to create it, use caisson %s create", noun,
+                        name, noun);
     }
     return CLI_OK;
 }

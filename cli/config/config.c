@@ -17,7 +17,7 @@
 
 /* `caisson apply` and `caisson config ...`: the settings of a cluster as files. */
 
-#define FILES {0, 1, "name the files: -f FILE, -f DIR, or -f - for standard input"}
+#define FILES {0, 1, "specify the files with -f FILE, -f DIR, or -f - for standard input"}
 
 static struct {
     struct config_choice choice;
@@ -42,13 +42,15 @@ static int take_paths(const struct cli_args *args)
 static const char *const apply_usage =
     "Usage: caisson apply -f FILE|DIR [OPTIONS]\n"
     "\n"
-    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
-    "  --kind KIND       only this kind; may repeat\n"
-    "  --prune           remove what no file has: of the kinds in the files, or of\n"
-    "                    those that --kind names; --kind all names every kind\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may be repeated\n"
+    "  --kind KIND       only this kind; may be repeated\n"
+    "  --prune           remove settings that are not in the files. This applies to\n"
+    "                    the kinds in the files, or to the kinds given with --kind.\n"
+    "                    Use --kind all for every kind\n"
     "\n"
-    "Changes the cluster's settings to those in the files: all at once, or none.\n"
-    "What a document leaves out has its default. A file:\n"
+    "Changes the cluster's settings to match the files. The change is atomic: either\n"
+    "all settings change, or none does. A field that a document omits is set to its\n"
+    "default. A sample file:\n"
     "\n"
     "    kind: group\n"
     "    name: web\n"
@@ -69,12 +71,12 @@ static const char *const apply_usage =
     "\n"
     "Kinds: user, group, robot, everybody, link, directory, issuer, trust, pipeline,\n"
     "remote, mirror, virtual, signing-key, webhook, bucket, retention, scanner,\n"
-    "quota, cache, replication, gc. The name of the last four is a pattern of\n"
-    "repositories. \"caisson NOUN show NAME -o yaml\" and \"caisson config export\"\n"
-    "print such documents. Pipelines, links and the bucket are never pruned.\n"
+    "quota, cache, replication, gc. For the last four kinds, the name is a repository\n"
+    "pattern. \"caisson NOUN show NAME -o yaml\" and \"caisson config export\" print such\n"
+    "documents. Pipelines, links and the bucket are never pruned.\n"
     "\n"
-    "Exit codes: 0 done, 3 a change waits for the approval of a pipeline's people,\n"
-    "4 somebody else changed settings meanwhile, 64 the files are invalid.\n"
+    "Exit codes: 0 done, 3 a change is waiting for a pipeline's approvers, 4 someone\n"
+    "else changed the settings in the meantime, 64 the files are invalid.\n"
     "\n"
     "Example:\n"
     "  caisson apply -f settings --prune --dry-run\n";
@@ -107,15 +109,15 @@ static int run_apply(const struct cli_args *args)
 static const char *const diff_usage =
     "Usage: caisson config diff -f FILE|DIR [OPTIONS]\n"
     "\n"
-    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
-    "  --kind KIND       only this kind; may repeat\n"
-    "  --prune           also show what no file has, as caisson apply removes it\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may be repeated\n"
+    "  --kind KIND       only this kind; may be repeated\n"
+    "  --prune           also show what `caisson apply --prune` would remove\n"
     "\n"
     "Shows what caisson apply would change. With --prune --kind all, it finds every\n"
-    "change that somebody made by hand since an export.\n"
+    "change that was made manually since an export.\n"
     "\n"
-    "Exit code 0: nothing; 1: there are differences; 64: the files are invalid.\n"
-    "A refused login exits with 2.\n"
+    "Exit codes: 0 no differences, 1 differences, 2 the login was rejected, 64 the\n"
+    "files are invalid.\n"
     "\n"
     "Example:\n"
     "  caisson config diff -f settings --prune --kind all\n";
@@ -133,12 +135,13 @@ static const char *const export_usage =
     "Usage: caisson config export [OPTIONS]\n"
     "\n"
     "  --to DIR      write a file for each kind, and replace an earlier export\n"
-    "  --kind KIND   only this kind, such as group; may repeat\n"
+    "  --kind KIND   only this kind, such as group; may be repeated\n"
     "\n"
-    "Prints all settings of the cluster as the YAML that caisson apply reads, to\n"
-    "keep in Git or to set up another cluster. Passwords and secret keys are not\n"
-    "included. With DIR as an argument in place of --to, a folder that --to has not\n"
-    "written gets the lists of earlier versions, for scripts that read them.\n"
+    "Prints all cluster settings as YAML that `caisson apply` reads. You can keep the\n"
+    "output in Git, or use it to set up another cluster. Passwords and secret keys\n"
+    "are not included. If you pass DIR as an argument instead of using --to, and --to\n"
+    "has never written to that folder, the export uses the list format of earlier\n"
+    "versions, for scripts that read it.\n"
     "\n"
     "Example:\n"
     "  caisson config export --to settings\n";
@@ -184,8 +187,8 @@ static int check_known(const json_t *settings)
     {
         if (form_kind_find(key) == NULL && json_array_size(list) > 0 &&
             config_is_chosen(&given.choice, key)) {
-            return cli_fail(CLI_FAILED, "the cluster has %s, which only a newer caisson knows",
-                            key);
+            return cli_fail(CLI_FAILED,
+                            "the cluster has %s, which requires a newer version of caisson", key);
         }
     }
     return CLI_OK;
@@ -236,13 +239,13 @@ static int run_export(const struct cli_args *args)
 static const char *const lint_usage =
     "Usage: caisson config lint -f FILE|DIR [OPTIONS]\n"
     "\n"
-    "  -f, --file PATH   a file, a folder, or - for standard input; may repeat\n"
-    "  --kind KIND       only this kind; may repeat\n"
+    "  -f, --file PATH   a file, a folder, or - for standard input; may be repeated\n"
+    "  --kind KIND       only this kind; may be repeated\n"
     "\n"
-    "Checks the keys and values of every kind, and all rules of pipelines. Warns of\n"
-    "settings that let more through than they seem to, such as a last stage without\n"
-    "approvals. It needs no server and reads no password_file; caisson apply\n"
-    "--dry-run also checks the files against a cluster.\n"
+    "Checks the keys and values of every kind, and all rules of pipelines. Warns\n"
+    "about settings that are more permissive than they look, such as a final stage\n"
+    "without approvals. The command does not contact a server or read password_file.\n"
+    "To also check the files against a cluster, use `caisson apply --dry-run`.\n"
     "\n"
     "Example:\n"
     "  caisson config lint -f settings\n";
@@ -260,7 +263,7 @@ static void print_lint(json_t *warnings)
         for (size_t i = 0; i < n; i++) {
             cli_line("%s", json_string_value(json_array_get(warnings, i)));
         }
-        cli_line("The files are good: %zu warning%s.", n, cli_plural((int64_t)n));
+        cli_line("The files are valid: %zu warning%s.", n, cli_plural((int64_t)n));
     }
     json_decref(result);
 }
@@ -286,8 +289,8 @@ static int run_lint(const struct cli_args *args)
 static const char *const schema_usage =
     "Usage: caisson config schema\n"
     "\n"
-    "Prints the JSON Schema of the files that caisson apply reads. Save it, and\n"
-    "editors complete and check a file that begins with this line:\n"
+    "Prints the JSON Schema of the files that caisson apply reads. If you save the\n"
+    "schema, editors can complete and validate a file that begins with this line:\n"
     "\n"
     "    # yaml-language-server: $schema=" CONFIG_SCHEMA_FILE "\n"
     "\n"
@@ -305,15 +308,15 @@ static int run_schema(const struct cli_args *args)
 }
 
 const struct cli_command cli_config_commands[] = {
-    {"apply", CLI_NEW, "set pipelines, rules and rights from YAML files", apply_usage,
+    {"apply", CLI_NEW, "apply settings from YAML files", apply_usage,
      CLI_ACTION(run_apply, FILES, apply_options, .changes = true)},
-    {"config export", CLI_KEPT, "print the cluster's settings, or write them to files",
-     export_usage, CLI_ACTION(run_export, {0, 1, "name one folder: --to DIR"}, export_options)},
+    {"config export", CLI_KEPT, "export the cluster's settings as YAML", export_usage,
+     CLI_ACTION(run_export, {0, 1, "specify one folder with --to DIR"}, export_options)},
     {"config diff", CLI_KEPT, "show differences between the cluster and files", diff_usage,
      CLI_ACTION(run_diff, FILES, released_options)},
-    {"config lint", CLI_NEW, "check files of settings, without a server", lint_usage,
+    {"config lint", CLI_NEW, "validate settings files without a server", lint_usage,
      CLI_ACTION(run_lint, FILES, lint_options, .is_standalone = true)},
-    {"config schema", CLI_NEW, "print the JSON Schema of the files, for editors", schema_usage,
+    {"config schema", CLI_NEW, "print the JSON Schema of settings files", schema_usage,
      CLI_ACTION(run_schema, CLI_NONE("config schema"), .is_standalone = true)},
     CLI_OLD_SPELLING("config apply", "apply", "",
                      CLI_ACTION(run_apply, FILES, released_options, .changes = true)),

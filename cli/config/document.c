@@ -24,7 +24,7 @@ int documents_print(const json_t *documents)
         fputs(buffer_string(&text), stdout);
     } else {
         code =
-            cli_fail(CLI_FAILED, "the settings have more than 64 MiB: take one --kind at a time");
+            cli_fail(CLI_FAILED, "the settings are larger than 64 MiB: use one --kind at a time");
     }
     buffer_release(&text);
     return code;

@@ -39,14 +39,14 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
 
     switch (type) {
     case EDIT_NUMBER:
-        (void)fail(why, ERROR_INVALID, "'%.60s' is no whole number", text);
+        (void)fail(why, ERROR_INVALID, "'%.60s' is not a whole number", text);
         return bytes_to_uint(bytes_of_string(text), &number) == OK && number <= INT64_MAX
                    ? json_integer((json_int_t)number)
                    : NULL;
     case EDIT_SIZE:
         return cli_size_parse(text, &number, why) == OK ? json_integer((json_int_t)number) : NULL;
     case EDIT_YES_NO:
-        (void)fail(why, ERROR_INVALID, "say yes or no, not '%.60s'", text);
+        (void)fail(why, ERROR_INVALID, "expected yes or no, not '%.60s'", text);
         return is_yes || strcmp(text, "no") == 0 || strcmp(text, "false") == 0
                    ? json_boolean(is_yes)
                    : NULL;
@@ -54,7 +54,7 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
     case EDIT_FILE:
         break;
     }
-    (void)fail(why, ERROR_INVALID, "it is not UTF-8");
+    (void)fail(why, ERROR_INVALID, "it is not valid UTF-8");
     return json_string(text);
 }
 
@@ -91,7 +91,7 @@ static int add_items(json_t *list, const struct cli_list *items)
     for (size_t i = 0; i < items->n; i++) {
         if (index_of(list, items->items[i]) == json_array_size(list) &&
             json_array_append_new(list, json_string(items->items[i])) != 0) {
-            return cli_fail(CLI_USAGE, "%s is not UTF-8", items->items[i]);
+            return cli_fail(CLI_USAGE, "%s is not valid UTF-8", items->items[i]);
         }
     }
     return CLI_OK;
@@ -160,14 +160,15 @@ static int unset(json_t *body, const struct edit_member *members, const char *op
         }
         if (strcmp(member->option, option) == 0) {
             if (member->list == NULL && is_given(member)) {
-                return cli_fail(CLI_USAGE, "give --%s or --unset %s, not both", option, option);
+                return cli_fail(CLI_USAGE, "specify either --%s or --unset %s, not both", option,
+                                option);
             }
             json_object_del(place_of(body, member), member->key);
             return CLI_OK;
         }
         snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", member->option);
     }
-    return cli_fail(CLI_USAGE, "--unset takes one of %s, not '%s'", names, option);
+    return cli_fail(CLI_USAGE, "--unset accepts one of %s, not '%s'", names, option);
 }
 
 json_t *edit_keep(struct setting_call *call)
@@ -201,7 +202,7 @@ static int set_member(struct setting_call *call, const struct edit_member *membe
     /* In a script, that is more likely a variable without a value than a wish. */
     if (call->verb == SETTING_UPDATE && can_unset(member) && member->value != NULL &&
         **member->value == '\0') {
-        return cli_fail(CLI_USAGE, "--%s is empty; to remove the setting, say --unset %s",
+        return cli_fail(CLI_USAGE, "--%s is empty; to remove the setting, use --unset %s",
                         member->option, member->option);
     }
     if (member->list != NULL) {
@@ -221,7 +222,7 @@ int edit_apply(struct setting_call *call, const struct edit_member *members)
         if (is_given(one)) {
             code = set_member(call, one);
         } else if (one->is_needed && call->verb == SETTING_CREATE) {
-            code = cli_fail(CLI_USAGE, "--%s is needed: see `caisson %s create --help`",
+            code = cli_fail(CLI_USAGE, "--%s is required: see `caisson %s create --help`",
                             one->option, call->args->setting->noun);
         }
     }
@@ -239,7 +240,7 @@ int edit_by_pattern(struct setting_call *call)
     if (body == NULL ? !cli_is_plain(name, "*/", NAME_MAX_SIZE)
                      : name[0] != '\0' &&
                            json_object_set_new(body, "repositories", json_string(name)) != 0) {
-        return cli_fail(CLI_USAGE, "name a pattern of repositories such as dev/**");
+        return cli_fail(CLI_USAGE, "specify a repository pattern, such as dev/**");
     }
     call->change.call.path = body == NULL ? cli_path(call->path, "%s?repositories=%s", path, name)
                                           : path;
@@ -277,7 +278,8 @@ void edit_warn_of_size(struct setting_call *call, const json_t *before, const js
 
     if (json_is_integer(after) && limit < used &&
         (!json_is_integer(before) || limit < json_integer_value(before))) {
-        edit_warn(call, "%s holds %s: the least recently used images go until %s are left",
+        edit_warn(call,
+                  "%s contains %s: the least recently used images will be deleted until %s remain",
                   call->name, CLI_SIZE((uint64_t)used), CLI_SIZE((uint64_t)limit));
     }
 }
@@ -286,8 +288,8 @@ void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t afte
 {
     if (after < before) {
         edit_warn(call,
-                  "content is then on %" PRId64 " node%s in place of %" PRId64
-                  ": the other copies are deleted",
+                  "content will be stored on %" PRId64 " node%s instead of %" PRId64
+                  ": the other copies will be deleted",
                   after, cli_plural(after), before);
     }
 }

@@ -100,10 +100,9 @@ static void describe_cache(const struct cli_client *client, const char *remote, 
 
     if (n > 0 || bytes > 0) {
         byte_size_format((uint64_t)bytes, size);
-        json_array_append_new(sentences,
-                              json_sprintf("the cached images of the remote %s go too, for good: "
-                                           "%lld tag%s, %s",
-                                           remote, (long long)n, cli_plural(n), size));
+        json_array_append_new(sentences, json_sprintf("the cached images of the remote %s will "
+                                                      "also be deleted permanently: %lld tag%s, %s",
+                                                      remote, (long long)n, cli_plural(n), size));
     }
     json_decref(answer);
 }

@@ -30,12 +30,11 @@ static const char *note_of(const char *list)
     static const struct {
         const char *list, *note;
     } notes[] = {
-        {"users", "# Passwords are not here: caisson user update NAME --password sets one.\n"},
-        {"robots", "# Keys are not here: caisson robot rotate NAME makes one.\n"},
-        {"directories",
-         "# Passwords stay in the cluster; for a new directory, password_file names a file.\n"},
-        {"issuers",
-         "# Secrets stay in the cluster; for a new issuer, client_secret_file names a file.\n"},
+        {"users",
+         "# Passwords are not exported. To set one, run: caisson user update NAME --password\n"},
+        {"robots", "# Keys are not exported. To create one, run: caisson robot rotate NAME\n"},
+        {"directories", "# Passwords are not exported. For a new directory, set password_file.\n"},
+        {"issuers", "# Secrets are not exported. For a new issuer, set client_secret_file.\n"},
     };
 
     for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
@@ -153,7 +152,7 @@ static int remove_export(const char *folder, const char *stem)
         return remove_file(path);
     }
     if (access(path, F_OK) == 0) {
-        cli_note("%s stays as it is: no export wrote it", path);
+        cli_note("%s was not changed, because it was not written by an export", path);
     }
     return CLI_OK;
 }
@@ -177,7 +176,7 @@ static int remove_old_pipelines(const char *folder, const json_t *documents)
         if (code == CLI_OK && strncmp(name, PIPELINE_FILE, strlen(PIPELINE_FILE)) == 0 &&
             json_object_get(current, name) == NULL) {
             if (was_exported(CLI_PATH("%s/%s", folder, name), NULL)) {
-                cli_note("%s/%s is removed: the cluster has no such pipeline", folder, name);
+                cli_note("%s/%s was removed: the cluster has no such pipeline", folder, name);
                 code = remove_file(CLI_PATH("%s/%s", folder, name));
             }
         }

@@ -150,8 +150,8 @@ enum error config_document_as(const char *noun, const json_t *document, json_t *
 
     if (is_new && strcmp(cli_text(document, "kind"), noun) != 0) {
         *out = NULL;
-        return fail(why, ERROR_INVALID, "its kind is not %s: caisson apply -f sets every kind",
-                    noun);
+        return fail(why, ERROR_INVALID,
+                    "its kind is not %s: to apply other kinds, use caisson apply -f", noun);
     }
     if (json_object_size(document) == 1 && json_array_size(list) == 1) {
         document = json_array_get(list, 0);
@@ -240,7 +240,7 @@ static enum error add_object(struct reading *reading, const struct form_kind *ki
         return fail(why, ERROR_INVALID, "it has no name: add \"name: ...\"");
     }
     if (is_strict && json_object_get(places, name) != NULL) {
-        return fail(why, ERROR_INVALID, "it is there twice, also in %s", cli_text(places, name));
+        return fail(why, ERROR_INVALID, "it is defined twice, also in %s", cli_text(places, name));
     }
     /* The server keeps the refusals of a rule that names none, for the sake of earlier exports. */
     if (is_strict && strcmp(kind->noun, "trust") == 0) {
@@ -265,8 +265,8 @@ static enum error add_part(struct reading *reading, const struct form_kind *kind
     (void)list_of(reading, kind->list);
     if (has_name && kind->always != NULL && is_given) {
         error = fail(why, ERROR_INVALID,
-                     "only untagged can differ by repositories: put the rest into a document "
-                     "without a name");
+                     "only untagged can be set for a repository pattern: move the other keys to a "
+                     "document without a name");
     } else if (kind->always != NULL ? !has_name : is_given) {
         error = add_object(reading, kind, part, true, why);
     }
@@ -375,7 +375,7 @@ static bool take_document(struct reading *reading, json_t *document)
 {
     bool is_new = json_object_get(document, "kind") != NULL;
     const struct form_kind *kind = kind_of_old(document);
-    struct reason why = {"this is no document of settings, which begins with \"kind: ...\""};
+    struct reason why = {"this is not a settings document, which must begin with \"kind: ...\""};
     const char *key;
     json_t *list;
 
@@ -547,7 +547,9 @@ int config_files_read(const struct config_choice *choice, struct config_files *o
     }
     /* An empty folder is more likely a mistake than the wish to remove everything. */
     if (reading.place[0] == '\0') {
-        return cli_fail(CLI_USAGE, "%s has no settings: caisson config export --to DIR writes them",
+        return cli_fail(CLI_USAGE,
+                        "%s has no settings: to write the cluster's settings there, run caisson "
+                        "config export --to DIR",
                         choice->paths.items[0]);
     }
     FORM_KIND_FOR_EACH (kind) {

@@ -86,13 +86,14 @@ static bool visit(struct config_folder *folder, const char *parent, const char *
         /* Also a link to nothing, which may stand for a folder. */
         is_good = skip_unreadable(folder, path, has_ending(name));
     } else if (S_ISDIR(status.st_mode) && !see(folder, &status)) {
-        skip(folder, path, "it was entered by another name, or contains the whole folder");
+        skip(folder, path,
+             "it was already read under another name, or it contains the whole folder");
     } else if (S_ISDIR(status.st_mode)) {
         json_array_append_new(below, json_string_nocheck(path));
     } else if (!has_ending(name)) {
         skip(folder, path, "its name does not end in .yaml, .yml or .json");
     } else if (!S_ISREG(status.st_mode)) {
-        skip(folder, path, "it is no regular file");
+        skip(folder, path, "it is not a regular file");
     } else if (see(folder, &status)) {
         json_array_append_new(folder->files, json_string_nocheck(path));
     }

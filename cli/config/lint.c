@@ -43,8 +43,8 @@ static void warn_rules(const struct stage *stage, const struct gate *gate, json_
     }
     if (approvals_may_count_twice(gate, gate)) {
         WARN(warnings,
-             "stage %s, gate %s: one person can count for several of its rules; set "
-             "distinct: true, or distinct: false if that is meant",
+             "stage %s, gate %s: one person can satisfy several of its rules; set distinct: true, "
+             "or distinct: false if this is intended",
              stage->name, gate->id);
     }
 }
@@ -56,9 +56,8 @@ static void warn_shared_approvals(const struct stage *stage, const struct gate *
     for (const struct gate *other = stage->gates; other < gate; other++) {
         if (approvals_may_count_twice(other, gate)) {
             WARN(warnings,
-                 "stage %s, gates %s and %s: one person can count for both; put their "
-                 "rules into one gate with distinct: true, or set distinct: false if that is "
-                 "meant",
+                 "stage %s, gates %s and %s: one person can satisfy both; put their rules into one "
+                 "gate with distinct: true, or set distinct: false if this is intended",
                  stage->name, other->id, gate->id);
             return;
         }
@@ -77,18 +76,19 @@ static void warn_stage(const struct pipeline *pipeline, const struct stage *stag
         warn_rules(stage, gate, warnings);
         warn_shared_approvals(stage, gate, warnings);
         if (gate->mode != GATE_ENFORCE) {
-            WARN(warnings, "stage %s, gate %s: its mode stops nothing", stage->name, gate->id);
+            WARN(warnings, "stage %s, gate %s: its mode does not block promotions", stage->name,
+                 gate->id);
         }
         if (gate->is_mandatory && gate->mode != GATE_ENFORCE) {
-            WARN(warnings, "stage %s, gate %s: mandatory, but its mode stops nothing", stage->name,
-                 gate->id);
+            WARN(warnings, "stage %s, gate %s: mandatory, but its mode does not block promotions",
+                 stage->name, gate->id);
         }
     }
     if (stage->from != NULL && !leads_on(pipeline, stage) && !has_people) {
-        WARN(warnings, "stage %s is the last, and needs no approval", stage->name);
+        WARN(warnings, "stage %s is the final stage, but requires no approval", stage->name);
     }
     if (stage->from != NULL && !stage->is_promotion_only) {
-        WARN(warnings, "stage %s takes pushes too, since write is open", stage->name);
+        WARN(warnings, "stage %s also accepts pushes, because write is open", stage->name);
     }
 }
 
@@ -107,7 +107,7 @@ static void warn_times(const json_t *value, const char *place, json_t *warnings)
 
         if (text != NULL && (strcmp(key, "until") == 0 || strcmp(key, "notAfter") == 0) &&
             clock_parse(bytes_of_string(text), &until) == OK && until <= clock_wall_ms()) {
-            WARN(warnings, "%s: \"%s\": %s is over", place, field_name(key), text);
+            WARN(warnings, "%s: \"%s\": %s is in the past", place, field_name(key), text);
         }
         snprintf(inner, sizeof inner, "%.200s%s%.64s", place, place[0] != '\0' ? "." : "", key);
         warn_times(member, inner, warnings);

@@ -61,7 +61,7 @@ static int prepare(struct setting_call *call)
         edit_done(call, "%s is no longer read-only.", call->name);
         return code;
     }
-    edit_done(call, "%s is read-only: pulls continue, everything else is refused.",
+    edit_done(call, "%s is read-only: pulls still work, and all changes are rejected.",
               strcmp(call->name, "**") == 0 ? "every repository" : call->name);
     return edit_apply(call, members);
 }
@@ -107,8 +107,8 @@ static int run_switch(const struct cli_args *args)
                                              : cli_usage(args);
 }
 
-#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'dev/**', or '**' for all"}
-#define REASON_HELP "  --reason TEXT   the message that clients get\n"
+#define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**', or '**' for all"}
+#define REASON_HELP "  --reason TEXT   the error message for clients\n"
 
 static const struct cli_option options[] = {CLI_OPTION("--reason", given.reason), {0}};
 static const struct cli_option switch_options[] = {
@@ -117,28 +117,28 @@ static const struct cli_option switch_options[] = {
 const struct cli_command cli_read_only_commands[] = {
     {"read-only list", CLI_NEW, "list the repositories that are read-only",
      "Usage: caisson read-only list\n\nExample:\n  caisson read-only list\n", CLI_ACTION(run_list)},
-    {"read-only show", CLI_NEW, "show since when repositories are read-only, and why",
+    {"read-only show", CLI_NEW, "show why and since when repositories are read-only",
      "Usage: caisson read-only show PATTERN\n\nExample:\n  caisson read-only show '**'\n",
      CLI_SETTING_SHOW(read_only, ONE_PATTERN)},
-    {"read-only create", CLI_NEW, "refuse all changes to repositories for a while",
+    {"read-only create", CLI_NEW, "make repositories read-only",
      "Usage: caisson read-only create PATTERN [OPTIONS]\n"
      "\n" REASON_HELP "\n"
-     "For a migration: pulls continue, while pushes, deletions and promotions are\n"
-     "refused, even for administrators. Remotes still cache images. The pattern '**'\n"
-     "stands for all repositories.\n"
+     "Use this during a migration. Pulls still work, but pushes, deletions and\n"
+     "promotions are rejected, even for administrators. Remotes still cache images.\n"
+     "The pattern '**' matches all repositories.\n"
      "\n"
      "Example:\n  caisson read-only create '**' --reason 'We are moving, back at 9'\n",
      CLI_SETTING(create, read_only, ONE_PATTERN, options)},
-    {"read-only update", CLI_NEW, "change the message that clients get",
+    {"read-only update", CLI_NEW, "change the error message for clients",
      "Usage: caisson read-only update PATTERN --reason TEXT\n"
      "\n" REASON_HELP "\n"
      "Example:\n  caisson read-only update '**' --reason 'We are moving, back at 10'\n",
      CLI_SETTING(update, read_only, ONE_PATTERN, options)},
-    {"read-only delete", CLI_NEW, "accept changes again",
+    {"read-only delete", CLI_NEW, "make repositories writable again",
      "Usage: caisson read-only delete PATTERN\n\nExample:\n  caisson read-only delete '**'\n",
      CLI_ACTION(run_delete, ONE_PATTERN, .changes = true, .setting = &read_only)},
     CLI_OLD_SPELLING("settings read-only", "read-only create", "",
-                     CLI_ACTION(run_switch, {0, 1, "say on (with --text, if you like) or off"},
+                     CLI_ACTION(run_switch, {0, 1, "specify on (optionally with --text) or off"},
                                 switch_options, .changes = true, .setting = &read_only)),
     {0},
 };

@@ -113,7 +113,7 @@ static int check_existence(const struct setting_call *call)
     return call->current == NULL
                ? CLI_OK
                : cli_fail(CLI_CONFLICT,
-                          "the %s %s exists already: change it with `caisson %s update`",
+                          "the %s %s already exists: change it with `caisson %s update`",
                           one_of(setting), call->name, setting->noun);
 }
 
@@ -142,7 +142,7 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
                                                         : "Create",
                                 what),
         .unchanged = call->verb == SETTING_UPDATE
-                         ? CLI_TEXT_OF("Nothing changed: these are the values of %s already.", what)
+                         ? CLI_TEXT_OF("Nothing changed: %s had these values already.", what)
                          : NULL,
         .asks_if_removing = !deletes,
         .is_stale = is_stale,
@@ -196,7 +196,7 @@ int cli_setting_update(const struct cli_args *args)
 {
     return args->n_options > 0
                ? cli_setting_change(args, SETTING_UPDATE, name_of(args), NULL)
-               : cli_fail(CLI_USAGE, "name what to change: see `caisson %s update --help`",
+               : cli_fail(CLI_USAGE, "specify what to change: see `caisson %s update --help`",
                           args->setting->noun);
 }
 

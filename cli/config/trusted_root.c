@@ -74,8 +74,8 @@ static bool take(json_t *root, const char *path)
     if (is_good && json_object_set_new(root, "trustedRoot", parse(buffer_view(&text))) != 0) {
         is_good = false;
         (void)cli_fail(CLI_USAGE,
-                       "%s is no trusted_root.json, as `cosign trusted-root create` or `gh "
-                       "attestation trusted-root` write it",
+                       "%s is not a trusted_root.json, as written by `cosign trusted-root create` "
+                       "or `gh attestation trusted-root`",
                        path);
     }
     buffer_release(&text);
@@ -98,8 +98,9 @@ bool trusted_roots_take(json_t *pipeline, const char *from, struct config_folder
         }
         if (json_object_size(root) > 1 || !config_folder_locate(folder, from, name, path)) {
             (void)cli_fail(CLI_USAGE,
-                           "%s: root %s: trusted_root_file names a file, and stands alone", from,
-                           id);
+                           "%s: root %s: trusted_root_file must be a file name, and cannot be "
+                           "combined with other keys",
+                           from, id);
             return false;
         }
         if (!take(root, path)) {

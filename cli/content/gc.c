@@ -57,7 +57,7 @@ static void print_preview(const json_t *body)
         cli_table_list(cli_is_quiet() ? &columns[3] : columns, items);
     }
     if (!cli_is_quiet()) {
-        print_due(stdout, "Would go", body);
+        print_due(stdout, "Would remove", body);
     }
 }
 
@@ -69,11 +69,11 @@ static void print_started(const json_t *body)
         return;
     }
     if (starts_in != NULL) {
-        cli_line("The leader was just started, or a clock was set: it begins when it is sure that "
-                 "leases are over, in %s.",
+        cli_line("The leader has just started, or a clock was changed. Garbage collection starts "
+                 "when the leader can be sure that leases have expired, in %s.",
                  starts_in);
     }
-    print_due(stdout, "To go", json_object_get(body, "due"));
+    print_due(stdout, "To remove", json_object_get(body, "due"));
 }
 
 static int judge_started(const json_t *body)
@@ -89,8 +89,8 @@ static int ask(const struct cli_args *args)
 
     if (code == CLI_OK && (json_array_size(json_object_get(due, "items")) > 0 ||
                            !json_is_true(json_object_get(due, "is_complete")))) {
-        print_due(stderr, "Would go", due);
-        code = cli_confirm(args, "Remove them for good?");
+        print_due(stderr, "Would remove", due);
+        code = cli_confirm(args, "Remove them permanently?");
     }
     json_decref(due);
     return code;
@@ -158,18 +158,17 @@ static void print_why(const json_t *body)
         print_keeper(json_array_get(list, i));
     }
     if (json_is_true(json_object_get(body, "is_package_list"))) {
-        cli_line(
-            "It has the findings or the packages of a scanned image, and stays with that result, "
-            "or with the receipt of a promotion that relied on it.");
+        cli_line("It contains the findings or packages of a scanned image. It is kept as long as "
+                 "that scan result, or the receipt of a promotion that relied on it.");
         print_scan_keepers(body);
     }
     if (until_ms != 0) {
         cli_line("The content itself has a lease until %s.", CLI_TIME(until_ms));
     }
     if (json_is_false(json_object_get(body, "is_complete"))) {
-        cli_line("There is too much to search: more may keep it.");
+        cli_line("The search was incomplete, so more references may keep it.");
     } else if (!json_is_true(json_object_get(body, "is_kept"))) {
-        cli_line("Nothing keeps it: the next collection removes it.");
+        cli_line("Nothing refers to it, so the next garbage collection removes it.");
     }
 }
 
@@ -196,7 +195,7 @@ static int run_forget(const struct cli_args *args)
     if (digest_parse(bytes_of_string(text), &digest) != OK) {
         return cli_fail(
             CLI_USAGE,
-            "give the whole digest of the lost findings, as `caisson cluster status` shows it");
+            "specify the full digest of the lost findings, as shown by `caisson cluster status`");
     }
     return cli_change(
         args,
@@ -269,7 +268,7 @@ static void warn_if_shorter(struct setting_call *call, const char *what, const c
                             const char *before)
 {
     if (edit_is_shorter(after, before)) {
-        edit_warn(call, "%s older than %s then go for good", what, after);
+        edit_warn(call, "%s older than %s will be deleted permanently", what, after);
     }
 }
 
@@ -283,10 +282,10 @@ static void warn_of_times(struct setting_call *call)
     warn_if_shorter(call, "blobs without a manifest", given.lease, cli_text(now, "lease"));
     warn_if_shorter(call, "untagged manifests", edit_unset.n > 0 ? times.shortest : given.untagged,
                     times.own != NULL ? times.own : times.longest);
-    warn_if_shorter(call, "entries of the audit trail", given.audit, cli_text(history, "audit"));
-    warn_if_shorter(call, "entries in the history of tags", given.tag_history,
+    warn_if_shorter(call, "audit trail entries", given.audit, cli_text(history, "audit"));
+    warn_if_shorter(call, "tag history entries", given.tag_history,
                     cli_text(history, "tag_history"));
-    warn_if_shorter(call, "ended promotions", given.promotions, cli_text(history, "promotions"));
+    warn_if_shorter(call, "finished promotions", given.promotions, cli_text(history, "promotions"));
 }
 
 static const struct edit_member members[] = {
@@ -306,7 +305,8 @@ static int prepare_unset(struct setting_call *call)
 
     if (json_object_size(request->body) > (given.glob != NULL ? 1u : 0u) ||
         (given.glob != NULL && !cli_is_plain(given.glob, "*/", NAME_MAX_SIZE))) {
-        return cli_fail(CLI_USAGE, "--unset untagged takes only --repositories, with a pattern");
+        return cli_fail(CLI_USAGE, "--unset untagged requires --repositories with a pattern, and "
+                                   "accepts no other options");
     }
     json_decref(request->body);
     *request = (struct cli_call){.method = "DELETE",
@@ -370,21 +370,23 @@ static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {
 static const char update_usage[] =
     "Usage: caisson gc update [OPTIONS]\n"
     "\n"
-    "  --lease DURATION         how long content without a manifest stays after it\n"
-    "                           was pushed, mounted or asked for; default: 1h\n"
-    "  --untagged DURATION      how long manifests without a tag stay, at least as\n"
-    "                           long as a lease; default: forever\n"
-    "  --repositories PATTERN   --untagged only for these; the longest one applies\n"
-    "  --unset NAME             with untagged: delete the time of --repositories\n"
+    "  --lease DURATION         how long content without a manifest is kept after it\n"
+    "                           was pushed, mounted or requested; default: 1h\n"
+    "  --untagged DURATION      how long untagged manifests are kept, at least as\n"
+    "                           long as --lease; default: forever\n"
+    "  --repositories PATTERN   apply --untagged only to these repositories; the\n"
+    "                           longest matching pattern applies\n"
+    "  --unset NAME             use --unset untagged to remove the setting for\n"
+    "                           --repositories\n"
     "  --force                  accept less than 10m, although pushes may then fail\n"
-    "  --audit DURATION         how long entries of the audit trail stay\n"
-    "  --tag-history DURATION   how long a tag's history stays, if the image is gone\n"
-    "  --promotions DURATION    how long ended promotions stay, if their images are\n"
-    "                           gone\n"
+    "  --audit DURATION         how long audit trail entries are kept\n"
+    "  --tag-history DURATION   how long tag history is kept for deleted images\n"
+    "  --promotions DURATION    how long finished promotions are kept if their images\n"
+    "                           were deleted\n"
     "\n"
-    "The last three are 30d or more, or forever (the default); what is older is cut\n"
-    "for good. One command sets the lease, or one time for untagged manifests, or\n"
-    "any of these three.\n"
+    "--audit, --tag-history and --promotions accept 30d or more, or forever (the\n"
+    "default). Older records are deleted permanently. One command can set either\n"
+    "--lease, or --untagged, or any of these three options.\n"
     "\n"
     "Examples:\n"
     "  caisson gc update --untagged 14d --repositories 'dev/**'\n"
@@ -393,37 +395,38 @@ static const char update_usage[] =
 static const struct cli_action run = {run_run, CLI_NONE("gc"), .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
-    {"gc show", CLI_NEW, "show how long unused content and history stay",
+    {"gc show", CLI_NEW, "show the garbage collection settings",
      "Usage: caisson gc show\n\nExample:\n  caisson gc show\n",
      CLI_SETTING_SHOW(gc, CLI_NONE("gc show"))},
-    {"gc update", CLI_NEW, "change how long unused content and history stay", update_usage,
+    {"gc update", CLI_NEW, "change how long unused data and history are kept", update_usage,
      CLI_SETTING(update, gc, CLI_NONE("gc update"), update_options)},
-    {"gc run", CLI_NEW, "collect unreferenced content now",
+    {"gc run", CLI_NEW, "run garbage collection now",
      "Usage: caisson gc run\n"
      "\n"
-     "Collects now, instead of waiting for the leader to do it by itself. Content with\n"
-     "a tag, a manifest or a lease stays. A dry run lists what would go.\n"
+     "Runs garbage collection now, instead of waiting for the leader's next automatic\n"
+     "run. Content that has a tag, a manifest or a lease is kept. A dry run lists what\n"
+     "would be removed.\n"
      "\n"
      "Example:\n  caisson gc run --dry-run\n",
      &run},
     {"gc why", CLI_KEPT, "show why a blob or an image is kept, and until when",
      "Usage: caisson gc why IMAGE\n"
      "\n"
-     "Shows which repositories have the content, what keeps it there (tags, manifests\n"
-     "that name it, leases), and until when. Name a blob by its whole digest.\n"
+     "Shows which repositories have the content, what refers to it (tags, manifests\n"
+     "and leases), and how long it is kept. For a blob, specify the full digest.\n"
      "\n"
      "Example:\n  caisson gc why dev/web:1.0\n",
-     CLI_ACTION(run_why, {1, 1, "name one image or digest: caisson gc why sha256:..."})},
+     CLI_ACTION(run_why, {1, 1, "specify one image or digest, such as dev/web:1.0 or sha256:..."})},
     {"gc forget", CLI_NEW, "accept the loss of a receipt's scan findings",
      "Usage: caisson gc forget DIGEST\n"
      "\n"
-     "For lost scan findings that neither a new scan nor a backup brings back. The\n"
-     "cluster stops reporting them, and backups succeed without them. The receipts\n"
-     "stay as they are. To accept the loss of a layer, delete its images instead.\n"
+     "Use this command for lost scan findings that neither a new scan nor a backup can\n"
+     "restore. The cluster stops reporting them, and backups succeed without them. The\n"
+     "receipts are not changed. To accept the loss of a layer, delete its images\n"
+     "instead.\n"
      "\n"
      "Example:\n  caisson gc forget sha256:41867d14...\n",
-     CLI_ACTION(run_forget, {1, 1, "name one digest: caisson gc forget sha256:..."},
-                .changes = true)},
+     CLI_ACTION(run_forget, {1, 1, "specify one digest, such as sha256:..."}, .changes = true)},
     CLI_OLD_SPELLING("gc", "gc run", "", &run),
     CLI_OLD_SPELLING("gc settings", "gc update", "",
                      CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options,

@@ -37,7 +37,7 @@ static void print_leases(const json_t *body)
         {"REPOSITORY", "repository"},
         {"HOLDER", "holder"},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
-        {"DIGEST", "digest", cli_cell_digest},
+        {"DIGEST", "digest", cli_cell_digest, .is_minor = true},
         {0},
     };
 
@@ -62,7 +62,7 @@ static int fetch_leases(const struct cli_args *args, struct cli_image *image, js
 
     *out = json_pack("{s:[]}", "leases");
     if (given.holder != NULL && !is_plain(given.holder)) {
-        return cli_fail(CLI_USAGE, "--holder takes letters, digits and '._-/:@'");
+        return cli_fail(CLI_USAGE, "--holder accepts only letters, digits and '._-/:@'");
     }
     code = cli_image_locate(args->client, args->items[0], image);
     call.path = CLI_PATH("/api/v1/leases?repository=%s", image->repository);
@@ -114,13 +114,13 @@ static int put_lease(const struct cli_args *args, const char *repository, const 
     json_t *body = json_pack("{s:s, s:s, s:s, s:s*}", "repository", repository, "digest", digest,
                              "holder", holder, "for", ends ? given.lifetime : NULL);
 
-    return cli_change(
-        args,
-        &(struct cli_change){.call = {.method = "PUT", .path = "/api/v1/leases", .body = body},
-                             .name = CLI_TEXT_OF("%s@%s", repository, digest),
-                             .done = CLI_TEXT_OF("%s keeps %s@%.19s %s%s", holder, repository,
-                                                 digest, ends ? "for " : "until it ends the lease",
-                                                 ends ? given.lifetime : "")});
+    return cli_change(args,
+                      &(struct cli_change){
+                          .call = {.method = "PUT", .path = "/api/v1/leases", .body = body},
+                          .name = CLI_TEXT_OF("%s@%s", repository, digest),
+                          .done = CLI_TEXT_OF("%s keeps %s@%.19s %s%s", holder, repository, digest,
+                                              ends ? "for " : "until the lease is deleted",
+                                              ends ? given.lifetime : "")});
 }
 
 static int end_lease(const struct cli_args *args, const char *repository, const char *digest,
@@ -132,7 +132,7 @@ static int end_lease(const struct cli_args *args, const char *repository, const 
     return cli_change(
         args, &(struct cli_change){.call = {.method = "DELETE", .path = path},
                                    .name = CLI_TEXT_OF("%s@%s", repository, digest),
-                                   .done = CLI_TEXT_OF("The lease of %s on %s@%.19s has ended.",
+                                   .done = CLI_TEXT_OF("Deleted the lease of %s on %s@%.19s.",
                                                        holder, repository, digest)});
 }
 
@@ -143,11 +143,12 @@ static int run_create(const struct cli_args *args)
     int code;
 
     if (given.holder == NULL) {
-        return cli_fail(CLI_USAGE, "say who runs the image: --holder cluster/prod-eu");
+        return cli_fail(CLI_USAGE, "specify what runs the image, such as --holder cluster/prod-eu");
     }
     code = fetch_leases(args, &image, &document);
     if (code == CLI_OK && json_array_size(json_object_get(document, "leases")) > 0) {
-        code = cli_fail(CLI_CONFLICT, "%s has a lease on %s: `caisson lease update` renews it",
+        code = cli_fail(CLI_CONFLICT,
+                        "%s already has a lease on %s: to renew it, use `caisson lease update`",
                         given.holder, CLI_IMAGE_TEXT(&image));
     }
     json_decref(document);
@@ -164,7 +165,7 @@ static int change_present(const struct cli_args *args, lease_change change)
     const char *holder = cli_text(json_array_get(leases, 0), "holder");
 
     if (code == CLI_OK && (json_array_size(leases) > 1 || !is_plain(holder))) {
-        code = cli_fail(CLI_USAGE, "say whose lease by --holder: see `caisson lease show %s`",
+        code = cli_fail(CLI_USAGE, "specify the lease with --holder: see `caisson lease show %s`",
                         CLI_IMAGE_TEXT(&image));
     }
     code = code != CLI_OK ? code : change(args, image.repository, image.digest, holder);
@@ -174,8 +175,9 @@ static int change_present(const struct cli_args *args, lease_change change)
 
 static int run_update(const struct cli_args *args)
 {
-    return given.lifetime == NULL ? cli_fail(CLI_USAGE, "say how long it lasts from now: --for 7d")
-                                  : change_present(args, put_lease);
+    return given.lifetime == NULL
+               ? cli_fail(CLI_USAGE, "specify how long the lease lasts from now, such as --for 7d")
+               : change_present(args, put_lease);
 }
 
 static int run_delete(const struct cli_args *args)
@@ -208,39 +210,41 @@ static const struct cli_option put_options[] = {
     {0},
 };
 
-#define NAMED      {2, 2, "name a repository, a digest and --holder", is_plain}
-#define ABOUT      "A lease marks an image as in use: it stays, even without a tag.\n"
-#define ONE_OF_ALL "  --holder NAME    whose lease; needed if the image has several\n"
+#define NAMED      {2, 2, "specify a repository, a digest and --holder", is_plain}
+#define ABOUT      "A lease marks an image as in use, so the image is kept even without a tag.\n"
+#define ONE_OF_ALL "  --holder NAME    the holder; required if the image has several leases\n"
 
 const struct cli_command cli_lease_commands[] = {
-    {"lease list", CLI_KEPT, "list the leases: which images are running, and where",
+    {"lease list", CLI_KEPT, "list leases, which show where images are running",
      "Usage: caisson lease list [REPOSITORY]\n"
      "\n" ABOUT "\n"
      "Example:\n  caisson lease list prod/web\n",
-     CLI_ACTION(run_list, {0, 1, "name one repository, or none", is_plain})},
+     CLI_ACTION(run_list, {0, 1, "specify at most one repository", is_plain})},
     {"lease show", CLI_NEW, "show the leases on one image",
      "Usage: caisson lease show IMAGE [OPTIONS]\n"
      "\n"
-     "  --holder NAME    only that of this holder\n"
+     "  --holder NAME    show only the lease of this holder\n"
      "\n"
      "Example:\n  caisson lease show prod/web:1.0\n",
      CLI_ACTION(run_show, ONE_IMAGE, holder_options)},
     {"lease create", CLI_NEW, "keep an image while it is running",
      "Usage: caisson lease create IMAGE --holder NAME [OPTIONS]\n"
      "\n"
-     "  --holder NAME    the user of the image, such as cluster/prod-eu\n"
-     "  --for DURATION   how long it lasts; default: until it is deleted\n"
-     "\n" ABOUT "It is on the image, and does not follow a tag that moves.\n"
+     "  --holder NAME    what runs the image, such as cluster/prod-eu\n"
+     "  --for DURATION   how long the lease lasts; default: until it is deleted\n"
+     "\n" ABOUT "The lease applies to the digest, and does not follow a tag that moves.\n"
      "\n"
-     "Example:\n  caisson lease create prod/web:1.0 --holder cluster/prod-eu --for 7d\n",
+     "Example:\n"
+     "  caisson lease create prod/web:1.0 --holder cluster/prod-eu --for 7d\n",
      CLI_ACTION(run_create, ONE_IMAGE, put_options, .changes = true)},
     {"lease update", CLI_NEW, "renew a lease",
      "Usage: caisson lease update IMAGE --for DURATION [OPTIONS]\n"
      "\n"
-     "  --for DURATION   how long it lasts from now on; ever: until it is deleted\n" ONE_OF_ALL "\n"
+     "  --for DURATION   how long the lease lasts from now; use 'ever' for a lease\n"
+     "                   that does not expire\n" ONE_OF_ALL "\n"
      "Example:\n  caisson lease update prod/web:1.0 --for 7d\n",
      CLI_ACTION(run_update, ONE_IMAGE, put_options, .changes = true)},
-    {"lease delete", CLI_NEW, "end the lease of an image that no longer runs",
+    {"lease delete", CLI_NEW, "delete the lease of an image",
      "Usage: caisson lease delete IMAGE [OPTIONS]\n"
      "\n" ONE_OF_ALL "\n"
      "Example:\n  caisson lease delete prod/web:1.0 --holder cluster/prod-eu\n",

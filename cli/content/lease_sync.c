@@ -124,7 +124,7 @@ static void leave_out(struct sync *sync, const json_t *use, int code, const char
                           json_pack("{s:s, s:O, s:s}", "image", cli_text(use, "image"), "pod",
                                     json_object_get(use, "pod"), "reason", reason));
     cli_note("%s of pod %s %s: %s", cli_text(use, "image"), cli_text(use, "pod"),
-             code == CLI_OK ? "is left out" : "has no lease", reason);
+             code == CLI_OK ? "is skipped" : "has no lease", reason);
     sync->code = sync->code != CLI_OK ? sync->code : code;
 }
 
@@ -143,7 +143,7 @@ static int check_reply(const struct cli_client *client, const struct cli_reply *
 {
     return reply->why.code == REASON_FIELD_UNKNOWN
                ? cli_fail(CLI_FAILED,
-                          "%s runs an earlier version than this command needs: upgrade it",
+                          "%s runs a version that is too old for this command: upgrade it",
                           client->server)
                : cli_reply_check(reply);
 }
@@ -166,7 +166,8 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
     sync->is_uncached = strcmp(cli_text(reply.body, "result"), "uncached") == 0;
     is_missing = is_missing || sync->is_uncached;
     if (code == CLI_OK && reply.status == 403) {
-        leave_out(sync, use, CLI_BLOCKED, cli_text_or(error, "message", "it was refused"));
+        leave_out(sync, use, CLI_BLOCKED,
+                  cli_text_or(error, "message", "the request was rejected"));
     } else if (!is_missing) {
         code = code != CLI_OK ? code : check_reply(sync->args->client, &reply);
         if (code == CLI_OK) {
@@ -174,7 +175,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
         } else {
             sync->is_stopped = true;
             sync->code = code;
-            leave_out(sync, use, code, "the run ends here");
+            leave_out(sync, use, code, "the sync stops here");
         }
     }
     cli_reply_release(&reply);
@@ -200,7 +201,8 @@ static void lease_image(struct sync *sync, const json_t *use, const struct cli_i
             is_found = lease(sync, use, image->repository, "tag",
                              image->tag[0] != '\0' ? image->tag : "latest");
             if (is_found && has_started) {
-                cli_note("%s of pod %s goes by its tag: the node's id for it is not known here",
+                cli_note("%s of pod %s is identified by its tag, because the registry does not "
+                         "know the image id that the Kubernetes node reports",
                          cli_text(use, "image"), cli_text(use, "pod"));
             }
         }
@@ -209,7 +211,7 @@ static void lease_image(struct sync *sync, const json_t *use, const struct cli_i
         leave_out(sync, use, CLI_OK, "it is not in the remote's cache");
     } else if (!is_found) {
         leave_out(sync, use, has_started ? CLI_FAILED : CLI_OK,
-                  has_started ? "the image that runs is not in the registry"
+                  has_started ? "the running image is not in the registry"
                               : "it has not started, and the registry has no such image");
     }
 }
@@ -235,7 +237,7 @@ static void sync_use(struct sync *sync, const json_t *use)
                (image.digest[0] != '\0' &&
                 digest_parse(bytes_of_string(image.digest), &pinned) != OK)) {
         leave_out(sync, use, cli_text(use, "id")[0] != '\0' ? CLI_FAILED : CLI_OK,
-                  "this is not the name of an image");
+                  "this is not a valid image name");
     } else {
         read_id(cli_text(use, "id"), name, tail, running, &is_exact);
         lease_image(sync, use, &image, running, is_exact);
@@ -274,13 +276,13 @@ static void print_text(const struct sync *sync, const struct pods *pods)
     }
     json_object_foreach(sync->other_registries, host, one)
     {
-        cli_line("left out: %" JSON_INTEGER_FORMAT " image%s of %s", json_integer_value(one),
+        cli_line("skipped: %" JSON_INTEGER_FORMAT " image%s of %s", json_integer_value(one),
                  cli_plural(json_integer_value(one)), host);
     }
     if (pods->n_ended > 0) {
-        cli_line("left out: %zu ended pod%s", pods->n_ended, cli_plural((int64_t)pods->n_ended));
+        cli_line("skipped: %zu finished pod%s", pods->n_ended, cli_plural((int64_t)pods->n_ended));
     }
-    cli_line("Leases of %s for %zu pod%s: %zu taken, %zu renewed, %zu unchanged, %zu failed.%s",
+    cli_line("Leases of %s for %zu pod%s: %zu created, %zu renewed, %zu unchanged, %zu failed.%s",
              given.holder, pods->n_pods - pods->n_ended,
              cli_plural((int64_t)(pods->n_pods - pods->n_ended)), count(sync->leases, "taken"),
              count(sync->leases, "renewed"), count(sync->leases, "unchanged"),
@@ -309,27 +311,29 @@ static void print_result(const struct sync *sync, const struct pods *pods)
 static int judge(const struct sync *sync, const struct pods *pods)
 {
     if (pods->n_others > 0) {
-        cli_note("left out: %zu object%s of other kinds than Pod", pods->n_others,
+        cli_note("skipped: %zu object%s of a kind other than Pod", pods->n_others,
                  cli_plural((int64_t)pods->n_others));
     }
     if (sync->code != CLI_OK) {
         return sync->code;
     }
     if (pods->is_partial) {
-        return cli_fail(CLI_FAILED,
-                        "the input is only one page of a longer list: ask without a limit");
+        return cli_fail(
+            CLI_FAILED,
+            "the input is only one page of a longer list: list the pods without a limit");
     }
     if (pods->n_pods == pods->n_ended) {
-        return cli_fail(CLI_FAILED, "the input has no pod that runs: did kubectl fail?");
+        return cli_fail(CLI_FAILED, "the input has no running pods: check whether kubectl failed");
     }
     if (json_array_size(sync->leases) == 0 && json_array_size(sync->left_out) > 0) {
-        return cli_fail(CLI_FAILED, "nothing is leased: every image from here was left out");
+        return cli_fail(CLI_FAILED,
+                        "nothing was leased: every image from this registry was skipped");
     }
     return json_array_size(sync->leases) > 0
                ? CLI_OK
                : cli_fail(CLI_FAILED,
-                          "no pod has an image of %s: if pods know this registry by another name, "
-                          "give it by --registry",
+                          "no pod uses an image from %s: if the pods use another name for this "
+                          "registry, specify it with --registry",
                           without_scheme(given.registries.items[0]));
 }
 
@@ -344,10 +348,8 @@ static int take_options(const struct cli_args *args)
     given.lifetime = given.lifetime != NULL ? given.lifetime : "3d";
     if (!cli_is_plain(given.holder, "/:@", PIN_HOLDER_MAX) ||
         pin_is_reserved(bytes_of_string(given.holder))) {
-        return cli_fail(
-            CLI_USAGE,
-            "--holder takes letters, digits and '._-/:@', and does not begin with " PIN_PROMOTION
-            " or " PIN_REVISION);
+        return cli_fail(CLI_USAGE, "--holder accepts only letters, digits and '._-/:@', and must "
+                                   "not begin with " PIN_PROMOTION " or " PIN_REVISION);
     }
     if (duration_parse(bytes_of_string(given.lifetime), &ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--for: %s", why.text);
@@ -358,7 +360,7 @@ static int take_options(const struct cli_args *args)
 
         if (rest == text || rest[0] == '/' ||
             (rest[0] == '=' && !repository_name_is_valid(bytes_of_string(rest + 1)))) {
-            return cli_fail(CLI_USAGE, "--registry takes HOST or HOST=REMOTE, not '%.200s'",
+            return cli_fail(CLI_USAGE, "--registry must be HOST or HOST=REMOTE, not '%.200s'",
                             given.registries.items[i]);
         }
     }
@@ -375,7 +377,8 @@ static int refuse_input(const struct pods *pods, enum error error, const struct 
                         cli_plural((int64_t)pods->n_pods), why->text);
     }
     return error == ERROR_DENIED
-               ? cli_fail(CLI_BLOCKED, "%s; the service account must list pods in all namespaces",
+               ? cli_fail(CLI_BLOCKED,
+                          "%s; the service account needs permission to list pods in all namespaces",
                           why->text)
                : cli_fail(CLI_FAILED, "cannot list %s pods: %s", pods->n_pods > 0 ? "all" : "the",
                           why->text);
@@ -423,12 +426,12 @@ static int run_sync(const struct cli_args *args)
     if (given.is_in_cluster) {
         return given.file == NULL
                    ? sync_pods(args, NULL)
-                   : cli_fail(CLI_USAGE, "--in-cluster and --file both say which pods: give one");
+                   : cli_fail(CLI_USAGE, "specify either --in-cluster or --file, not both");
     }
     if (given.file == NULL || strcmp(given.file, "-") == 0) {
         return isatty(STDIN_FILENO)
-                   ? cli_fail(CLI_USAGE,
-                              "it reads pods: kubectl get pods -A -o json | caisson lease sync")
+                   ? cli_fail(CLI_USAGE, "this command reads a list of pods, for example: kubectl "
+                                         "get pods -A -o json | caisson lease sync")
                    : sync_pods(args, stdin);
     }
     file = fopen(given.file, "re");
@@ -455,20 +458,23 @@ const struct cli_command cli_lease_sync_commands[] = {
      "Usage: caisson lease sync [OPTIONS]\n"
      "\n"
      "  --holder NAME    where the pods run; default: kubernetes\n"
-     "  --registry HOST  this registry in the names of images; may be repeated;\n"
-     "                   default: the server's host. docker.io=hub: nodes pull the\n"
-     "                   images of docker.io through the remote hub\n"
+     "  --registry HOST  this registry's host in image names; may be repeated;\n"
+     "                   default: the server's host. Use docker.io=hub if the\n"
+     "                   Kubernetes nodes pull docker.io images through the remote hub\n"
      "  --for DURATION   how long a lease lasts; default: 3d\n"
      "  -f, --file FILE  the pods as JSON; default: standard input\n"
-     "  --in-cluster     in a pod: ask its API server for the pods of all namespaces\n"
+     "  --in-cluster     when running in a pod, get the pods of all namespaces from\n"
+     "                   the Kubernetes API server\n"
      "\n"
-     "Takes the leases that are missing, and renews those that are half over. It\n"
-     "never ends or shortens one. It needs the action lease.\n"
+     "Creates missing leases, and renews leases that have reached half of their\n"
+     "lifetime. The command never deletes or shortens a lease. It requires the lease\n"
+     "permission.\n"
      "\n"
-     "Exit codes: 1 an image that runs is not here, or nothing could be leased; 2 a\n"
-     "right is missing.\n"
+     "Exit codes: 1 a running image is not in the registry, or nothing could be\n"
+     "leased; 2 a permission is missing.\n"
      "\n"
-     "Example:\n  kubectl get pods -A -o json | caisson lease sync --holder cluster/prod-eu\n",
+     "Example:\n"
+     "  kubectl get pods -A -o json | caisson lease sync --holder cluster/prod-eu\n",
      CLI_ACTION(run_sync, CLI_NONE("lease sync"), options, .changes = true)},
     {0},
 };

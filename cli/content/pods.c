@@ -40,7 +40,7 @@ static enum error add_image(struct reader *reader, const json_t *pod, const char
     }
     if (json_object_size(reader->seen) == POD_IMAGES_MAX) {
         return fail(why, ERROR_TOO_LARGE,
-                    "more than %u different images: take one namespace at a time", POD_IMAGES_MAX);
+                    "more than %u different images: sync one namespace at a time", POD_IMAGES_MAX);
     }
     snprintf(name, sizeof name, "%.63s/%.253s", cli_text_or(metadata, "namespace", "default"),
              cli_text(metadata, "name"));
@@ -160,7 +160,7 @@ static enum error take_text(struct reader *reader, struct buffer *text, struct r
 
 static enum error refuse_text(struct reason *why)
 {
-    return fail(why, ERROR_INVALID, "this is not the JSON of `kubectl get pods -o json`");
+    return fail(why, ERROR_INVALID, "this is not the output of `kubectl get pods -o json`");
 }
 
 /* A character between strings, other than white space. */
@@ -197,7 +197,7 @@ static enum error take_unit(struct reader *reader, uint32_t unit, struct reason 
     struct buffer *text = reader->is_in_items ? &reader->item : &reader->outer;
 
     if (text->size + sizeof "?ffffffff" > POD_SIZE_MAX) {
-        return fail(why, ERROR_TOO_LARGE, "an object has more than %zu MiB", POD_SIZE_MAX >> 20);
+        return fail(why, ERROR_TOO_LARGE, "an object is larger than %zu MiB", POD_SIZE_MAX >> 20);
     }
     if (unit >= 0x80) {
         if (reader->depth > 0) {
@@ -245,7 +245,7 @@ static enum error take_file(struct reader *reader, FILE *file, struct reason *wh
     if (error == OK && ferror(file)) {
         return fail(why, ERROR_IO, "it cannot be read: %m");
     }
-    return error == OK && reader->depth > 0 ? fail(why, ERROR_INVALID, "it ends in the middle")
+    return error == OK && reader->depth > 0 ? fail(why, ERROR_INVALID, "it ends unexpectedly")
                                             : error;
 }
 
@@ -280,7 +280,7 @@ static enum error get_page(struct kubernetes *api, const json_t *previous, json_
         escape_form(&path, bytes_of_string(next_position(previous)));
         error = buffer_status(&path) == OK
                     ? kubernetes_get(api, buffer_string(&path), out, why)
-                    : fail(why, ERROR_INVALID, "the position of the next page is too long");
+                    : fail(why, ERROR_INVALID, "the continue token for the next page is too long");
         buffer_release(&path);
     }
     return error;

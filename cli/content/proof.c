@@ -27,15 +27,15 @@ static struct {
 static const char *const usage =
     "Usage: caisson image verify IMAGE [OPTIONS]\n"
     "\n"
-    "  --copies N          how many nodes must prove each blob (default 2, or 1 in a\n"
+    "  --copies N          how many nodes must verify each blob (default 2, or 1 in a\n"
     "                      cluster of one)\n"
     "  --timeout DURATION  how long to wait for all nodes (default 10m)\n"
     "\n"
-    "Every node reads its copies of the image from its disk, with layers, platforms,\n"
-    "signatures and SBOMs, and signs the result. Bad copies are replaced. The result\n"
-    "counts for the gate \"replicated\" with \"verify\": \"rehash\".\n"
+    "Every node reads its copies of the image from disk, including layers, platforms,\n"
+    "signatures and SBOMs, and signs the result. Damaged copies are replaced. The\n"
+    "\"replicated\" gate with \"verify\": \"rehash\" accepts this result.\n"
     "\n"
-    "Exit code 1: a copy was bad, or there are fewer than N good ones.\n"
+    "Exit code 1: a copy was damaged, or there are fewer than N intact copies.\n"
     "\n"
     "Example:\n"
     "  caisson image verify test/shop/web:1.0 --copies 3\n";
@@ -73,9 +73,9 @@ static void print(const json_t *proof)
     }
     json_array_foreach(waiting, i, name)
     {
-        printf("  %s: no answer\n", json_string_value(name));
+        printf("  %s: no response\n", json_string_value(name));
     }
-    printf("each blob is proven on %" PRId64 " node%s or more\n",
+    printf("each blob is verified on %" PRId64 " node%s or more\n",
            json_member_int(proof, "copies", 0), cli_plural(json_member_int(proof, "copies", 0)));
 }
 
@@ -87,12 +87,13 @@ static int judge(const struct request *request, const json_t *proof)
 
     for (size_t i = 0; i < json_array_size(statements); i++) {
         if (json_array_size(json_object_get(json_array_get(statements, i), "damaged")) > 0) {
-            return cli_fail(CLI_FAILED, "a copy was bad: verify again once it is replaced");
+            return cli_fail(CLI_FAILED,
+                            "a copy was damaged: verify again after it has been replaced");
         }
     }
     return (uint64_t)json_member_int(proof, "copies", 0) >= needed
                ? CLI_OK
-               : cli_fail(CLI_FAILED, "some blobs have fewer than %" PRIu64 " proven copies%s",
+               : cli_fail(CLI_FAILED, "some blobs have fewer than %" PRIu64 " verified copies%s",
                           needed,
                           json_member_int(proof, "cold_blobs", 0) == 0
                               ? ""
@@ -153,7 +154,7 @@ static int ask(struct request *request, json_t *body)
     if (code == CLI_OK) {
         const char *id = json_member_string(reply.body, "id");
 
-        code = id == NULL ? cli_fail(CLI_FAILED, "the answer has no id") : wait_for(request, id);
+        code = id == NULL ? cli_fail(CLI_FAILED, "the response has no id") : wait_for(request, id);
     }
     cli_reply_release(&reply);
     return code;
@@ -174,7 +175,7 @@ static int run(const struct cli_args *args)
 
     if (given.copies != NULL &&
         bytes_to_uint(bytes_of_string(given.copies), &request.copies) != OK) {
-        return cli_fail(CLI_USAGE, "--copies is a number of nodes, not '%s'", given.copies);
+        return cli_fail(CLI_USAGE, "--copies must be a number of nodes, not '%s'", given.copies);
     }
     if (given.timeout != NULL &&
         cli_parse_duration(given.timeout, &request.timeout_ms, &why) != OK) {
@@ -191,11 +192,12 @@ static int run(const struct cli_args *args)
                    : json_pack("{s:s, s:s}", "repository", image.repository, "tag", image.tag));
 }
 
-static const struct cli_action verify = {run, {1, 1, "name one image"}, options};
+static const struct cli_action verify = {run, {1, 1, "specify one image"}, options};
 
 const struct cli_command cli_proof_commands[] = {
-    {"image verify", CLI_NEW, "make every node prove its copies of an image", usage, &verify},
+    {"image verify", CLI_NEW, "verify every node's copies of an image", usage, &verify},
     CLI_OLD_SPELLING("verify-copies", "image verify",
-                     "Exit code 1: a copy was bad, or there are too few good ones.\n", &verify),
+                     "Exit code 1: a copy was damaged, or there are too few intact copies.\n",
+                     &verify),
     {0},
 };

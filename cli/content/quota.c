@@ -39,8 +39,8 @@ static bool is_over(const json_t *quota)
 static void explain_size(bool is_needed)
 {
     if (is_needed && !cli_is_quiet()) {
-        cli_line("The size is all that is stored. What no manifest names does not count, and goes "
-                 "by itself.");
+        cli_line("The size includes all stored content. Content that no manifest refers to does "
+                 "not count toward the quota, and is removed automatically.");
     }
 }
 
@@ -102,13 +102,15 @@ static int prepare(struct setting_call *call)
     code = edit_apply(call, members);
     if (code == CLI_OK && json_object_get(body, "max_bytes") == NULL &&
         json_object_get(body, "max_tags") == NULL) {
-        return cli_fail(CLI_USAGE, "a quota needs --bytes, --tags or both; `caisson quota delete` "
-                                   "ends all limits");
+        return cli_fail(CLI_USAGE, "a quota requires --bytes, --tags or both; to remove all "
+                                   "limits, use `caisson quota delete`");
     }
     cli_add_force(body, given.is_forced);
     limit = json_member_int(body, "max_bytes", INT64_MAX);
     if (limit < used && limit < json_member_int(current, "max_bytes", INT64_MAX)) {
-        edit_warn(call, "%s holds %s already: pushes are refused, or if it is a cache, images go",
+        edit_warn(call,
+                  "%s already contains %s: pushes will be rejected or, in a cache, images will be "
+                  "deleted",
                   call->name, CLI_SIZE((uint64_t)used));
     }
     return code;
@@ -121,10 +123,10 @@ static const struct cli_setting quota = {
     CLI_OPTION("--bytes", given.bytes), CLI_OPTION("--tags", given.tags),                          \
         CLI_OPTION("--force", given.is_forced)
 #define OPTIONS_HELP                                                                               \
-    "  --bytes SIZE   the size of all of them together, such as 500GiB\n"                          \
-    "  --tags N       the number of their tags\n"                                                  \
+    "  --bytes SIZE   the maximum total size, such as 500GiB\n"                                    \
+    "  --tags N       the maximum number of tags\n"                                                \
     "  --force        accept a quota that is too small for any image\n"
-#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'dev/**'"}
+#define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**'"}
 
 static const struct cli_option create_options[] = {OPTIONS, {0}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
@@ -135,20 +137,21 @@ const struct cli_command cli_quota_commands[] = {
     {"quota show", CLI_KEPT, "show a quota and its usage",
      "Usage: caisson quota show [PATTERN]\n"
      "\n"
-     "Without a pattern, it lists all quotas.\n"
+     "Without PATTERN, the command lists all quotas.\n"
      "\n"
      "Example:\n  caisson quota show 'dev/**'\n",
-     CLI_ACTION(run_show, {0, 1, "name one pattern: see caisson quota list"}, .setting = &quota)},
-    {"quota create", CLI_NEW, "limit the size and the tags of repositories",
+     CLI_ACTION(run_show, {0, 1, "specify one pattern: see caisson quota list"},
+                .setting = &quota)},
+    {"quota create", CLI_NEW, "limit the size and number of tags of repositories",
      "Usage: caisson quota create PATTERN [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
-     "Content counts once in each repository, even if several images share it.\n"
+     "Content is counted once in each repository, even if several images share it.\n"
      "\n"
      "Example:\n  caisson quota create 'dev/**' --bytes 500GiB --tags 10000\n",
      CLI_SETTING(create, quota, ONE_PATTERN, create_options)},
     {"quota update", CLI_NEW, "change the limits of a quota",
      "Usage: caisson quota update PATTERN [OPTIONS]\n"
-     "\n" OPTIONS_HELP "  --unset NAME   end one limit: bytes or tags\n"
+     "\n" OPTIONS_HELP "  --unset NAME   remove one limit: bytes or tags\n"
      "\n"
      "Example:\n  caisson quota update 'dev/**' --bytes 1TiB --unset tags\n",
      CLI_SETTING(update, quota, ONE_PATTERN, update_options)},

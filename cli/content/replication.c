@@ -142,14 +142,14 @@ static int run_set(const struct cli_args *args)
     CLI_OPTION("--copies", given.copies), CLI_OPTION("--write-quorum", given.quorum),              \
         CLI_OPTION("--store", given.store), CLI_OPTION("--force", given.is_forced)
 #define OPTIONS_HELP                                                                               \
-    "  --copies N         nodes that hold the content\n"                                           \
-    "  --write-quorum N   durable copies before a push is answered\n"                              \
-    "  --store WHERE      disk; both: also in the bucket; bucket: there, with the\n"               \
-    "                     disks as a cache (see `caisson bucket create`)\n"                        \
+    "  --copies N         the number of nodes that store the content\n"                            \
+    "  --write-quorum N   the number of durable copies before a push succeeds\n"                   \
+    "  --store WHERE      disk, both (disks and the bucket), or bucket (the disks are\n"           \
+    "                     only a cache); see `caisson bucket create`\n"                            \
     "  --force            accept a write quorum above the number of live nodes,\n"                 \
     "                     or more content from the bucket than the disks hold\n"
-#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'scratch/**'"}
-#define ONE_OR_NONE {0, 1, "name one pattern of repositories, or none for the cluster"}
+#define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'scratch/**'"}
+#define ONE_OR_NONE {0, 1, "specify one repository pattern, or none for the cluster"}
 
 static const struct cli_option options[] = {OPTIONS, {0}};
 static const struct cli_option set_options[] = {
@@ -159,32 +159,32 @@ const struct cli_command cli_replication_commands[] = {
     {"replication list", CLI_NEW, "list how many nodes store each blob",
      "Usage: caisson replication list\n\nExample:\n  caisson replication list\n",
      CLI_ACTION(run_list)},
-    {"replication show", CLI_NEW, "show the copies of a pattern, or of the cluster",
+    {"replication show", CLI_NEW, "show the replication of a pattern or the cluster",
      "Usage: caisson replication show [PATTERN]\n\nExample:\n"
      "  caisson replication show 'scratch/**'\n",
      CLI_SETTING_SHOW(replication, ONE_OR_NONE)},
-    {"replication create", CLI_NEW, "give some repositories their own number of copies",
+    {"replication create", CLI_NEW, "set the number of copies for some repositories",
      "Usage: caisson replication create PATTERN --copies N [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "The longest matching pattern applies.\n"
      "\n"
      "Example:\n  caisson replication create 'scratch/**' --copies 2\n",
      CLI_SETTING(create, replication, ONE_PATTERN, options)},
-    {"replication update", CLI_NEW, "change the copies of a pattern, or of the cluster",
+    {"replication update", CLI_NEW, "change the replication of a pattern or the cluster",
      "Usage: caisson replication update [PATTERN] [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
-     "Without a pattern, it changes the setting for all other repositories, which\n"
-     "begins with 3 copies and a write quorum of 2.\n"
+     "Without PATTERN, the command changes the default for all other repositories. The\n"
+     "initial default is 3 copies and a write quorum of 2.\n"
      "\n"
      "Example:\n  caisson replication update --copies 5 --write-quorum 3\n",
      CLI_SETTING(update, replication, ONE_OR_NONE, options)},
-    {"replication delete", CLI_NEW, "delete the setting of a pattern",
+    {"replication delete", CLI_NEW, "delete the replication setting of a pattern",
      "Usage: caisson replication delete PATTERN\n\nExample:\n"
      "  caisson replication delete 'scratch/**'\n",
      CLI_SETTING(delete, replication, ONE_PATTERN)},
     CLI_OLD_SPELLING("settings show", "replication list", "", CLI_ACTION(run_list)),
     CLI_OLD_SPELLING("settings set", "replication update", "",
-                     CLI_ACTION(run_set, {0, 0, "say --copies, --write-quorum or --store"},
+                     CLI_ACTION(run_set, {0, 0, "specify --copies, --write-quorum or --store"},
                                 set_options, .changes = true, .setting = &replication)),
     CLI_OLD_SPELLING("settings reset", "replication delete", "",
                      CLI_SETTING(delete, replication, ONE_PATTERN)),

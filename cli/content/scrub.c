@@ -30,7 +30,7 @@ static int check_node(void)
 {
     return given.node == NULL || cli_is_plain(given.node, "", 255)
                ? CLI_OK
-               : cli_fail(CLI_USAGE, "--node is a name or an id: see `caisson node list`");
+               : cli_fail(CLI_USAGE, "--node must be a node name or id: see `caisson node list`");
 }
 
 /* --- show ------------------------------------------------------------------------------------- */
@@ -43,10 +43,10 @@ static void print_pass(const char *title, const json_t *pass)
     if (started_ms == 0) {
         return;
     }
-    cli_line("%s: begun %s, %s%s", title, CLI_TIME(started_ms),
+    cli_line("%s: started %s, %s%s", title, CLI_TIME(started_ms),
              finished_ms == 0 ? "under way" : "ended ",
              finished_ms == 0 ? "" : CLI_TIME(finished_ms));
-    cli_line("  %s read; %" PRId64 " damaged, %" PRId64 " missing; %" PRId64 " of them healed",
+    cli_line("  %s read; %" PRId64 " damaged, %" PRId64 " missing; %" PRId64 " of them repaired",
              AMOUNT(pass, "blobs", "bytes"), json_member_int(pass, "damaged", 0),
              json_member_int(pass, "missing", 0), json_member_int(pass, "healed", 0));
 }
@@ -62,7 +62,7 @@ static void print_status(const json_t *body)
     }
     cli_line("%s holds %s.", given.node != NULL ? given.node : "This node", HELD(body));
     if (!json_is_object(pass)) {
-        cli_line("No pass yet.");
+        cli_line("No scrub has run yet.");
     }
     print_pass("pass", pass);
     print_pass("before", json_object_get(body, "last"));
@@ -100,8 +100,9 @@ static void print_started(const json_t *body)
 
 static void print_planned(const json_t *body)
 {
-    cli_line("%s", cli_is_quiet() ? cli_text(body, "node")
-                                  : CLI_PATH("It would read %s. Nothing was changed.", HELD(body)));
+    cli_line("%s", cli_is_quiet()
+                       ? cli_text(body, "node")
+                       : CLI_PATH("The scrub would read %s. Nothing was changed.", HELD(body)));
 }
 
 static int run_run(const struct cli_args *args)
@@ -129,7 +130,7 @@ static int run_run(const struct cli_args *args)
     return cli_show(args->client, &call, print_started, NULL);
 }
 
-#define NODE_HELP "  --node NAME   the node; default: the one that answers\n"
+#define NODE_HELP "  --node NAME   the node; default: the node that receives the request\n"
 
 static const struct cli_option show_options[] = {CLI_OPTION("--node", given.node), {0}};
 static const struct cli_option run_options[] = {
@@ -138,25 +139,25 @@ static const struct cli_action show = {run_show, .options = show_options};
 static const struct cli_action run = {run_run, .options = run_options, .changes = true};
 
 const struct cli_command cli_scrub_commands[] = {
-    {"scrub show", CLI_NEW, "show the progress of a scrub, and the damage found",
+    {"scrub show", CLI_NEW, "show the progress and results of a scrub",
      "Usage: caisson scrub show [OPTIONS]\n"
      "\n" NODE_HELP "\n"
-     "Shows how many of its blobs a node has checked again, and which were damaged or\n"
-     "missing. The exit code is 1 if the latest pass found some.\n"
+     "Shows how many blobs a node has checked, and which were damaged or missing. The\n"
+     "exit code is 1 if the latest scrub found damaged or missing blobs.\n"
      "\n"
      "Example:\n  caisson scrub show --node node-2\n",
      &show},
-    {"scrub run", CLI_NEW, "make a node read and check all of its blobs now",
+    {"scrub run", CLI_NEW, "check all blobs on a node for damage now",
      "Usage: caisson scrub run [OPTIONS]\n"
      "\n" NODE_HELP "  --rate SIZE   bytes per second, such as 50MB; default: no limit\n"
      "\n"
-     "Damaged blobs are moved to quarantine/ and fetched again from another node.\n"
-     "`caisson scrub show` has the progress.\n"
+     "Damaged blobs are moved to quarantine/ and fetched again from another node. To\n"
+     "follow the progress, use `caisson scrub show`.\n"
      "\n"
      "Example:\n  caisson scrub run --node node-2 --rate 50MB\n",
      &run},
     CLI_OLD_SPELLING("scrub status", "scrub show",
-                     "Exit code 1: the latest pass found damaged or missing blobs.\n", &show),
+                     "Exit code 1: the latest scrub found damaged or missing blobs.\n", &show),
     CLI_OLD_SPELLING("scrub start", "scrub run", "", &run),
     {0},
 };

@@ -6,6 +6,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/id_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -27,11 +28,11 @@ static void old_idle_cell(struct cli_table *table, const json_t *seconds)
 static void print_uploads(const json_t *body)
 {
     static const struct cli_column ids[] = {{"ID", "id"}, {0}};
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"USER", "user"},
-        {"NODE", "node"},
-        {"BEGUN", "begun", cli_cell_time},
+        {"NODE", "node", .is_minor = true},
+        {cli_heading("STARTED", "BEGUN"), "begun", cli_cell_time, .is_minor = true},
         {"BYTES", "bytes", cli_cell_size, .old_cell = cli_cell_number},
         {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)",
          .old_cell = old_idle_cell},
@@ -49,7 +50,8 @@ static void print_uploads(const json_t *body)
     for (size_t i = 0; i < json_array_size(missing); i++) {
         const char *node = json_string_value(json_array_get(missing, i));
 
-        cli_note("%s did not answer; it may have more.", node != NULL ? node : "a node");
+        cli_note("%s did not respond, so the list may be incomplete.",
+                 node != NULL ? node : "a node");
     }
 }
 
@@ -97,7 +99,7 @@ static int cancel(const struct cli_client *client, const char *id)
         cli_print_data(document);
         json_decref(document);
     } else if (code == CLI_OK) {
-        cli_line(cli_is_quiet() ? "%s" : "The upload %s is canceled.", id);
+        cli_line(cli_is_quiet() ? "%s" : "Cancelled the upload %s.", id);
     }
     return code;
 }
@@ -126,23 +128,23 @@ static int run_delete(const struct cli_args *args)
 static const struct cli_action list_action = {run_list};
 static const struct cli_action delete_action = {
     run_delete,
-    {1, 1, "name one upload by its id: see caisson upload list", is_id},
+    {1, 1, "specify one upload by its id: see caisson upload list", is_id},
     .changes = true};
 
 const struct cli_command cli_uploads_commands[] = {
     {"upload list", CLI_NEW, "list unfinished uploads",
      "Usage: caisson upload list\n"
      "\n"
-     "Lists unfinished uploads of blobs on all nodes: your own, or for administrators\n"
-     "all. Abandoned ones make room for new ones, and expire. It fails if a node does\n"
-     "not answer.\n"
+     "Lists unfinished blob uploads on all nodes. Administrators see all uploads, and\n"
+     "other users see their own. Abandoned uploads expire, or are removed to make room\n"
+     "for new ones. The command fails if a node does not respond.\n"
      "\n"
      "Example:\n  caisson upload list\n",
      &list_action},
-    {"upload delete", CLI_NEW, "end an unfinished upload, and free its space",
+    {"upload delete", CLI_NEW, "cancel an unfinished upload and free its space",
      "Usage: caisson upload delete ID\n"
      "\n"
-     "The start of an id is enough if no other upload has it.\n"
+     "ID can be a unique prefix of the upload's id.\n"
      "\n"
      "Example:\n  caisson upload delete 5e6f0d3c5a1b2c4d-0f1e2d\n",
      &delete_action},

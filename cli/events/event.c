@@ -62,7 +62,7 @@ static void sentence_cell(struct cli_table *table, const json_t *event)
 static const struct cli_column columns[COLUMNS + 1] = {
     {"CURSOR", "id"},
     {"TIME", "time", cli_cell_time},
-    {"TYPE", "type", type_cell},
+    {"TYPE", "type", type_cell, .is_minor = true},
     {"EVENT", NULL, sentence_cell},
     {0},
 };
@@ -146,7 +146,7 @@ static int print_new(struct listing *listing)
         }
     }
     if (waits && !listing->is_waiting) {
-        cli_note("trying again until it answers; no event is left out");
+        cli_note("retrying until the server responds; no event will be skipped");
     }
     listing->is_waiting = waits;
     cli_reply_release(&reply);
@@ -190,8 +190,9 @@ static int run_list(const struct cli_args *args)
     int code;
 
     if (given.follows && cli_wants_yaml()) {
-        return cli_fail(CLI_USAGE,
-                        "--follow prints a table, or with -o json an object in each line");
+        return cli_fail(
+            CLI_USAGE,
+            "--follow supports only a table or -o json, which prints one object per line");
     }
     listing.all = cli_wants_yaml() ? json_array() : NULL;
     buffer_init(&listing.path, PATH_SIZE);
@@ -202,7 +203,7 @@ static int run_list(const struct cli_args *args)
     escape_append(&listing.after, bytes_of_string(given.after != NULL ? given.after : ""));
     code = buffer_status(&listing.path) == OK && buffer_status(&listing.after) == OK
                ? print_all(&listing)
-               : cli_fail(CLI_USAGE, "these values are too long");
+               : cli_fail(CLI_USAGE, "the filter values are too long");
     buffer_release(&listing.after);
     buffer_release(&listing.path);
     json_decref(listing.all);
@@ -224,11 +225,12 @@ const struct cli_command cli_event_commands[] = {
      "  --after CURSOR          only events after the one with this id, or after `now`\n"
      "  --follow                keep printing new events, also across a failover\n"
      "  --events PATTERN        only these types: image.tagged, 'promotion.*'\n"
-     "  --repositories PATTERN  only about these repositories: 'prod/**'\n"
+     "  --repositories PATTERN  only events in these repositories: 'prod/**'\n"
      "\n"
-     "Prints the events that you may see, oldest first. With -o json each line is a\n"
-     "CloudEvent, whose id is its cursor. Patterns may be repeated. Without --follow\n"
-     "it exits with 1 if the log no longer has all events after the cursor.\n"
+     "Prints the events that you have permission to see, oldest first. With -o json,\n"
+     "each line is a CloudEvent whose id is its cursor. The pattern options may be\n"
+     "repeated. Without --follow, the exit code is 1 if the log no longer has all\n"
+     "events after the cursor.\n"
      "\n"
      "Examples:\n"
      "  caisson event list --events 'promotion.*'\n"

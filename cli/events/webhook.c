@@ -7,6 +7,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -55,8 +56,9 @@ static void warn_of_waiting(struct setting_call *call)
         json_is_false(json_object_get(call->change.call.body, "paused")) &&
         strcmp(cli_text(state, "cursor"), cli_text(state, "newest")) != 0) {
         edit_warn(call,
-                  "It also gets the events that waited when the cluster was restored or recovered. "
-                  "`caisson webhook resend %s --after now` leaves out those not yet sent.",
+                  "The webhook also receives the events that were pending when the cluster was "
+                  "restored or recovered. To skip those that are not sent yet, run `caisson "
+                  "webhook resend %s --after now`.",
                   call->name);
     }
 }
@@ -84,7 +86,7 @@ static int prepare(struct setting_call *call)
     }
     if (given.url != NULL ? given.url_secret != NULL
                           : given.url_secret == NULL && call->verb == SETTING_CREATE) {
-        return cli_fail(CLI_USAGE, "give either --url or --url-secret");
+        return cli_fail(CLI_USAGE, "specify either --url or --url-secret, not both");
     }
     body = edit_keep(call);
     json_object_del(body, "state");
@@ -103,7 +105,8 @@ static int run_resend(const struct cli_args *args)
     const char *name = args->items[0];
 
     if (given.after == NULL) {
-        return cli_fail(CLI_USAGE, "--after is needed: an id from `caisson event list`, or now");
+        return cli_fail(CLI_USAGE,
+                        "--after is required: specify an id from `caisson event list`, or now");
     }
     return cli_change(
         args, &(struct cli_change){
@@ -111,7 +114,7 @@ static int run_resend(const struct cli_args *args)
                            .path = CLI_PATH(PATH "/%s/resend", name),
                            .body = json_pack("{s:s}", "after", given.after)},
                   .name = name,
-                  .done = CLI_TEXT_OF("The webhook %s goes on after %s.", name, given.after)});
+                  .done = CLI_TEXT_OF("The webhook %s continues after %s.", name, given.after)});
 }
 
 /* --- showing ---------------------------------------------------------------------------------- */
@@ -151,7 +154,7 @@ static void cell_dropped(struct cli_table *table, const json_t *count)
     if (json_integer_value(count) == 0) {
         cli_table_cell(table, "%s", "");
     } else {
-        cli_table_cell(table, "%" PRId64 ", which left the log before their turn",
+        cli_table_cell(table, "%" PRId64 ", which were removed from the log before they were sent",
                        (int64_t)json_integer_value(count));
     }
 }
@@ -160,8 +163,8 @@ static void print_list(const json_t *reply)
 {
     static const struct cli_column columns[] = {
         {"WEBHOOK", "name"},
-        {"URL", NULL, cell_address},
-        {"FORMAT", "format"},
+        {"URL", NULL, cell_address, .is_minor = true},
+        {"FORMAT", "format", .is_minor = true},
         {"STATE", "condition", .in = "state"},
         {"BEHIND", "state", cell_behind},
         {"SKIPPED", "skipped", cli_cell_count, .in = "state"},
@@ -179,7 +182,7 @@ static int run_list(const struct cli_args *args)
 
 static void print_webhook(const json_t *webhook)
 {
-    static const struct cli_column fields[] = {
+    const struct cli_column fields[] = {
         {"WEBHOOK", "name"},
         {"ADDRESS", NULL, cell_address},
         {"FORMAT", "format"},
@@ -193,7 +196,7 @@ static void print_webhook(const json_t *webhook)
         {"WHY", "state", cell_why},
         {"FAILING SINCE", "failing_since", cli_cell_time, .in = "state", .absent = ""},
         {"BEHIND", "state", cell_behind},
-        {"DONE UP TO", "cursor", .in = "state"},
+        {cli_heading("CURSOR", "DONE UP TO"), "cursor", .in = "state"},
         {"NEWEST EVENT", "newest", .in = "state"},
         {"LOST EVENTS", "dropped", cell_dropped, .in = "state"},
         {0},
@@ -229,7 +232,7 @@ static int run_test(const struct cli_args *args)
         code = cli_fail(CLI_FAILED, "the test of the webhook %s failed: %s", name,
                         cli_text(answer, "error"));
     } else if (!cli_wants_data() && !cli_is_quiet()) {
-        cli_line("The receiver of %s answered %" PRId64 " after %" PRId64 " ms.", name,
+        cli_line("The receiver of %s responded with %" PRId64 " after %" PRId64 " ms.", name,
                  json_member_int(answer, "status", 0), json_member_int(answer, "milliseconds", 0));
     }
     json_decref(answer);
@@ -246,7 +249,7 @@ static bool is_name(const char *text)
     return cli_is_plain(text, "", WEBHOOK_NAME_MAX);
 }
 
-#define ONE_WEBHOOK {1, 1, "name one webhook", is_name}
+#define ONE_WEBHOOK {1, 1, "specify one webhook", is_name}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--url", given.url), CLI_OPTION("--url-secret", given.url_secret),                  \
         CLI_OPTION("--format", given.format), CLI_OPTION("--events", given.events.all),            \
@@ -256,18 +259,21 @@ static bool is_name(const char *text)
         CLI_OPTION("--secret-header", given.secret_header), CLI_OPTION("--paused", given.paused)
 #define OPTIONS_HELP                                                                               \
     "  --url URL                       the receiver; only its host is ever shown\n"                \
-    "  --url-secret NAME               in its place: a file with the URL, in the\n"                \
-    "                                  nodes' directory webhook_secrets\n"                         \
+    "  --url-secret NAME               instead of --url, the name of a file with the\n"            \
+    "                                  URL in the nodes' webhook_secrets directory\n"              \
     "  --format FORMAT                 cloudevents (the default), docker-registry,\n"              \
     "                                  slack (also for Mattermost) or teams\n"                     \
-    "  --events PATTERN                only these types: 'promotion.*'; repeatable\n"              \
-    "  --repositories PATTERN          only events about these; repeatable\n"                      \
-    "  --min-severity SEVERITY         only vulnerabilities this severe: critical,\n"              \
-    "                                  high, medium or low\n"                                      \
-    "  --registry HOST                 the name that clients pull from, for bodies\n"              \
-    "  --secret NAME                   a file in webhook_secrets that signs requests\n"            \
+    "  --events PATTERN                only these types: 'promotion.*'; may be\n"                  \
+    "                                  repeated\n"                                                 \
+    "  --repositories PATTERN          only events in these repositories; may be\n"                \
+    "                                  repeated\n"                                                 \
+    "  --min-severity SEVERITY         only vulnerabilities of at least this\n"                    \
+    "                                  severity: critical, high, medium or low\n"                  \
+    "  --registry HOST                 the registry host to use in payloads\n"                     \
+    "  --secret NAME                   sign requests with this file in\n"                          \
+    "                                  webhook_secrets\n"                                          \
     "  --secret-header HEADER          also send that secret in this header\n"                     \
-    "  --paused yes|no                 yes: events wait, and are sent after no\n"
+    "  --paused yes|no                 with yes, queue events until you set it to no\n"
 
 static const struct cli_option create_options[] = {OPTIONS, {0}};
 static const struct cli_option update_options[] = {
@@ -280,12 +286,12 @@ static const struct cli_option update_options[] = {
 static const struct cli_option resend_options[] = {CLI_OPTION("--after", given.after), {0}};
 
 const struct cli_command cli_webhook_commands[] = {
-    {"webhook list", CLI_NEW, "list the webhooks, and how far each is behind",
+    {"webhook list", CLI_NEW, "list webhooks and their pending events",
      "Usage: caisson webhook list\n\nExample:\n  caisson webhook list\n", CLI_ACTION(run_list)},
     {"webhook show", CLI_NEW, "show a webhook, its last error and skipped events",
      "Usage: caisson webhook show NAME\n\nExample:\n  caisson webhook show argo\n",
      CLI_SETTING_SHOW(webhook, ONE_WEBHOOK)},
-    {"webhook create", CLI_NEW, "tell a receiver of the events from now on",
+    {"webhook create", CLI_NEW, "send new events to a URL",
      "Usage: caisson webhook create NAME --url URL [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "Example:\n"
@@ -294,36 +300,38 @@ const struct cli_command cli_webhook_commands[] = {
      CLI_SETTING(create, webhook, ONE_WEBHOOK, create_options)},
     {"webhook update", CLI_NEW, "change or pause a webhook",
      "Usage: caisson webhook update NAME [OPTIONS]\n"
-     "\n" OPTIONS_HELP "  --add-events PATTERN            add one to the list\n"
-     "  --remove-events PATTERN         remove one from it\n"
-     "  --add-repositories PATTERN      add one to the list\n"
-     "  --remove-repositories PATTERN   remove one from it\n"
-     "  --unset NAME                    go back to the default of an option: events\n"
+     "\n" OPTIONS_HELP "  --add-events PATTERN            add a pattern\n"
+     "  --remove-events PATTERN         remove a pattern\n"
+     "  --add-repositories PATTERN      add a pattern\n"
+     "  --remove-repositories PATTERN   remove a pattern\n"
+     "  --unset NAME                    reset an option to its default, such as events\n"
      "\n"
-     "A list without patterns stands for all. The webhook keeps its place in the log.\n"
+     "An empty pattern list matches everything. The webhook keeps its position in the\n"
+     "event log.\n"
      "\n"
      "Example:\n  caisson webhook update argo --paused yes\n",
      CLI_SETTING(update, webhook, ONE_WEBHOOK, update_options)},
-    {"webhook delete", CLI_NEW, "delete a webhook; what waits is not sent",
+    {"webhook delete", CLI_NEW, "delete a webhook and discard its pending events",
      "Usage: caisson webhook delete NAME\n\nExample:\n  caisson webhook delete argo\n",
      CLI_SETTING(delete, webhook, ONE_WEBHOOK)},
-    {"webhook test", CLI_NEW, "send a test event, and show the answer",
+    {"webhook test", CLI_NEW, "send a test event, and show the response",
      "Usage: caisson webhook test NAME\n"
      "\n"
-     "Exit codes: 0 the receiver took it; 1 it did not.\n"
+     "Exit codes: 0 the receiver accepted the event; 1 it did not.\n"
      "\n"
      "Example:\n  caisson webhook test argo\n",
      CLI_ACTION(run_test, ONE_WEBHOOK)},
-    {"webhook resend", CLI_NEW, "send events again, or leave out those that wait",
+    {"webhook resend", CLI_NEW, "resend events, or skip pending events",
      "Usage: caisson webhook resend NAME --after CURSOR\n"
      "\n"
-     "  --after CURSOR   go on with the event after this one: an id from\n"
-     "                   `caisson event list` or `caisson webhook show`, or `now`\n"
+     "  --after CURSOR   continue after this event: an id from `caisson event list` or\n"
+     "                   `caisson webhook show`, or `now`\n"
      "\n"
-     "An earlier cursor repeats events, a later one leaves events out. A paused\n"
+     "An earlier cursor repeats events, and a later cursor skips events. A paused\n"
      "webhook stays paused.\n"
      "\n"
-     "Example:\n  caisson webhook resend argo --after 5f0c9a1e7b3d4c62a08e91d37c5b24f6-1040\n",
+     "Example:\n"
+     "  caisson webhook resend argo --after 5f0c9a1e7b3d4c62a08e91d37c5b24f6-1040\n",
      CLI_ACTION(run_resend, ONE_WEBHOOK, resend_options, .changes = true)},
     {0},
 };

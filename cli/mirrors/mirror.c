@@ -8,6 +8,7 @@
 #include "cli/config/edit.h"
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
+#include "cli/lists.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/remotes/remote.h"
@@ -60,8 +61,8 @@ static void print_mirrors(const json_t *body)
     static const struct cli_column columns[] = {
         {"MIRROR", "name"},
         {"REMOTE", "remote"},
-        {"EVERY", "every"},
-        {"REPOSITORIES", "repositories", cli_cell_number, .in = "state"},
+        {"EVERY", "every", .is_minor = true},
+        {"REPOSITORIES", "repositories", cli_cell_number, .in = "state", .is_minor = true},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"AGE", "lag_seconds", cli_cell_seconds, .in = "state", .old_cell = old_age_cell},
         {"STATE", "state", state_cell},
@@ -93,11 +94,11 @@ static void sync_cell(struct cli_table *table, const json_t *sync)
 /* lists: has "looks" and "quarantines". */
 static void print_looks(const json_t *lists, const json_t *state)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "repository", .blank = "(their list)"},
         {"TAGS", "tags", cli_cell_number},
         {"NEW", "images", cli_cell_number},
-        {"LAST LOOK", "time", cli_cell_time},
+        {cli_heading("LAST CHECK", "LAST LOOK"), "time", cli_cell_time},
         {"STATE", .cell = sync_cell},
         {0},
     };
@@ -117,7 +118,7 @@ static void print_looks(const json_t *lists, const json_t *state)
                  cli_text(one, "digest"), cli_text(one, "reason"));
     }
     if (json_is_true(json_object_get(state, "is_empty"))) {
-        cli_line("it chose nothing: no repository has an image that `tags` takes");
+        cli_line("nothing is selected: no repository has an image that matches `tags`");
     } else if (json_member_int(state, "failed", 0) > 0) {
         cli_line("incomplete%s%s", complete[0] != '\0' ? " since " : "", complete);
     } else if (complete[0] != '\0') {
@@ -201,8 +202,8 @@ static void print_put(const json_t *mirror)
     char names[1000];
 
     cli_join(json_object_get(mirror, "repositories"), ", ", names, sizeof names);
-    cli_line("%s has %s of %s, compared every %s", cli_text(mirror, "name"), names,
-             cli_text(mirror, "remote"), cli_text(mirror, "every"));
+    cli_line("%s mirrors %s from %s, and checks for changes every %s", cli_text(mirror, "name"),
+             names, cli_text(mirror, "remote"), cli_text(mirror, "every"));
 }
 
 static const struct edit_member members[] = {
@@ -226,7 +227,7 @@ static int prepare(struct setting_call *call)
     int code;
 
     if (call->verb == SETTING_DELETE) {
-        edit_done(call, "%s %s; its images stay until their remote needs the space.",
+        edit_done(call, "%s %s; its images are kept until their remote needs the space.",
                   call->args->spelling == CLI_NEW ? "Deleted the mirror" : "removed", call->name);
         return CLI_OK;
     }
@@ -238,8 +239,9 @@ static int prepare(struct setting_call *call)
     code = edit_apply(call, members);
     if (code == CLI_OK && json_object_get(body, "follow") == NULL &&
         (json_object_get(body, "remote") == NULL || given.credentials != NULL)) {
-        return cli_fail(CLI_USAGE, "a mirror needs --remote NAME, which has its own credentials, "
-                                   "or --follow URL");
+        return cli_fail(
+            CLI_USAGE,
+            "a mirror requires --remote NAME, which has its own credentials, or --follow URL");
     }
     return code;
 }
@@ -256,8 +258,9 @@ static int run_put(const struct cli_args *args)
     }
     if (!remote_is_name(name)) {
         json_decref(file);
-        return cli_fail(CLI_USAGE, "the file needs `mirror: NAME`: lower-case letters, digits, "
-                                   "'.', '_' and '-'");
+        return cli_fail(
+            CLI_USAGE,
+            "the file needs `mirror: NAME`: lowercase letters, digits, '.', '_' and '-'");
     }
     return cli_setting_change(args, SETTING_PUT, name, file);
 }
@@ -268,27 +271,27 @@ static int run_run(const struct cli_args *args)
     const struct cli_change change = {
         .call = {.method = "POST", .path = CLI_PATH(PATH "/%s/run", name)},
         .name = name,
-        .done = CLI_TEXT_OF("%s checks for changes now; `caisson mirror show %s` shows them.", name,
-                            name)};
+        .done = CLI_TEXT_OF(
+            "%s is checking for changes; to see them, run `caisson mirror show %s`.", name, name)};
 
     return cli_change(args, &change);
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define ONE_MIRROR {1, 1, "name one mirror", remote_is_name}
+#define ONE_MIRROR {1, 1, "specify one mirror", remote_is_name}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--remote", given.remote), CLI_OPTION("--credentials", given.credentials),          \
         CLI_OPTION("--from", given.from), CLI_OPTION("--newest", given.newest),                    \
         CLI_OPTION("--every", given.every), CLI_OPTION("--budget", given.budget)
 #define OPTIONS_HELP                                                                               \
-    "  --remote NAME                   the remote whose images it fetches\n"                       \
-    "  --credentials NAME              the login at a followed cluster: a file in the\n"           \
-    "                                  nodes' directory remote_credentials\n"                      \
+    "  --remote NAME                   the remote to fetch images from\n"                          \
+    "  --credentials NAME              the login for --follow: the name of a file in\n"            \
+    "                                  the nodes' remote_credentials directory\n"                  \
     "  --from VERSION                  only this version and higher ones\n"                        \
     "  --newest N                      only the N highest versions\n"                              \
     "  --every DURATION                the time between two checks; default: 6h\n"                 \
-    "  --budget N                      about so many pulls in 6 hours, at most\n"
+    "  --budget N                      the approximate limit of pulls in 6 hours\n"
 
 static const struct cli_option create_options[] = {
     OPTIONS,
@@ -312,15 +315,16 @@ static const struct cli_option update_options[] = {
 static const char create_usage[] =
     "Usage: caisson mirror create NAME --repositories PATTERN... [OPTIONS]\n"
     "\n" OPTIONS_HELP
-    "  --follow URL                    in place of --remote: another Caisson, whose\n"
-    "                                  receipts of promotions come along\n"
-    "  --repositories PATTERN          names in the other registry\n"
+    "  --follow URL                    instead of --remote, mirror another Caisson\n"
+    "                                  cluster, including its promotion receipts\n"
+    "  --repositories PATTERN          repositories in the upstream registry\n"
     "  --tags PATTERN                  tags to fetch, such as 'v1.*'; default: all\n"
-    "  --deny-tags PATTERN             tags to leave out\n"
-    "  --platform PLATFORM             such as linux/amd64; default: all\n"
+    "  --deny-tags PATTERN             tags to exclude\n"
+    "  --platform PLATFORM             a platform to fetch, such as linux/amd64;\n"
+    "                                  default: all\n"
     "\n"
-    "Fetches images before anybody pulls them, with their signatures, and again when\n"
-    "their tags move. Images that the registry deletes stay here. The last four\n"
+    "Fetches images and their signatures before anyone pulls them, and again when\n"
+    "their tags move. Images that are deleted upstream are kept. The last four\n"
     "options may be repeated.\n"
     "\n"
     "Example:\n"
@@ -328,15 +332,15 @@ static const char create_usage[] =
 
 static const char update_usage[] =
     "Usage: caisson mirror update NAME [OPTIONS]\n"
-    "\n" OPTIONS_HELP "  --add-repositories PATTERN      fetch these, too\n"
-    "  --remove-repositories PATTERN   no longer; their images stay\n"
-    "  --add-tags PATTERN              fetch these tags; without any, all\n"
-    "  --remove-tags PATTERN           remove such a pattern\n"
-    "  --add-deny-tags PATTERN         leave these tags out\n"
-    "  --remove-deny-tags PATTERN      remove such a pattern\n"
-    "  --add-platform PLATFORM         fetch this platform; without any, all\n"
-    "  --remove-platform PLATFORM      remove one\n"
-    "  --unset NAME                    return an option to its default: --unset from\n"
+    "\n" OPTIONS_HELP "  --add-repositories PATTERN      also fetch these repositories\n"
+    "  --remove-repositories PATTERN   stop fetching them, but keep their images\n"
+    "  --add-tags PATTERN              fetch these tags; default: all\n"
+    "  --remove-tags PATTERN           remove a pattern\n"
+    "  --add-deny-tags PATTERN         exclude these tags\n"
+    "  --remove-deny-tags PATTERN      remove a pattern\n"
+    "  --add-platform PLATFORM         fetch this platform; default: all\n"
+    "  --remove-platform PLATFORM      remove a platform\n"
+    "  --unset NAME                    reset an option to its default, such as from\n"
     "\n"
     "Example:\n  caisson mirror update kube --add-repositories pause --every 1h\n";
 
@@ -350,26 +354,26 @@ const struct cli_command cli_mirror_commands[] = {
      CLI_SETTING(create, mirror, ONE_MIRROR, create_options)},
     {"mirror update", CLI_NEW, "change what a mirror fetches, or when", update_usage,
      CLI_SETTING(update, mirror, ONE_MIRROR, update_options)},
-    {"mirror delete", CLI_NEW, "delete a mirror; its images stay",
+    {"mirror delete", CLI_NEW, "delete a mirror, but not its images",
      "Usage: caisson mirror delete NAME\n\nExample:\n  caisson mirror delete kube\n",
      CLI_SETTING(delete, mirror, ONE_MIRROR)},
-    {"mirror run", CLI_KEPT, "let a mirror check for changes now",
+    {"mirror run", CLI_KEPT, "make a mirror check for changes now",
      "Usage: caisson mirror run NAME\n\nExample:\n  caisson mirror run kube\n",
      CLI_ACTION(run_run, ONE_MIRROR, .changes = true)},
     {"mirror test", CLI_NEW, "check that a mirror's last syncs succeeded",
      "Usage: caisson mirror test NAME\n"
      "\n"
-     "The exit code is 1 if a repository's last check failed, or nothing is chosen.\n"
+     "The exit code is 1 if a repository's last check failed, or no tag is selected.\n"
      "\n"
      "Example:\n"
      "  caisson mirror test kube\n",
      CLI_ACTION(run_status, ONE_MIRROR)},
     CLI_OLD_SPELLING("mirror put", "mirror create", "",
-                     CLI_ACTION(run_put, {1, 1, "name one file, or '-' for standard input"},
+                     CLI_ACTION(run_put, {1, 1, "specify one file, or '-' for standard input"},
                                 .changes = true, .setting = &mirror)),
     CLI_OLD_SPELLING(
         "mirror status", "mirror test",
-        "The exit code is 1 if a repository's last check failed, or nothing is chosen.\n",
+        "The exit code is 1 if a repository's last check failed, or no tag is selected.\n",
         CLI_ACTION(run_status, ONE_MIRROR)),
     CLI_OLD_SPELLING("mirror remove", "mirror delete", "", CLI_SETTING(delete, mirror, ONE_MIRROR)),
     {0},

@@ -56,7 +56,7 @@ static void print_list(const json_t *body)
         {"IMAGES", "images", cli_cell_count},
         {"FIRST", "images", first_cell},
         {"IN", "stages", stages_cell},
-        {"SINCE", "time", cli_cell_time},
+        {"SINCE", "time", cli_cell_time, .is_minor = true},
         {"NAME", "name"},
         {0},
     };
@@ -124,7 +124,8 @@ int cli_candidate_get(const struct cli_client *client, const char *pipeline, con
         return get_by_digits(client, pipeline, digits, out);
     }
     if (!cli_is_plain(text, ":", 140) || strchr(text, '.') != NULL) {
-        return cli_fail(CLI_USAGE, "'%.80s' is not an id of caisson candidate list", text);
+        return cli_fail(CLI_USAGE, "'%.80s' is not a candidate id: see caisson candidate list",
+                        text);
     }
     return cli_fetch(client,
                      &(struct cli_call){.method = "GET",
@@ -164,23 +165,28 @@ static int run_show(const struct cli_args *args)
     return code;
 }
 
-#define PIPELINE_HELP "\n  --pipeline NAME   needed only if there are several\n"
+#define PIPELINE_HELP                                                                              \
+    "\n"                                                                                           \
+    "  --pipeline NAME   the pipeline; required if there are several\n"
 
 static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {0}};
 static const struct cli_action list_action = {run_list, .options = options};
 
 const struct cli_command cli_candidate_commands[] = {
-    {"candidate list", CLI_NEW, "list the images in a pipeline, and their stages",
+    {"candidate list", CLI_NEW, "list the images in a pipeline and their stages",
      "Usage: caisson candidate list [OPTIONS]\n" PIPELINE_HELP "\n"
-     "A candidate is one image or a release set. Its id is made of its digests, so it\n"
-     "is the same in every stage. A stage in brackets has a part of it.\n"
-     "\nExample:\n"
+     "A candidate is one image or a release set. Its id is derived from its digests,\n"
+     "so the id is the same in every stage. A stage shown in brackets has only some of\n"
+     "the candidate's images.\n"
+     "\n"
+     "Example:\n"
      "  caisson candidate list --pipeline shop\n",
      &list_action},
-    {"candidate show", CLI_KEPT, "show where the images of a candidate are",
+    {"candidate show", CLI_KEPT, "show which stages have a candidate's images",
      "Usage: caisson candidate show ID [OPTIONS]\n" PIPELINE_HELP "\nExample:\n"
      "  caisson candidate show 4f53cda18c2b\n",
-     CLI_ACTION(run_show, {1, 1, "name one by its id: see caisson candidate list"}, options)},
+     CLI_ACTION(run_show, {1, 1, "specify one candidate by its id: see caisson candidate list"},
+                options)},
     CLI_OLD_SPELLING("candidates", "candidate list", "", &list_action),
     {0},
 };

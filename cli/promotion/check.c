@@ -18,8 +18,8 @@ static void print_list(const json_t *body)
         {"CONTEXT", "context"},
         {"STATE", "state"},
         {"REPORTER", "reporter"},
-        {"TIME", "time", cli_cell_time},
-        {"URL", "url"},
+        {"TIME", "time", cli_cell_time, .is_minor = true},
+        {"URL", "url", .is_minor = true},
         {"REASON", "description"},
         {0},
     };
@@ -59,7 +59,7 @@ static int run_create(const struct cli_args *args)
     int code;
 
     if (given.context == NULL || given.state == NULL) {
-        return cli_fail(CLI_USAGE, "a report needs both --context and --state");
+        return cli_fail(CLI_USAGE, "a report requires both --context and --state");
     }
     code = cli_image_read(args->client, args->items[0], &image);
     return code != CLI_OK ? code : report(args, image.digest);
@@ -70,7 +70,7 @@ static int run_list_or_create(const struct cli_args *args)
     return given.context == NULL && given.state == NULL ? run_list(args) : run_create(args);
 }
 
-#define ONE_IMAGE {1, 1, "name one image: REPOSITORY:TAG, or its digest"}
+#define ONE_IMAGE {1, 1, "specify one image: REPOSITORY:TAG, or its digest"}
 #define REPORT_OPTIONS                                                                             \
     CLI_OPTION("--context", given.context), CLI_OPTION("--state", given.state),                    \
         CLI_OPTION("--url", given.url)
@@ -98,16 +98,18 @@ const struct cli_command cli_check_commands[] = {
     {"check create", CLI_NEW, "report the result of a check for an image",
      "Usage: caisson check create IMAGE --context NAME --state STATE [OPTIONS]\n"
      "\n"
-     "  --context NAME   the check, such as e2e\n"
+     "  --context NAME   the name of the check, such as e2e\n"
      "  --state STATE    pending, success, failure or error\n"
-     "  --url URL        its log\n"
-     "  --reason TEXT    what it found\n"
+     "  --url URL        a link to the check's log\n"
+     "  --reason TEXT    a description of the result\n"
      "  --for DURATION   how long the report is valid, such as 24h\n"
      "\n"
-     "You are the reporter; a gate of type status lists those that it accepts. The\n"
-     "report replaces your last one for this check. It belongs to the image's digest:\n"
-     "if the tag may have moved since the test, name the digest that was tested.\n"
-     "\nExample:\n"
+     "You are recorded as the reporter. A gate of type status lists the reporters that\n"
+     "it accepts. The report replaces your previous report for this check, and applies\n"
+     "to the image's digest. If the tag may have moved since the test, specify the\n"
+     "digest that was tested.\n"
+     "\n"
+     "Example:\n"
      "  caisson check create test/shop/web:1.4.2 --context e2e --state success\n",
      CLI_ACTION(run_create, ONE_IMAGE, options, .changes = true)},
     CLI_OLD_SPELLING("status-check", "check create", "",

@@ -36,8 +36,8 @@ static void print_earlier_approval(const struct cli_client *client, const json_t
         if (client->user != NULL && json_is_true(json_object_get(approval, "is_for_this_plan")) &&
             strcmp(cli_text(approval, "decision"), "approve") == 0 &&
             strcmp(cli_text(approval, "actor"), client->user) == 0) {
-            printf("%s approved this plan before, at %s; one person counts once\n", client->user,
-                   CLI_TIME(cli_time_of(json_object_get(approval, "time"))));
+            printf("%s already approved this plan at %s; each person is counted only once\n",
+                   client->user, CLI_TIME(cli_time_of(json_object_get(approval, "time"))));
         }
     }
 }
@@ -80,7 +80,8 @@ static int try_decision(const struct cli_client *client, const struct cli_call *
     } else if (cli_is_quiet()) {
         cli_line("%s", id);
     } else {
-        cli_line("You would %s %s%s.", verb, id, finishes ? ", which commits it" : "");
+        cli_line("You would %s %s%s.", verb, id,
+                 finishes ? ", which would commit the promotion" : "");
         cli_line("This was a dry run: nothing was changed.");
     }
     return CLI_OK;
@@ -109,7 +110,8 @@ static int bind_plan(const struct cli_client *client, const json_t *promotion, j
     const char *plan = given.plan != NULL ? given.plan : cli_text(promotion, "plan_hash");
 
     if (json_object_set_new(body, "plan_hash", json_string(plan)) != 0) {
-        return cli_fail(CLI_USAGE, "--plan is the hash that a promotion shows");
+        return cli_fail(CLI_USAGE,
+                        "--plan must be a plan hash, as shown by `caisson promotion show`");
     }
     if (!cli_wants_data() && !cli_is_quiet()) {
         cli_promotion_print_items(promotion);
@@ -129,7 +131,7 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
     int code;
 
     if (body == NULL) {
-        return cli_fail(CLI_USAGE, "names and texts have to be UTF-8");
+        return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
     code = cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id);
     if (code == CLI_OK && (decision->is_about_plan || args->is_dry_run)) {
@@ -205,15 +207,23 @@ static const struct cli_option override_options[] = {
 static const struct cli_option released_override_options[] = {
     GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {0}};
 
-#define OVERRIDE_ARITY {1, 1, "name one promotion, the gates by --gate, and say why with --reason"}
+#define OVERRIDE_ARITY                                                                             \
+    {1, 1, "specify one promotion, the gates with --gate, and a reason with --reason"}
 
-#define WHICH_HELP  "\nPROMOTION is an id or its start, or an image that has one open promotion.\n"
-#define REASON_HELP "  --reason TEXT    kept with the decision\n"
-#define PLAN_HELP   "  --plan HASH      only if this is still the plan (default: the one shown)\n"
-#define EXIT_CODES  "\nExit codes: 0 recorded, 2 not allowed, 4 changed meanwhile, 5 no quorum.\n"
+#define WHICH_HELP                                                                                 \
+    "\n"                                                                                           \
+    "PROMOTION is an id, an id prefix, or an image that has one open promotion.\n"
+#define REASON_HELP "  --reason TEXT    a reason to record with the decision\n"
+#define PLAN_HELP                                                                                  \
+    "  --plan HASH      fail unless this is still the plan; default: the plan that is\n"           \
+    "                   shown\n"
+#define EXIT_CODES                                                                                 \
+    "\n"                                                                                           \
+    "Exit codes: 0 recorded, 2 not allowed, 4 the plan changed, 5 no quorum.\n"
 #define VOTE_HELP(name, reason)                                                                    \
     "Usage: caisson " name " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP WHICH_HELP             \
-    "Shows what moves; the decision is about exactly that plan.\n" EXIT_CODES "\nExample:\n"       \
+    "Shows what the promotion would change. Your decision applies only to that plan.\n" EXIT_CODES \
+    "\nExample:\n"                                                                                 \
     "  caisson " name " test/shop/web:1.4.2 --reason '" reason "'\n"
 
 const struct cli_command cli_decision_commands[] = {
@@ -222,10 +232,10 @@ const struct cli_command cli_decision_commands[] = {
      CLI_ACTION(run_approve, ONE_PROMOTION, vote_options, .changes = true)},
     {"approve", CLI_KEPT, "approve a promotion", VOTE_HELP("approve", "tests are green"),
      CLI_ACTION(run_approve, ONE_PROMOTION, released_vote_options, .changes = true)},
-    {"promotion reject", CLI_NEW, "reject a promotion, for good",
+    {"promotion reject", CLI_NEW, "reject a promotion permanently",
      VOTE_HELP("promotion reject", "not before Monday"),
      CLI_ACTION(run_reject, ONE_PROMOTION, vote_options, .changes = true)},
-    {"reject", CLI_KEPT, "reject a promotion, for good", VOTE_HELP("reject", "not before Monday"),
+    {"reject", CLI_KEPT, "reject a promotion permanently", VOTE_HELP("reject", "not before Monday"),
      CLI_ACTION(run_reject, ONE_PROMOTION, released_vote_options, .changes = true)},
     {"promotion cancel", CLI_KEPT, "cancel a promotion",
      "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP WHICH_HELP "\nExample:\n"
@@ -234,13 +244,13 @@ const struct cli_command cli_decision_commands[] = {
     {"promotion override", CLI_NEW, "override gates, together with a second person",
      "Usage: caisson promotion override PROMOTION --gate GATE --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --gate GATE      its id, as caisson why shows it; may be repeated\n" REASON_HELP
-     "  --for DURATION   until it expires; default: the most that the stage "
-     "allows\n" PLAN_HELP WHICH_HELP "\n"
-     "Break-glass: as many people as the stage's \"override\" demands have to run this.\n"
-     "An override is valid for the plan shown, expires, and stays on record. It never\n"
-     "overrides mandatory gates, freezes, quarantines, missing copies and moved tags.\n" EXIT_CODES
-     "\nExample:\n"
+     "  --gate GATE      a gate id, as shown by caisson why; may be repeated\n" REASON_HELP
+     "  --for DURATION   how long the override is valid; default: the maximum that the\n"
+     "                   stage allows\n" PLAN_HELP WHICH_HELP "\n"
+     "Use this in an emergency (break-glass). The stage's \"override\" setting defines\n"
+     "how many people must run this command. An override applies only to the plan that\n"
+     "is shown, expires, and is recorded. It cannot bypass mandatory gates, freezes,\n"
+     "quarantines, missing copies or moved tags.\n" EXIT_CODES "\nExample:\n"
      "  caisson promotion override 01KAEXAMP1E000 --gate soak --reason INC-1042\n",
      CLI_ACTION(run_override, OVERRIDE_ARITY, override_options, .changes = true)},
     CLI_OLD_SPELLING(

@@ -6,6 +6,7 @@
 #include "cli/client.h"
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
@@ -61,7 +62,7 @@ static void scope_cell(struct cli_table *table, const json_t *hold)
                                      part);
         }
     }
-    cli_table_cell(table, "%s", used > 0 ? scope : "everything");
+    cli_table_cell(table, "%s", used > 0 ? scope : "freeze all promotions");
 }
 
 static void stops_cell(struct cli_table *table, const json_t *hold)
@@ -79,7 +80,7 @@ static void print_list(const json_t *body)
         {"KIND", "kind"},
         {"SCOPE", .cell = scope_cell},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
-        {"BY", "by"},
+        {"BY", "by", .is_minor = true},
         {"REASON", "reason"},
         {0},
     };
@@ -101,11 +102,11 @@ static int run_list(const struct cli_args *args)
 
 static int show(const struct cli_args *args, const json_t *holds)
 {
-    static const struct cli_column fields[] = {
+    const struct cli_column fields[] = {
         {"ID", "id"},
         {"KIND", "kind"},
         {"SCOPE", .cell = scope_cell},
-        {"STOPS", .cell = stops_cell},
+        {cli_heading("BLOCKS", "STOPS"), .cell = stops_cell},
         {"SINCE", "since", cli_cell_time},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by"},
@@ -137,8 +138,8 @@ static void print_held(const json_t *body)
     if (cli_is_quiet()) {
         cli_line("%s", id);
     } else {
-        cli_line("%s %s is in force", cli_text(body, "kind"), id);
-        cli_line("lift it with: caisson hold delete %s", id);
+        cli_line("%s %s is active", cli_text(body, "kind"), id);
+        cli_line("to lift it, run: caisson hold delete %s", id);
     }
 }
 
@@ -149,7 +150,8 @@ static int create(const struct cli_args *args, const char *path, json_t *body)
 
     if (given.reason == NULL) {
         json_decref(body);
-        return cli_fail(CLI_USAGE, "--reason is needed: everyone who is stopped sees it");
+        return cli_fail(CLI_USAGE,
+                        "--reason is required: it is shown to every user whom the hold blocks");
     }
     /* Without its end, a hold would last for ever. */
     if (body == NULL ||
@@ -157,7 +159,7 @@ static int create(const struct cli_args *args, const char *path, json_t *body)
                                                cli_utc(given.until, utc), "for", given.duration)) !=
             0) {
         json_decref(body);
-        return cli_fail(CLI_USAGE, "names and texts have to be UTF-8");
+        return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
     return cli_change(args,
                       &(struct cli_change){.call = {.method = "POST", .path = path, .body = body},
@@ -272,7 +274,7 @@ static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wan
     }
     if (code == CLI_OK && hold != NULL && wanted != ANY_HOLD &&
         has(hold, "kind", "quarantine") != (wanted == A_QUARANTINE)) {
-        code = cli_fail(CLI_USAGE, "this is a %s: caisson hold delete %s",
+        code = cli_fail(CLI_USAGE, "this is a %s: to lift it, run caisson hold delete %s",
                         wanted == A_QUARANTINE ? "freeze" : "quarantine", cli_text(hold, "id"));
     }
     code = code != CLI_OK ? code : lift(args, matches);
@@ -312,10 +314,11 @@ static int fail_not_quarantined(const json_t *holds, const char *text, const cha
         {
             if (json_is_string(platform) &&
                 strncmp(json_string_value(platform), digest, strlen(digest)) == 0) {
-                return cli_fail(CLI_FAILED,
-                                "%s is held as a platform of a quarantined index. To free all its "
-                                "platforms, run: caisson image unquarantine %s",
-                                text, cli_text(hold, "digest"));
+                return cli_fail(
+                    CLI_FAILED,
+                    "%s is blocked because it is a platform of a quarantined index. To release all "
+                    "platforms of the index, run: caisson image unquarantine %s",
+                    text, cli_text(hold, "digest"));
             }
         }
     }
@@ -389,7 +392,7 @@ static bool report_others(const json_t *holds, const char *pipeline, const char 
             bool is_whole = has(hold, "kind", "freeze") && has(hold, "repositories", "");
 
             cli_note("another hold %s %s: see caisson hold show %s",
-                     is_whole ? "freezes" : "may stop promotions to", stage, cli_text(hold, "id"));
+                     is_whole ? "freezes" : "may block promotions to", stage, cli_text(hold, "id"));
             is_frozen = is_frozen || is_whole;
         }
     }
@@ -429,20 +432,20 @@ static int run_unfreeze(const struct cli_args *args)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define ONE_HOLD  {1, 1, "name one by its id: see caisson hold list", cli_is_id}
-#define ONE_IMAGE {1, 1, "name one image: REPOSITORY:TAG, or a digest"}
-#define NO_SCOPE  "say what to freeze: --stage, --pipeline, --repositories or --all"
+#define ONE_HOLD  {1, 1, "specify one hold by its id: see caisson hold list", cli_is_id}
+#define ONE_IMAGE {1, 1, "specify one image: REPOSITORY:TAG, or a digest"}
+#define NO_SCOPE  "specify what to freeze with --stage, --pipeline, --repositories or --all"
 
 #define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
 #define REASON_OPTION   CLI_OPTION("--reason", given.reason)
 #define END_OPTIONS                                                                                \
     REASON_OPTION, CLI_OPTION("--until", given.until), CLI_OPTION("--for", given.duration)
 #define END_HELP                                                                                   \
-    "  --reason TEXT        shown to everyone who is stopped\n"                                    \
-    "  --until TIME         when it ends, such as 2030-12-24T18:00:00Z\n"                          \
-    "  --for DURATION       how long it lasts, such as 4h\n"
-#define PIPELINE_HELP "  --pipeline NAME      needed only if several have a stage of this name\n"
-#define LIFT_HELP     "  --reason TEXT        kept in the audit trail\n"
+    "  --reason TEXT        a reason to show to users who are blocked\n"                           \
+    "  --until TIME         when the hold expires, such as 2030-12-24T18:00:00Z\n"                 \
+    "  --for DURATION       how long the hold lasts, such as 4h\n"
+#define PIPELINE_HELP "  --pipeline NAME      required if several pipelines have this stage\n"
+#define LIFT_HELP     "  --reason TEXT        a reason to record in the audit trail\n"
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--stage", given.stage),
@@ -472,43 +475,49 @@ const struct cli_command cli_hold_commands[] = {
     {"hold show", CLI_NEW, "show a freeze or a quarantine",
      "Usage: caisson hold show ID\n\nExample:\n  caisson hold show 01KAEXAMP1E000\n",
      CLI_ACTION(run_show, ONE_HOLD)},
-    {"hold create", CLI_NEW, "stop promotions of pipelines or repositories",
+    {"hold create", CLI_NEW, "block promotions in pipelines or repositories",
      "Usage: caisson hold create --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --pipeline NAME      only in this pipeline\n"
-     "  --stage STAGE        only to the stages of this name\n"
-     "  --repositories GLOB  only these repositories, as source or target\n"
-     "  --all                everything\n" END_HELP "\n"
-     "For one stage there is caisson stage freeze, and for one image caisson image\n"
-     "quarantine.\n"
-     "\nExample:\n"
+     "  --pipeline NAME      freeze only this pipeline\n"
+     "  --stage STAGE        block only promotions to stages with this name\n"
+     "  --repositories GLOB  freeze only these repositories, as source or target\n"
+     "  --all                freeze all promotions\n" END_HELP "\n"
+     "To freeze one stage, use `caisson stage freeze`. To block one image, use\n"
+     "`caisson image quarantine`.\n"
+     "\n"
+     "Example:\n"
      "  caisson hold create --pipeline shop --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_create, {0, 0, NO_SCOPE}, create_options, .changes = true)},
-    {"hold delete", CLI_NEW, "end a freeze or a quarantine",
-     "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP
-     "\nPromotions that it has stopped go on by themselves.\n"
-     "\nExample:\n  caisson hold delete 01KAEXAMP1E000\n",
+    {"hold delete", CLI_NEW, "lift a freeze or a quarantine",
+     "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP "\n"
+     "Promotions that the hold blocked continue automatically.\n"
+     "\n"
+     "Example:\n  caisson hold delete 01KAEXAMP1E000\n",
      &delete_action},
-    {"stage freeze", CLI_NEW, "stop promotions to a stage",
+    {"stage freeze", CLI_NEW, "block promotions to a stage",
      "Usage: caisson stage freeze STAGE --reason TEXT [OPTIONS]\n\n" END_HELP PIPELINE_HELP
      "\nExample:\n  caisson stage freeze prod --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
-    {"stage unfreeze", CLI_NEW, "end the freezes of a stage",
-     "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP
-     "\nHolds with another scope stay, and are named; caisson hold delete ends them.\n"
-     "\nExit codes: 0 no longer frozen, 2 another hold still freezes it.\n"
-     "\nExample:\n  caisson stage unfreeze prod\n",
+    {"stage unfreeze", CLI_NEW, "lift the freezes of a stage",
+     "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP "\n"
+     "Holds with a different scope remain active and are listed. To lift them, use\n"
+     "`caisson hold delete`.\n"
+     "\n"
+     "Exit codes: 0 no longer frozen, 2 another hold still freezes it.\n"
+     "\n"
+     "Example:\n  caisson stage unfreeze prod\n",
      CLI_ACTION(run_unfreeze, ONE_STAGE, unfreeze_options, .changes = true)},
-    {"image quarantine", CLI_NEW, "block promotions of an image, or pulls, too",
+    {"image quarantine", CLI_NEW, "block an image from promotions, or also from pulls",
      "Usage: caisson image quarantine IMAGE --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --block-pull         refuse pulls, too\n" END_HELP "\n"
-     "It applies to the digest, in all repositories. IMAGE may also be the whole\n"
-     "digest of a config or a layer: every image that contains it is blocked.\n"
-     "\nExample:\n"
+     "  --block-pull         also block pulls\n" END_HELP "\n"
+     "The quarantine applies to the digest in all repositories. IMAGE can also be the\n"
+     "full digest of a config or a layer, which blocks every image that contains it.\n"
+     "\n"
+     "Example:\n"
      "  caisson image quarantine dev/shop/web:1.4.2 --reason CVE-2026-1111\n",
      &quarantine_action},
-    {"image unquarantine", CLI_NEW, "end the quarantines of an image",
+    {"image unquarantine", CLI_NEW, "lift the quarantines of an image",
      "Usage: caisson image unquarantine IMAGE [OPTIONS]\n\n" LIFT_HELP
      "\nExample:\n  caisson image unquarantine dev/shop/web:1.4.2\n",
      &unquarantine_action},

@@ -79,7 +79,7 @@ static int choose(const char *text, const json_t *matches, char id[CLI_ID_MAX])
     snprintf(id, CLI_ID_MAX, "%s", first);
     return code != CLI_OK || cli_is_id(first)
                ? code
-               : cli_fail(CLI_FAILED, "the server's answer has no id");
+               : cli_fail(CLI_FAILED, "the server's response has no id");
 }
 
 /* The list is in the order of the ids, so those with the prefix come right after it. */
@@ -194,7 +194,7 @@ int cli_promotion_find(const struct cli_client *client, const char *text, enum c
     }
     if (!is_id && strpbrk(text, ":@") == NULL && text[strspn(text, "0123456789abcdef")] != '\0') {
         return cli_fail(CLI_USAGE,
-                        "'%.64s' is not a promotion id, nor an image such as test/web:1.0: see "
+                        "'%.64s' is neither a promotion id nor an image such as test/web:1.0: see "
                         "caisson promotion list",
                         text);
     }

@@ -41,14 +41,14 @@ static int read_request(const struct cli_args *args, struct lock_request *reques
 
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         if (values[i] != NULL && !cli_is_plain(values[i], ":/[]", 199)) {
-            return cli_fail(CLI_USAGE, "'%.64s' cannot be a value here", values[i]);
+            return cli_fail(CLI_USAGE, "'%.64s' is not a valid value for this option", values[i]);
         }
     }
     if (args->spelling == CLI_NEW && is_text && (cli_wants_data() || cli_is_quiet())) {
-        return cli_fail(CLI_USAGE, "give either --format, or -o or -q");
+        return cli_fail(CLI_USAGE, "--format cannot be combined with -o or -q");
     }
     if (args->spelling == CLI_NEW && given.revision != NULL && given.at != NULL) {
-        return cli_fail(CLI_USAGE, "give either --revision or --at");
+        return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
     code = cli_instant_query(args, given.revision, given.at, request->instant);
     return code != CLI_OK
@@ -95,7 +95,7 @@ static size_t warn_of_missing(const json_t *all, const json_t *tagged)
 
         if (json_object_get(names, repository) == NULL) {
             n++;
-            fprintf(stderr, "caisson: %s has no tag %s and is left out\n", repository, given.tag);
+            fprintf(stderr, "caisson: %s has no tag %s and is omitted\n", repository, given.tag);
         }
     }
     json_decref(names);
@@ -192,17 +192,18 @@ const struct cli_command cli_lockfile_commands[] = {
      "Usage: caisson stage lockfile STAGE [OPTIONS]\n"
      "\n"
      "  --format FORMAT   json (the default), env, kustomize or helm\n"
-     "  --tag TAG         the image with this tag\n"
+     "  --tag TAG         select the image with this tag\n"
      "  --strict          print nothing and fail if a repository lacks the tag, or\n"
      "                    there is no image\n"
      "  --registry HOST   the registry to pull the images from (default: the server)\n"
-     "  --revision N      the images at that revision\n"
-     "  --at TIME         the images at that time, or so long ago, such as 2h\n"
-     "  --pipeline NAME   needed only if several have a stage of this name\n"
+     "  --revision N      print the images at this revision\n"
+     "  --at TIME         print the images at this time, or a duration ago, such as 2h\n"
+     "  --pipeline NAME   required if several pipelines have this stage\n"
      "\n"
      "Prints one image for each repository, all from one revision. By default, this is\n"
      "the image whose tag was set last.\n"
-     "\nExamples:\n"
+     "\n"
+     "Examples:\n"
      "  caisson stage lockfile prod --tag stable --strict --format kustomize\n"
      "  caisson stage lockfile prod --format env > images.env\n",
      &action},

@@ -33,14 +33,14 @@ static void print_change(const char *name, const json_t *document, const json_t 
 
     cli_line("%s, revision %s", subject != NULL ? subject : "a new document",
              cli_text(change, "revision"));
-    cli_line("by %s, %s; %lld of %lld people agreed", cli_text(change, "author"),
+    cli_line("by %s, %s; %lld of %lld approvals", cli_text(change, "author"),
              CLI_AGE(cli_time_of(json_object_get(change, "time"))),
              (long long)json_member_int(change, "agreed", 0),
              (long long)json_member_int(change, "wanted", 0));
     cli_difference_print(stdout, changes);
     cli_print_warnings(json_object_get(change, "warnings"));
     if (json_is_null(json_object_get(after, "tags"))) {
-        cli_line("images or attachments have changed since: import them again");
+        cli_line("images or attachments have changed since the request: import them again");
     }
     printf("\n");
     json_decref(changes);
@@ -75,7 +75,7 @@ static void print_decided(const json_t *body)
 
     cli_line("the change %s of pipeline %s is %s%s%s", cli_text(body, "revision"),
              cli_text(body, "name"), cli_text(body, "state"),
-             waits_for != NULL ? " for the people of pipeline " : "",
+             waits_for != NULL ? " for the approvers of pipeline " : "",
              waits_for != NULL ? waits_for : "");
 }
 
@@ -138,15 +138,15 @@ static int take(struct deciding *deciding, const char *revision, bool is_all)
     }
     waiting = json_object_get(first.body, "waiting");
     if (revision != NULL && strcmp(revision, cli_text(first.body, "revision")) != 0) {
-        code = cli_fail(CLI_CONFLICT, "another change waits than that of this revision");
+        code = cli_fail(CLI_CONFLICT, "the pending change has a different revision");
     } else if (json_array_size(waiting) <= 1 || (deciding->decision == NULL && cli_wants_data())) {
         code = show_and_decide(deciding, &first);
     } else if (deciding->decision == NULL || is_all) {
         code = take_all(deciding, waiting);
     } else {
         code = cli_fail(CLI_USAGE,
-                        "%zu changes wait: see caisson pipeline show %s --pending, then give "
-                        "--revision or --all",
+                        "%zu changes are pending: see caisson pipeline show %s --pending, then "
+                        "specify --revision or --all",
                         json_array_size(waiting), deciding->name);
     }
     cli_reply_release(&first);
@@ -182,7 +182,8 @@ static int run(const struct cli_args *args, const char *decision, const char *re
 
     /* An author could put another change in its place, whose revision begins the same. */
     if ((revision != NULL && given.is_all) || (is_start && is_approval)) {
-        return cli_fail(CLI_USAGE, "give either --all, or --revision with a whole sha256:...");
+        return cli_fail(CLI_USAGE,
+                        "specify either --all, or --revision with a full digest (sha256:...)");
     }
     code = cli_fetch(args->client, &call, &deciding.document);
     if (code == CLI_OK) {
@@ -222,27 +223,30 @@ static const struct cli_option decide_options[] = {
 };
 
 const struct cli_command cli_pipeline_change_commands[] = {
-    {"pipeline approve", CLI_KEPT, "approve a pipeline's change",
+    {"pipeline approve", CLI_KEPT, "approve a pending change to a pipeline",
      "Usage: caisson pipeline approve NAME [--revision DIGEST | --all]\n"
      "\n"
      "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
-     "  --all              all changes, if several wait\n"
+     "  --all              all pending changes\n"
      "\n"
-     "Shows the change, then approves exactly this one. If a pipeline has \"changes\",\n"
-     "a new document takes effect only after enough of the people named there have\n"
-     "approved it. So do its deletion, imports into its promotion-only stages,\n"
-     "retention settings for them, and changes of the scanners among its keys.\n"
+     "Shows the change, then approves exactly that change. If a pipeline has a\n"
+     "\"changes\" setting, a new document takes effect only after enough of the listed\n"
+     "approvers have approved it. The same applies to deleting the pipeline, imports\n"
+     "into its promotion-only stages, retention settings for those stages, and changes\n"
+     "to the scanners among its keys.\n"
      "\n"
-     "Exit codes: 0 in force, 2 not allowed, 3 waiting for more approvals, 4 changed\n"
-     "meanwhile.\n"
-     "\nExample:\n  caisson pipeline approve shop\n",
+     "Exit codes: 0 applied, 2 not allowed, 3 waiting for more approvals, 4 changed by\n"
+     "someone else in the meantime.\n"
+     "\n"
+     "Example:\n  caisson pipeline approve shop\n",
      CLI_ACTION(run_approve, ONE_PIPELINE, decide_options, .changes = true)},
-    {"pipeline reject", CLI_KEPT, "reject a pipeline's change",
+    {"pipeline reject", CLI_KEPT, "reject a pending change to a pipeline",
      "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
      "\n"
      "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
-     "  --all              all changes, if several wait\n"
-     "\nExample:\n  caisson pipeline reject shop\n",
+     "  --all              all pending changes\n"
+     "\n"
+     "Example:\n  caisson pipeline reject shop\n",
      CLI_ACTION(run_reject, ONE_PIPELINE, decide_options, .changes = true)},
     CLI_OLD_SPELLING("pipeline change", "pipeline show", "",
                      CLI_ACTION(run_change, ONE_PIPELINE, show_options)),

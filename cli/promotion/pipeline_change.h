@@ -7,7 +7,7 @@
 
 struct cli_args;
 
-#define ONE_PIPELINE {1, 1, "name one pipeline", cli_is_pipeline_name}
+#define ONE_PIPELINE {1, 1, "specify one pipeline", cli_is_pipeline_name}
 
 /* Print those of the pipeline that the first argument names; revision NULL: all. Returns the exit
  * code. */

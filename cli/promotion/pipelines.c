@@ -42,9 +42,9 @@ static void print_pipelines(const json_t *body)
     static const struct cli_column columns[] = {
         {"PIPELINE", "name"},
         {"STAGES", "stages", stages_cell, .in = "document"},
-        {"NUMBER", "number", cli_cell_number},
+        {"NUMBER", "number", cli_cell_number, .is_minor = true},
         {"CHANGED", "changed", cli_cell_age, .old_cell = cli_cell_time},
-        {"BY", "by"},
+        {"BY", "by", .is_minor = true},
         {0},
     };
     const json_t *list = json_object_get(body, "pipelines");
@@ -54,7 +54,7 @@ static void print_pipelines(const json_t *body)
         const json_t *pipeline = json_array_get(list, i);
 
         if (json_is_true(json_object_get(pipeline, "change_waits"))) {
-            cli_note("a change waits for approval: see caisson pipeline show %s --pending",
+            cli_note("a change is waiting for approval: see caisson pipeline show %s --pending",
                      cli_text(pipeline, "name"));
         }
     }
@@ -88,12 +88,12 @@ static int run_history(const struct cli_args *args)
 static const char show_usage[] =
     "Usage: caisson pipeline show NAME [--number N | --pending [--revision DIGEST]]\n"
     "\n"
-    "  --number N         an earlier document, from caisson pipeline history\n"
-    "  --pending          the changes that wait for approval\n"
-    "  --revision DIGEST  only this one of them\n"
+    "  --number N         show an earlier document from caisson pipeline history\n"
+    "  --pending          show the changes that are waiting for approval\n"
+    "  --revision DIGEST  show only this pending change\n"
     "\n"
-    "At a terminal, or with -o yaml, prints the document that caisson apply reads;\n"
-    "otherwise JSON.\n"
+    "At a terminal, or with -o yaml, prints the YAML document that `caisson apply`\n"
+    "reads. Otherwise, prints JSON.\n"
     "\n"
     "Example:\n"
     "  caisson pipeline show shop -o yaml\n";
@@ -114,11 +114,13 @@ static int run_show(const struct cli_args *args)
     int code;
 
     if (given.is_pending || given.revision != NULL) {
-        return given.number == NULL ? cli_pipeline_show_pending(args, given.revision)
-                                    : cli_fail(CLI_USAGE, "give either --number or --pending");
+        return given.number == NULL
+                   ? cli_pipeline_show_pending(args, given.revision)
+                   : cli_fail(CLI_USAGE, "specify either --number or --pending, not both");
     }
     if (number[0] == '\0' || number[strspn(number, "0123456789")] != '\0') {
-        return cli_fail(CLI_USAGE, "--number is a number from `caisson pipeline history %s`", name);
+        return cli_fail(CLI_USAGE, "--number must be a number from `caisson pipeline history %s`",
+                        name);
     }
     code = cli_fetch(args->client, &call, &pipeline);
     if (code != CLI_OK) {
@@ -143,9 +145,9 @@ static int run_show(const struct cli_args *args)
 static const char create_usage[] =
     "Usage: caisson pipeline create [NAME] -f FILE\n"
     "\n"
-    "  -f, --file FILE  YAML or JSON; '-': standard input\n"
+    "  -f, --file FILE  a YAML or JSON file ('-' for standard input)\n"
     "\n"
-    "Like caisson apply, but refuses a pipeline that exists. A file:\n"
+    "Works like `caisson apply`, but fails if the pipeline exists. A sample file:\n"
     "\n"
     "    kind: pipeline\n"
     "    name: shop\n"
@@ -165,10 +167,10 @@ static const char create_usage[] =
 static const char update_usage[] =
     "Usage: caisson pipeline update [NAME] -f FILE\n"
     "\n"
-    "  -f, --file FILE  the whole new document; '-': standard input\n"
+    "  -f, --file FILE  the complete new document ('-' for standard input)\n"
     "\n"
-    "Like caisson apply, but refuses a pipeline that does not exist. To get the file:\n"
-    "caisson pipeline show NAME -o yaml.\n"
+    "Works like `caisson apply`, but fails if the pipeline does not exist. To get the\n"
+    "current document, run `caisson pipeline show NAME -o yaml`.\n"
     "\n"
     "Example:\n"
     "  caisson pipeline update -f shop.yaml --dry-run\n";
@@ -179,7 +181,7 @@ static const struct cli_option file_options[] = {
     {0},
 };
 
-#define ONE_FILE {0, 1, "name the pipeline's file: -f FILE", cli_is_pipeline_name}
+#define ONE_FILE {0, 1, "specify the pipeline file with -f FILE", cli_is_pipeline_name}
 
 static int apply_file(const struct cli_args *args, enum setting_verb verb)
 {
@@ -203,9 +205,10 @@ static int run_update(const struct cli_args *args)
 static const char delete_usage[] =
     "Usage: caisson pipeline delete NAME\n"
     "\n"
-    "The repositories of its stages keep their images, and then take pushes like any\n"
-    "other. Open promotions are cancelled; ended ones stay. If the pipeline has\n"
-    "\"changes\", its people have to approve. It is refused while it has a hold.\n"
+    "The repositories of the pipeline's stages keep their images, and then accept\n"
+    "pushes like any other repository. Open promotions are cancelled, and finished\n"
+    "promotions are kept. If the pipeline has a \"changes\" setting, its approvers must\n"
+    "approve the deletion. You cannot delete a pipeline that has a hold.\n"
     "\n"
     "Example:\n"
     "  caisson pipeline delete shop --dry-run\n";
@@ -220,8 +223,9 @@ static json_t *warnings_of(const json_t *pipeline)
 
         if (strcmp(cli_text(stage, "write"), "promotion-only") == 0) {
             json_array_append_new(
-                warnings, json_sprintf("no gate guards %s then, and no image is kept for rollbacks",
-                                       cli_text(stage, "repos")));
+                warnings,
+                json_sprintf("no gate will protect %s, and no images will be kept for rollbacks",
+                             cli_text(stage, "repos")));
         }
     }
     return warnings;
@@ -252,16 +256,16 @@ static int run_delete(const struct cli_args *args)
 const struct cli_command cli_pipelines_commands[] = {
     {"pipeline list", CLI_KEPT, "list pipelines",
      "Usage: caisson pipeline list\n\nExample:\n  caisson pipeline list\n", CLI_ACTION(run_list)},
-    {"pipeline show", CLI_KEPT, "show a pipeline, or its changes that wait", show_usage,
+    {"pipeline show", CLI_KEPT, "show a pipeline or its pending changes", show_usage,
      CLI_ACTION(run_show, ONE_PIPELINE, show_options)},
-    {"pipeline history", CLI_NEW, "list the documents that a pipeline has had",
+    {"pipeline history", CLI_NEW, "list the versions of a pipeline's document",
      "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
      CLI_ACTION(run_history, ONE_PIPELINE)},
     {"pipeline create", CLI_NEW, "create a pipeline from a file", create_usage,
      CLI_ACTION(run_create, ONE_FILE, file_options, .changes = true)},
     {"pipeline update", CLI_NEW, "replace a pipeline's document", update_usage,
      CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},
-    {"pipeline delete", CLI_NEW, "delete a pipeline; its images stay", delete_usage,
+    {"pipeline delete", CLI_NEW, "delete a pipeline, but not its images", delete_usage,
      CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
     {0},
 };

@@ -44,7 +44,7 @@ static json_t *read_pipeline(const struct cli_args *args)
 
     if (document != NULL && !cli_is_pipeline_name(cli_text(document, "pipeline"))) {
         (void)cli_fail(CLI_USAGE,
-                       "%s: the pipeline needs a name: lower-case letters, digits and dashes",
+                       "%s: the pipeline needs a name of lowercase letters, digits and dashes",
                        given.file);
         json_decref(document);
         return NULL;
@@ -66,7 +66,7 @@ static void print_lint(const json_t *document, json_t *warnings)
         for (size_t i = 0; i < n; i++) {
             cli_line("warning: %s", json_string_value(json_array_get(warnings, i)));
         }
-        cli_line("pipeline %s is good: %zu stage%s, %zu warning%s", cli_text(document, "pipeline"),
+        cli_line("pipeline %s is valid: %zu stage%s, %zu warning%s", cli_text(document, "pipeline"),
                  n_stages, cli_plural((int64_t)n_stages), n, cli_plural((int64_t)n));
     }
     json_decref(result);
@@ -110,10 +110,10 @@ static void print_test(const json_t *body)
     };
     const json_t *list = json_object_get(body, "open");
 
-    printf("the document is good; its revision would be %s\n", cli_text(body, "revision"));
+    printf("the document is valid; its revision would be %s\n", cli_text(body, "revision"));
     cli_print_warnings(json_object_get(body, "warnings"));
     if (json_array_size(list) == 0) {
-        printf("no promotion of it is open\n");
+        printf("the pipeline has no open promotions\n");
         return;
     }
     cli_table_list(columns, list);
@@ -154,13 +154,13 @@ static void print_applied(const char *name, const json_t *body, long long number
 {
     long long number = json_member_int(body, "number", 0);
     if (strcmp(cli_text(body, "state"), "waiting") == 0) {
-        printf("the change of pipeline %s waits: %lld of %lld people agreed\n"
-               "ask them to run: caisson pipeline approve %s\n",
+        printf("the change of pipeline %s is pending: %lld of %lld approvals\n"
+               "ask the approvers to run: caisson pipeline approve %s\n",
                name, (long long)json_member_int(body, "agreed", 0),
                (long long)json_member_int(body, "wanted", 0), name);
     } else {
         printf("pipeline %s%s: number %lld, revision %s\n", name,
-               number == number_before ? " has this document already" : "", number,
+               number == number_before ? " already has this document" : "", number,
                cli_text(body, "revision"));
     }
 }
@@ -190,7 +190,7 @@ static int run_apply(const struct cli_args *args)
     if (cli_wants_data()) {
         cli_reply_print(&reply);
     } else if (args->is_dry_run) {
-        printf("the document is good; its revision would be %s\n",
+        printf("the document is valid; its revision would be %s\n",
                cli_text(reply.body, "revision"));
         cli_print_warnings(json_object_get(reply.body, "warnings"));
     } else {
@@ -217,7 +217,7 @@ static const struct cli_option file_options[] = {
     {0},
 };
 
-#define ONE_FILE {0, 1, "say which file, and no more"}
+#define ONE_FILE {0, 1, "specify exactly one file"}
 
 static const struct cli_action apply_action = {run_apply, ONE_FILE, file_options, .changes = true};
 

@@ -77,8 +77,8 @@ static int add_image_of_set(struct request *request, json_t *image)
     }
     if (!json_is_object(image)) {
         return cli_fail(CLI_USAGE,
-                        "%s: an image is \"REPOSITORY:TAG\", or an object with repo, "
-                        "digest or tag, tags and channels",
+                        "%s: an image must be \"REPOSITORY:TAG\", or an object with repo, digest "
+                        "or tag, tags and channels",
                         given.set);
     }
     json_array_append(request->items, image);
@@ -105,7 +105,7 @@ static int add_set(struct request *request)
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (json_array_size(images) == 0) {
-        return cli_fail(CLI_USAGE, "%s: \"images\" lists what is promoted", given.set);
+        return cli_fail(CLI_USAGE, "%s: \"images\" must list the images to promote", given.set);
     }
     for (size_t i = 0; i < json_array_size(images) && code == CLI_OK; i++) {
         code = add_image_of_set(request, json_array_get(images, i));
@@ -154,9 +154,10 @@ static int find_next_stage(struct request *request)
     n = json_array_size(names);
     cli_join(names, ", ", choices, sizeof choices);
     json_decref(names);
-    return n == 1  ? CLI_OK
-           : n > 1 ? cli_fail(CLI_USAGE, "say which by --to: %s", choices)
-                   : cli_fail(CLI_USAGE, "the candidate has no next stage: name one by --to");
+    return n == 1 ? CLI_OK
+           : n > 1
+               ? cli_fail(CLI_USAGE, "specify the target stage with --to: %s", choices)
+               : cli_fail(CLI_USAGE, "the candidate has no next stage: specify a stage with --to");
 }
 
 /* Its images, with their digests and tags in the preceding stage. */
@@ -180,10 +181,11 @@ static int add_candidate(struct request *request)
     /* A candidate moves as a whole, so refuse if the caller may not see all of its images there. */
     if (!is_complete(from) ||
         json_array_size(images) != json_array_size(json_object_get(request->document, "images"))) {
-        return cli_fail(CLI_FAILED,
-                        "the stage before %s does not have all images of it, or you may not pull "
-                        "some: see caisson candidate show %s --pipeline %s",
-                        request->to, given.candidate, request->pipeline);
+        return cli_fail(
+            CLI_FAILED,
+            "the stage before %s does not have all images of the candidate, or you do not have "
+            "permission to pull some of them: see caisson candidate show %s --pipeline %s",
+            request->to, given.candidate, request->pipeline);
     }
     json_array_foreach(images, i, image)
     {
@@ -246,7 +248,7 @@ static json_t *read_answers(void)
 
         if (equals == NULL || equals == text || (size_t)(equals - text) >= sizeof key) {
             json_decref(answers);
-            (void)cli_fail(CLI_USAGE, "'%.100s': write --answer QUESTION=ANSWER", text);
+            (void)cli_fail(CLI_USAGE, "'%.100s': use the form --answer QUESTION=ANSWER", text);
             return NULL;
         }
         snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
@@ -269,7 +271,7 @@ static bool brings_nothing(const struct request *request, const json_t *body)
                  json_is_true(json_object_get(reply.body, "brings_nothing"));
     if (is_nothing) {
         fprintf(cli_wants_data() || cli_is_quiet() ? stderr : stdout,
-                "nothing to promote: stage %s has everything that is attached\n", request->to);
+                "nothing to promote: stage %s already has all attachments\n", request->to);
     }
     if (is_nothing && cli_wants_data()) {
         cli_reply_print(&reply);
@@ -287,7 +289,7 @@ static int send_request(const struct request *request, json_t *answers, bool is_
                              answers, "dry_run", is_dry_run, "items", request->items);
 
     if (body == NULL) {
-        return cli_fail(CLI_USAGE, "names and texts have to be UTF-8");
+        return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
     /* A key that was used before returns its promotion, even if there is nothing new. */
     if (given.is_sync && given.key == NULL && brings_nothing(request, body)) {
@@ -317,7 +319,7 @@ static int run_create(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 #define ARITY                                                                                      \
-    {0, CLI_ANY, "say what to promote: images such as dev/web:1.0, -f FILE or --candidate ID"}
+    {0, CLI_ANY, "specify what to promote: images such as dev/web:1.0, -f FILE or --candidate ID"}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--to", given.to), CLI_OPTION("--pipeline", given.pipeline),                        \
         CLI_OPTION("--reason", given.reason), CLI_OPTION("--wait", given.wait),                    \
@@ -333,31 +335,32 @@ static const struct cli_option released_options[] = {
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " IMAGE... [OPTIONS]\n"                                                 \
     "\n"                                                                                           \
-    "  --to STAGE             needed only if several stages follow the image's\n"                  \
+    "  --to STAGE             the target stage; required if several are possible\n"                \
     "  --tag TAG              a tag to set in the stage (default: that of IMAGE);\n"               \
     "                         may be repeated\n"                                                   \
-    "  --reason TEXT          shown to the approvers\n"                                            \
+    "  --reason TEXT          a reason to show to the approvers\n"                                 \
     "  --wait DURATION        how long to wait for the result, such as 90s or 10m\n"               \
     "  --answer Q=TEXT        an answer for the stage's checklist; may be repeated\n"              \
-    "  -f, --file FILE        a release set in place of IMAGE: YAML with pipeline,\n"              \
-    "                         reason and images, a list of IMAGEs or of objects\n"                 \
-    "                         {repo, tag or digest, tags, channels}\n"                             \
-    "  --candidate ID         a candidate with its tags, in place of IMAGE\n"                      \
-    "  --evidence             only bring new attachments of images in the stage\n"                 \
-    "  --pipeline NAME        default: the pipeline that has the repository\n"                     \
-    "  --idempotency-key KEY  the same key gives the same promotion\n"                             \
+    "  -f, --file FILE        promote a release set instead of IMAGE: a YAML file\n"               \
+    "                         with pipeline, reason and images, a list of IMAGEs or\n"             \
+    "                         of objects {repo, tag or digest, tags, channels}\n"                  \
+    "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
+    "  --evidence             copy only the new attachments of images that are\n"                  \
+    "                         already in the stage\n"                                              \
+    "  --pipeline NAME        the pipeline; default: the repository's pipeline\n"                  \
+    "  --idempotency-key KEY  a retry with the same key returns the same promotion\n"              \
     "\n"                                                                                           \
-    "IMAGE is REPOSITORY:TAG or REPOSITORY@DIGEST in the stage that it leaves. All\n"              \
-    "images move together, with everything attached to them, or none does. A dry run\n"            \
-    "shows the plan and its gates.\n" PROMOTION_EXIT_CODES "\nExamples:\n"                         \
+    "IMAGE is REPOSITORY:TAG or REPOSITORY@DIGEST in the source stage. The promotion\n"            \
+    "is atomic: either all images are promoted, with their attachments, or none is. A\n"           \
+    "dry run shows the plan and its gates.\n" PROMOTION_EXIT_CODES "\nExamples:\n"                 \
     "  caisson " name " dev/shop/web:1.4.2 --wait 1m\n"                                            \
     "  caisson " name " test/shop/web:1.4.2 --tag 1.4.2 --tag stable\n"                            \
     "  caisson " name " -f release.yaml --to prod --reason CHG-1042\n"
 
 const struct cli_command cli_promote_commands[] = {
-    {"promotion create", CLI_NEW, "move images to the next stage", HELP("promotion create"),
+    {"promotion create", CLI_NEW, "promote images to the next stage", HELP("promotion create"),
      CLI_ACTION(run_create, ARITY, options, .changes = true)},
-    {"promote", CLI_KEPT, "move images to the next stage", HELP("promote"),
+    {"promote", CLI_KEPT, "promote images to the next stage", HELP("promote"),
      CLI_ACTION(run_create, ARITY, released_options, .changes = true)},
     {0},
 };

@@ -8,6 +8,7 @@
 #include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
+#include "cli/lists.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -245,12 +246,12 @@ static bool moves_anything(const json_t *promotion)
 
 void cli_promotion_print(const json_t *promotion)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"PROMOTION", "id", .absent = "(dry run)"},
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
-        {"ASKED BY", "requester"},
+        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
         {0},
     };
     struct cli_table table;
@@ -280,7 +281,7 @@ void cli_promotion_print(const json_t *promotion)
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
     cli_promotion_print_gates(promotion);
     if (is_state(promotion, "committed") && !moves_anything(promotion)) {
-        printf("no tag moved: each named the same image before\n");
+        printf("no tag moved: each tag already pointed to the same image\n");
     }
     cli_promotion_print_summary(promotion);
 }

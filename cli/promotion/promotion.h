@@ -51,8 +51,8 @@ bool cli_promotion_is_closed(const json_t *promotion);
 const char *cli_utc(const char *text, char utc[CLOCK_TEXT_MAX]);
 
 #define ONE_PROMOTION                                                                              \
-    {1, 1, "name one promotion, by its id or its image: see caisson promotion list"}
-#define ONE_STAGE {1, 1, "name one stage: see caisson stage list", cli_is_pipeline_name}
+    {1, 1, "specify one promotion by its id or its image: see caisson promotion list"}
+#define ONE_STAGE {1, 1, "specify one stage: see caisson stage list", cli_is_pipeline_name}
 bool cli_is_digest(const char *text);
 /* Is it the name of a pipeline or a stage? NULL is none. */
 bool cli_is_pipeline_name(const char *text);

@@ -75,7 +75,7 @@ static int send_request(const struct cli_client *client, const char *key, json_t
         }
         if ((code == CLI_OK && reply->status != 503) || clock_monotonic_ms() >= end) {
             if (has_told && code != CLI_OK) {
-                (void)cli_fail(CLI_NO_QUORUM, "no answer within %d s", RETRY_MS / 1000);
+                (void)cli_fail(CLI_NO_QUORUM, "no response within %d s", RETRY_MS / 1000);
             }
             *is_first = n == 1;
             return code;
@@ -138,7 +138,7 @@ static bool report_block(const json_t *promotion)
     const json_t *gate = blocking_gate(promotion);
 
     if (gate != NULL) {
-        cli_note("still waiting, though the gate %s fails: %s", cli_text(gate, "id"),
+        cli_note("still waiting, although the gate %s is failing: %s", cli_text(gate, "id"),
                  cli_text(gate, "detail"));
     }
     return gate != NULL;
@@ -163,7 +163,7 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
         struct cli_reply reply;
 
         has_told = has_told || report_block(*promotion);
-        progress_wait(began_ms, "%.*s waits for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
+        progress_wait(began_ms, "%.*s is waiting for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
         usleep(lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS ? QUICK_US : POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
@@ -207,8 +207,8 @@ static void wait_for_layers(const struct cli_client *client, json_t **promotion)
 static void report_repeat(const json_t *promotion, const char *key)
 {
     fprintf(stderr,
-            "caisson: nothing new was requested: the key %.200s is that of this promotion, "
-            "requested %s; use a new key to ask again\n",
+            "caisson: no new promotion was requested: the key %.200s was already used for this "
+            "promotion, requested %s; use a new key to request another\n",
             key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
 }
 
@@ -243,8 +243,8 @@ static void report_twin(const struct cli_client *client, const json_t *promotion
         const json_t *other = json_array_get(list, i);
 
         if (is_twin(promotion, other)) {
-            cli_note("an equal promotion is open already: %s, by %s. `caisson promotion cancel` "
-                     "ends one of them",
+            cli_note("an identical promotion is already open: %s, requested by %s. To cancel one "
+                     "of them, use `caisson promotion cancel`",
                      cli_text(other, "id"), cli_text(other, "requester"));
             break;
         }
@@ -279,9 +279,10 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     if (is_dry_run && strcmp(cli_text(promotion, "state"), "ready") == 0) {
         code = CLI_OK;
     } else if (wait_ms > 0 && lacks_receipts(promotion)) {
-        code = cli_fail(CLI_WAITING, "it is committed, but its receipts are not stored yet, so "
-                                     "admission control still refuses its images: the leader's "
-                                     "log says why");
+        code = cli_fail(
+            CLI_WAITING,
+            "the promotion is committed, but its receipts are not stored yet, so admission control "
+            "still rejects its images: see the leader's log for the cause");
     }
     json_decref(promotion);
     return code;

@@ -5,6 +5,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/lists.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
@@ -19,7 +20,7 @@
  * the members that they print; docs/openapi.yaml describes them. */
 
 static struct {
-    const char *pipeline, *state, *findings;
+    const char *pipeline, *state, *findings, *limit;
     bool scans;
 } given;
 
@@ -51,12 +52,12 @@ static int print_findings(const struct cli_args *args)
     int code;
 
     if (given.scans) {
-        return cli_fail(CLI_USAGE, "give either --scans or --findings, not both");
+        return cli_fail(CLI_USAGE, "specify either --scans or --findings, not both");
     }
     if (digest_parse(bytes_of_string(given.findings), &digest) != OK) {
         return cli_fail(CLI_USAGE,
-                        "--findings needs the whole digest, with sha256: and all its "
-                        "digits; `caisson promotion receipt %s --scans` shows it",
+                        "--findings requires the full digest, with sha256: and all its digits; "
+                        "`caisson promotion receipt %s --scans` shows it",
                         args->items[0]);
     }
     code = cli_promotion_find(args->client, args->items[0], CLI_PICK_NONE, id);
@@ -142,7 +143,7 @@ static bool add_filter(char *path, size_t size, const char *key, const char *val
     }
     if (value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-_")] != '\0' ||
         strlen(value) > 64) {
-        (void)cli_fail(CLI_USAGE, "--%s '%.64s' is not a name", key, value);
+        (void)cli_fail(CLI_USAGE, "--%s '%.64s' is not a valid name", key, value);
         return false;
     }
     snprintf(path + used, size - used, "%s%s=%s", strchr(path, '?') == NULL ? "?" : "&", key,
@@ -176,7 +177,7 @@ static void print_list(const json_t *body)
         {"IMAGE", .cell = image_cell},
         {"STATE", .cell = state_and_waits_cell},
         {"AGE", "created", cli_cell_age},
-        {"BY", "requester"},
+        {"BY", "requester", .is_minor = true},
         {0},
     };
     static const struct cli_column columns[] = {
@@ -185,8 +186,8 @@ static void print_list(const json_t *body)
         {"STATE", "state"},
         {"AGE", "created", cli_cell_age},
         {"WAITS FOR", .cell = waits_cell},
-        {"BY", "requester"},
-        {"REASON", "reason"},
+        {"BY", "requester", .is_minor = true},
+        {"REASON", "reason", .is_minor = true},
         {0},
     };
     const json_t *list = json_object_get(body, "promotions");
@@ -204,13 +205,13 @@ static void target_cell(struct cli_table *table, const json_t *items)
 /* Scripts count the columns of `caisson promotions`. */
 static void print_released_list(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"PROMOTION", "id"},
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
         {"IMAGE", "items", target_cell},
-        {"ASKED BY", "requester"},
+        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
         {0},
     };
 
@@ -236,6 +237,7 @@ static int judge_list(const json_t *body)
 static const struct cli_option list_options[] = {
     CLI_OPTION("--pipeline", given.pipeline),
     CLI_OPTION("--state", given.state),
+    CLI_OPTION("--limit", given.limit),
     {0},
 };
 
@@ -246,11 +248,14 @@ static int run_list(const struct cli_args *args)
     int code;
 
     if (given.state != NULL && !view_state_is_known(bytes_of_string(given.state))) {
-        return cli_fail(CLI_USAGE, "'%.64s' is not a state: see caisson promotion list --help",
+        return cli_fail(CLI_USAGE,
+                        "'%.64s' is not a valid state: see caisson promotion list --help",
                         given.state);
     }
     if (!add_filter(path, sizeof path, "pipeline", given.pipeline) ||
-        !add_filter(path, sizeof path, "state", given.state)) {
+        !add_filter(path, sizeof path, "state", given.state) ||
+        !add_filter(path, sizeof path, "order", given.limit != NULL ? "newest" : NULL) ||
+        cli_limit_read(given.limit, &call.most) != CLI_OK) {
         return CLI_USAGE;
     }
     code = cli_show(args->client, &call,
@@ -264,48 +269,53 @@ static int run_list(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 #define WHICH_HELP                                                                                 \
-    "\nPROMOTION is an id or its start, or an image. An image stands for its open\n"               \
-    "promotion, or else for its latest.\n"
+    "\n"                                                                                           \
+    "PROMOTION is an id, an id prefix, or an image. For an image, the command uses\n"              \
+    "its open promotion, or its latest promotion if none is open.\n"
 #define WHY_HELP(name)                                                                             \
     "Usage: caisson " name " PROMOTION\n" WHICH_HELP PROMOTION_EXIT_CODES "\nExamples:\n"          \
     "  caisson " name " test/shop/web:1.4.2\n"                                                     \
     "  caisson " name " 01KAEXAMP1E000\n"
 
 static const struct cli_action list_action = {
-    run_list, {0, 0, "this command takes no names"}, list_options};
+    run_list, {0, 0, "this command accepts no arguments"}, list_options};
 static const struct cli_action why_action = {run_why, ONE_PROMOTION};
 static const struct cli_action receipt_action = {
     run_receipt,
-    {1, 1, "name one promotion by its id: see caisson promotion list"},
+    {1, 1, "specify one promotion by its id: see caisson promotion list"},
     receipt_options};
 
 const struct cli_command cli_promotion_commands[] = {
-    {"promotion list", CLI_NEW, "list promotions, and what they wait for",
+    {"promotion list", CLI_NEW, "list promotions and what they are waiting for",
      "Usage: caisson promotion list [OPTIONS]\n"
      "\n"
-     "  --pipeline NAME   only promotions of this pipeline\n"
+     "  --pipeline NAME   list only promotions in this pipeline\n"
      "  --state STATE     evaluating, awaiting_approval, blocked, ready, committed,\n"
      "                    rejected, cancelled, superseded or open (the first four)\n"
-     "\nExample:\n"
+     "  --limit N         list only the N newest promotions, newest first\n"
+     "\n"
+     "Example:\n"
      "  caisson promotion list --state open\n",
      &list_action},
     {"promotion show", CLI_KEPT, "show a promotion with its images and gates",
      "Usage: caisson promotion show PROMOTION\n" WHICH_HELP "\nExample:\n"
      "  caisson promotion show 01KAEXAMP1E000\n",
      CLI_ACTION(run_show, ONE_PROMOTION)},
-    {"promotion why", CLI_NEW, "show what a promotion waits for, and the remedy",
+    {"promotion why", CLI_NEW, "explain what blocks a promotion and how to fix it",
      WHY_HELP("promotion why"), &why_action},
-    {"why", CLI_KEPT, "show what a promotion waits for, and the remedy", WHY_HELP("why"),
+    {"why", CLI_KEPT, "explain what blocks a promotion and how to fix it", WHY_HELP("why"),
      &why_action},
-    {"promotion receipt", CLI_NEW, "print the signed statement about a promotion",
+    {"promotion receipt", CLI_NEW, "print the signed receipt of a promotion",
      "Usage: caisson promotion receipt ID [OPTIONS]\n"
      "\n"
-     "A DSSE envelope with an in-toto statement about a committed promotion: subjects,\n"
-     "plan, approvals, results of the gates. keyid is the cluster's Ed25519 key.\n"
+     "Prints a DSSE envelope with an in-toto statement about a committed promotion.\n"
+     "The statement has the subjects, the plan, the approvals and the gate results.\n"
+     "The keyid field identifies the cluster's Ed25519 key.\n"
      "\n"
      "  --scans             print the scan evidence of all images instead\n"
-     "  --findings DIGEST   print a full scan result that this evidence names\n"
-     "\nExample:\n"
+     "  --findings DIGEST   print a full scan result that the evidence refers to\n"
+     "\n"
+     "Example:\n"
      "  caisson promotion receipt 01KAEXAMP1E000 > receipt.json\n",
      &receipt_action},
     CLI_OLD_SPELLING("promotions", "promotion list", "", &list_action),

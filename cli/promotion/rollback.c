@@ -87,7 +87,7 @@ static int find_revision(struct rollback_request *request)
     }
     snprintf(request->found_revision, sizeof request->found_revision, "%lld", (long long)last - 1);
     request->revision = request->found_revision;
-    cli_note("revision %lld last changed %s: going back to %s", (long long)last, what,
+    cli_note("revision %lld last changed %s: rolling back to %s", (long long)last, what,
              request->revision);
     return CLI_OK;
 }
@@ -108,10 +108,10 @@ static int get_tags(const struct rollback_request *request, json_t **out)
 
     if (code == CLI_OK && json_object_get(*out, "rollback") == NULL &&
         (given.repository != NULL || !json_is_true(json_object_get(*out, "is_changed_only")))) {
-        return cli_fail(CLI_FAILED,
-                        "%s is of an earlier version that cannot plan this rollback: "
-                        "ask an upgraded node",
-                        request->client->server);
+        return cli_fail(
+            CLI_FAILED,
+            "%s runs an older version that cannot plan this rollback: use an upgraded node",
+            request->client->server);
     }
     return code;
 }
@@ -162,7 +162,7 @@ static void print_staying(const struct rollback_request *request, FILE *out, con
     if (n == 0) {
         return;
     }
-    fprintf(out, "%lld tag%s %s revision %s and stay%s", (long long)n, cli_plural(n),
+    fprintf(out, "%lld tag%s %s revision %s and remain%s unchanged", (long long)n, cli_plural(n),
             n == 1 ? one : many, request->revision, n == 1 ? "s" : "");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
@@ -228,7 +228,8 @@ static int request_rollback(const struct rollback_request *request, const json_t
     int code = CLI_OK;
 
     if (n > 1) {
-        cli_note("%zu images go back, and a promotion holds %d: this takes %zu promotions",
+        cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
+                 "needs %zu promotions",
                  json_array_size(items), PROMOTION_ITEMS_MAX, n);
     }
     for (size_t i = 0; i < n && (code == CLI_OK || code == CLI_WAITING); i++) {
@@ -236,7 +237,8 @@ static int request_rollback(const struct rollback_request *request, const json_t
 
         code = last != CLI_OK ? last : code;
         if (n > 1 && last != CLI_OK && last != CLI_WAITING) {
-            cli_note("stopped at promotion %zu of %zu: the same command does the rest", i + 1, n);
+            cli_note("stopped at promotion %zu of %zu: run the same command again to continue",
+                     i + 1, n);
         }
     }
     if (results != NULL) {
@@ -263,7 +265,7 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
     } else if (has_hidden || json_member_int(blocked, "count", 0) > 0) {
         code = CLI_BLOCKED;
     } else {
-        fprintf(out, "nothing to roll back: no tag of revision %s was moved since\n",
+        fprintf(out, "nothing to roll back: no tag of revision %s has moved since\n",
                 request->revision);
         /* Who names no revision wants the last change undone, and it is not. */
         code = given.revision != NULL ? CLI_OK : CLI_FAILED;
@@ -273,13 +275,12 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
     }
     print_staying(request, out, json_object_get(survey, "newer"), "is newer than",
                   "are newer than");
-    print_staying(request, out, json_object_get(survey, "left"), "was removed or pushed over after",
-                  "were removed or pushed over after");
-    print_staying(request, out, blocked,
-                  "is barred by the stage's rules for tags from going back to",
-                  "are barred by the stage's rules for tags from going back to");
+    print_staying(request, out, json_object_get(survey, "left"), "was removed or overwritten after",
+                  "were removed or overwritten after");
+    print_staying(request, out, blocked, "is blocked by the stage's tag rules from returning to",
+                  "are blocked by the stage's tag rules from returning to");
     if (has_hidden) {
-        cli_note("repositories that you may not read have changed too, and are not rolled back");
+        cli_note("repositories that you cannot read have also changed, and are not rolled back");
     }
     json_decref(items);
     return code;
@@ -303,7 +304,8 @@ static int find_stage(const struct cli_args *args, struct rollback_request *requ
                                                             request->stage, request->pipeline);
     }
     if (given.repository != NULL) {
-        return cli_fail(CLI_USAGE, "with --repository, name its stage: see caisson stage list");
+        return cli_fail(CLI_USAGE,
+                        "with --repository, also specify the stage: see caisson stage list");
     }
     given.repository = request->stage;
     request->stage = request->found_stage;
@@ -317,8 +319,9 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
     int code;
 
     if (given.repository != NULL && !repository_name_is_valid(bytes_of_string(given.repository))) {
-        return cli_fail(CLI_USAGE,
-                        "--repository is one of the stage, without a tag, such as prod/shop/web");
+        return cli_fail(
+            CLI_USAGE,
+            "--repository must be a repository of the stage, without a tag, such as prod/shop/web");
     }
     if (given.wait != NULL &&
         duration_parse(bytes_of_string(given.wait), &request->wait_ms, &why) != OK) {
@@ -342,7 +345,7 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
         return CLI_OK;
     }
     for (size_t i = 0; i < json_array_size(repositories); i++) {
-        cli_note("%s goes back", cli_text(json_array_get(repositories, i), "name"));
+        cli_note("%s will be rolled back", cli_text(json_array_get(repositories, i), "name"));
     }
     return cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision));
 }
@@ -365,7 +368,7 @@ static int run_rollback(const struct cli_args *args)
 }
 
 #define ONE_PLACE                                                                                  \
-    {1, 1, "name one stage, or a repository without a tag: see caisson stage list",                \
+    {1, 1, "specify one stage, or a repository without a tag: see caisson stage list",             \
      is_stage_or_repository}
 
 #define OPTIONS                                                                                    \
@@ -380,26 +383,28 @@ static const struct cli_option released_options[] = {
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " STAGE|REPOSITORY [OPTIONS]\n"                                         \
     "\n"                                                                                           \
-    "  --repository NAME      only this image of STAGE\n"                                          \
-    "  --to-revision N        one of caisson stage history; default: the one before\n"             \
-    "                         the last change, even if that was a rollback\n"                      \
-    "  --reason TEXT          shown to the approvers\n"                                            \
+    "  --repository NAME      roll back only this repository of STAGE\n"                           \
+    "  --to-revision N        a revision from `caisson stage history`; default: the\n"             \
+    "                         revision before the last change, even if that change\n"              \
+    "                         was a rollback\n"                                                    \
+    "  --reason TEXT          a reason to show to the approvers\n"                                 \
     "  --wait DURATION        how long to wait for the result, such as 90s\n"                      \
-    "  --pipeline NAME        needed only if several have a stage of this name\n"                  \
-    "  --idempotency-key KEY  the same key gives the same rollback\n"                              \
+    "  --pipeline NAME        required if several pipelines have this stage\n"                     \
+    "  --idempotency-key KEY  a retry with the same key returns the same rollback\n"               \
     "\n"                                                                                           \
-    "Undoes the promotions since then, by a promotion of its own: every tag that they\n"           \
-    "moved gets its image back. Newer tags stay, and tags that retention removed stay\n"           \
-    "removed. It must pass the gates that the stage's \"rollback\" lists, or else all\n"           \
-    "gates but those about newness, such as soak and age. More than 200 images take\n"             \
-    "several promotions.\n" PROMOTION_EXIT_CODES "\nExamples:\n"                                   \
+    "Creates a promotion that undoes the promotions after the revision. Every tag\n"               \
+    "that they moved points to its earlier image again. Newer tags are kept, and tags\n"           \
+    "that retention removed are not restored. The rollback must pass the gates in the\n"           \
+    "stage's \"rollback\" setting. Without that setting, it must pass all gates except\n"          \
+    "those about how new an image is, such as soak and age. A rollback of more than\n"             \
+    "200 images is split into several promotions.\n" PROMOTION_EXIT_CODES "\nExamples:\n"          \
     "  caisson " name " prod/shop/web\n"                                                           \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 
 const struct cli_command cli_rollback_commands[] = {
-    {"stage rollback", CLI_NEW, "return a stage or an image to an earlier revision",
+    {"stage rollback", CLI_NEW, "roll back a stage or image to an earlier revision",
      HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
-    {"rollback", CLI_KEPT, "return a stage or an image to an earlier revision", HELP("rollback"),
+    {"rollback", CLI_KEPT, "roll back a stage or image to an earlier revision", HELP("rollback"),
      CLI_ACTION(run_rollback, ONE_PLACE, released_options, .changes = true)},
     {0},
 };

@@ -4,6 +4,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
@@ -54,7 +55,7 @@ static int run_list(const struct cli_args *args)
         {"STAGE", "name"},
         {"PIPELINE", "pipeline"},
         {"REPOSITORIES", "repositories"},
-        {"FROM", "from", .absent = "-"},
+        {"FROM", "from", .absent = "-", .is_minor = true},
         {"GATES", "gates", cli_cell_list, .blank = "-"},
         {0},
     };
@@ -118,7 +119,7 @@ static int run_show(const struct cli_args *args)
     int code;
 
     if (given.revision != NULL && given.at != NULL) {
-        return cli_fail(CLI_USAGE, "give either --revision or --at");
+        return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
     code = cli_instant_query(args, given.revision, given.at, instant);
     code = code != CLI_OK
@@ -170,12 +171,14 @@ static void print_revisions(const struct cli_column *columns, const json_t *body
     cli_table_list(columns, json_object_get(body, "revisions"));
     if (json_is_integer(json_object_get(body, "last"))) {
         fflush(stdout);
-        cli_note("older revisions: --before %lld, or a larger -n",
+        cli_note("to see older revisions, use --before %lld or a larger -n",
                  (long long)json_member_int(body, "last", 0));
     }
     if (cut_until != NULL) {
         fflush(stdout);
-        cli_note("until %s, promotions whose images are gone were cut from the history", cut_until);
+        cli_note(
+            "up to %s, promotions whose images were deleted have been removed from the history",
+            cut_until);
     }
 }
 
@@ -185,8 +188,8 @@ static void print_history(const json_t *body)
         {"REVISION", "revision", cli_cell_number},
         {"TIME", "time", cli_cell_time},
         {"IMAGES", .cell = moved_cell},
-        {"BY", "requester"},
-        {"REASON", "reason"},
+        {"BY", "requester", .is_minor = true},
+        {"REASON", "reason", .is_minor = true},
         {cli_promotion_is_narrow() ? NULL : "PROMOTION", "promotion"},
         {0},
     };
@@ -197,11 +200,11 @@ static void print_history(const json_t *body)
 /* Scripts count the columns of `caisson history`. */
 static void print_released_history(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REVISION", "revision", cli_cell_number},
         {"TIME", "time"},
         {"KIND", "kind"},
-        {"ASKED BY", "requester"},
+        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
         {"PROMOTION", "promotion"},
         {"REASON", "reason"},
         {0},
@@ -218,11 +221,12 @@ static int run_history(const struct cli_args *args)
     int code;
 
     if (given.before != NULL && !cli_is_plain(given.before, "", 64)) {
-        return cli_fail(CLI_USAGE, "--before is the number of a revision");
+        return cli_fail(CLI_USAGE, "--before must be a revision number");
     }
     if (given.count != NULL &&
         (bytes_to_uint(bytes_of_string(given.count), &most) != OK || most == 0)) {
-        return cli_fail(CLI_USAGE, "-n is the number of revisions to list, from 1 on");
+        return cli_fail(CLI_USAGE,
+                        "-n or --limit must be the number of revisions to list, at least 1");
     }
     code = cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
     if (code != CLI_OK) {
@@ -279,42 +283,49 @@ static int run_diff(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 #define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
-#define PIPELINE_HELP   "  --pipeline NAME     needed only if several have a stage of this name\n"
+#define PIPELINE_HELP   "  --pipeline NAME     required if several pipelines have this stage\n"
 
 static const struct cli_option options[] = {PIPELINE_OPTION, {0}};
 static const struct cli_option show_options[] = {
     PIPELINE_OPTION, CLI_OPTION("--revision", given.revision), CLI_OPTION("--at", given.at), {0}};
-static const struct cli_option history_options[] = {
-    PIPELINE_OPTION, CLI_OPTION("-n", given.count), CLI_OPTION("--before", given.before), {0}};
+static const struct cli_option history_options[] = {PIPELINE_OPTION,
+                                                    CLI_OPTION("-n", given.count),
+                                                    CLI_OPTION("--limit", given.count),
+                                                    CLI_OPTION("--before", given.before),
+                                                    {0}};
 
 static const struct cli_action show_action = {run_show, ONE_STAGE, show_options};
 static const struct cli_action history_action = {run_history, ONE_STAGE, history_options};
 static const struct cli_action diff_action = {
-    run_diff, {2, 2, "name two stages: see caisson stage list", cli_is_pipeline_name}, options};
+    run_diff, {2, 2, "specify two stages: see caisson stage list", cli_is_pipeline_name}, options};
 
 const struct cli_command cli_stage_commands[] = {
     {"stage list", CLI_NEW, "list the stages of pipelines, with their gates",
      "Usage: caisson stage list [OPTIONS]\n"
-     "\n  --pipeline NAME   only those of this pipeline\n"
-     "\nExample:\n  caisson stage list\n",
+     "\n"
+     "  --pipeline NAME   list only the stages of this pipeline\n"
+     "\n"
+     "Example:\n  caisson stage list\n",
      CLI_ACTION(run_list, .options = options)},
     {"stage show", CLI_NEW, "show the images of a stage, now or earlier",
      "Usage: caisson stage show STAGE [OPTIONS]\n"
      "\n"
-     "  --revision N        the images at that revision\n"
-     "  --at TIME           the images at that time, or so long ago, such as 2h\n" PIPELINE_HELP
-     "\nExamples:\n"
+     "  --revision N        show the images at this revision\n"
+     "  --at TIME           show the images at this time, or a duration ago, such as\n"
+     "                      2h\n" PIPELINE_HELP "\nExamples:\n"
      "  caisson stage show prod\n"
      "  caisson stage show prod --at 2026-11-23T18:00:00Z\n",
      &show_action},
     {"stage history", CLI_NEW, "list the revisions of a stage, with their images",
      "Usage: caisson stage history STAGE [OPTIONS]\n"
      "\n"
-     "  -n N                how many; default: 50\n"
-     "  --before REVISION   only older ones than this\n" PIPELINE_HELP "\n"
-     "Each promotion into the stage is a revision; the newest comes first. In its\n"
-     "images, web:stable=1.1 says that the tag stable got version 1.1.\n"
-     "\nExample:\n  caisson stage history prod -n 10\n",
+     "  -n, --limit N       the maximum number of revisions to list; default: 50\n"
+     "  --before REVISION   list only revisions older than this one\n" PIPELINE_HELP "\n"
+     "Each promotion into the stage creates a revision. The newest revision is listed\n"
+     "first. In the IMAGES column, web:stable=1.1 means that the tag stable was set to\n"
+     "version 1.1.\n"
+     "\n"
+     "Example:\n  caisson stage history prod -n 10\n",
      &history_action},
     {"stage diff", CLI_NEW, "show how the tags of two stages differ",
      "Usage: caisson stage diff STAGE STAGE [OPTIONS]\n\n" PIPELINE_HELP

@@ -31,7 +31,7 @@ static const json_t *stages_of(const json_t *pipeline)
 static int take_name(const char *name, char out[CLI_NAME_MAX])
 {
     if (!cli_is_pipeline_name(name)) {
-        return cli_fail(CLI_USAGE, "'%.80s' is not the name of a pipeline or a stage", name);
+        return cli_fail(CLI_USAGE, "'%.80s' is not a valid pipeline or stage name", name);
     }
     snprintf(out, CLI_NAME_MAX, "%.*s", PIPELINE_NAME_MAX, name);
     return CLI_OK;
@@ -45,7 +45,7 @@ static int take_only(const json_t *names, const char *option, char out[CLI_NAME_
     cli_join(names, ", ", choices, sizeof choices);
     return json_array_size(names) == 1
                ? take_name(choices, out)
-               : cli_fail(CLI_USAGE, "say which by %s: %s", option, choices);
+               : cli_fail(CLI_USAGE, "specify one with %s: %s", option, choices);
 }
 
 /* --- by a stage ------------------------------------------------------------------------------- */
@@ -89,7 +89,8 @@ int cli_pipeline_find(const struct cli_client *client, const char *named, const 
         code =
             cli_fail(CLI_FAILED, "no pipeline has a stage \"%s\": see caisson stage list", stage);
     } else {
-        code = cli_fail(CLI_FAILED, "there is no pipeline yet: caisson apply -f FILE makes one");
+        code =
+            cli_fail(CLI_FAILED, "there is no pipeline yet: create one with caisson apply -f FILE");
     }
     json_decref(names);
     json_decref(answer);
@@ -172,7 +173,7 @@ static int take_next(const struct place *place, char to[CLI_NAME_MAX])
     }
     code = json_array_size(names) > 0
                ? take_only(names, "--to", to)
-               : cli_fail(CLI_USAGE, "no stage follows %s: name the image in the stage it leaves",
+               : cli_fail(CLI_USAGE, "no stage follows %s: specify the image in its source stage",
                           from);
     json_decref(names);
     return code;
@@ -239,7 +240,7 @@ int cli_instant_query(const struct cli_args *args, const char *revision, const c
     if (revision != NULL) {
         if (bytes_to_uint(bytes_of_string(revision), &number) != OK) {
             return cli_fail(exit_of_invalid(args, revision),
-                            "'%.64s' is not the number of a revision: see caisson stage history",
+                            "'%.64s' is not a revision number: see caisson stage history",
                             revision);
         }
         snprintf(query, CLI_INSTANT_MAX, "&revision=%" PRIu64, number);

@@ -8,6 +8,7 @@
 #include "cli/client.h"
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/remotes/remote.h"
@@ -47,7 +48,7 @@ static json_t *reason_body(void)
     json_t *body = json_pack("{s:s*}", "reason", given.reason);
 
     if (body == NULL) {
-        (void)cli_fail(CLI_USAGE, "the reason is not UTF-8");
+        (void)cli_fail(CLI_USAGE, "the reason is not valid UTF-8");
     }
     return body;
 }
@@ -63,7 +64,7 @@ static json_t *image_body(const char *image)
                                              (int)(colon - image), "tag", colon + 1);
 
     if (body == NULL) {
-        (void)cli_fail(CLI_USAGE, "the name is not UTF-8");
+        (void)cli_fail(CLI_USAGE, "the name is not valid UTF-8");
     }
     return body;
 }
@@ -135,10 +136,10 @@ static int run_refresh(const struct cli_args *args)
 
 static void print_gone(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {"GONE SINCE", "since", cli_cell_time},
+        {cli_heading("DELETED SINCE", "GONE SINCE"), "since", cli_cell_time},
         {0},
     };
 
@@ -185,7 +186,7 @@ static int run_wanted(const struct cli_args *args)
 static int run_tags(const struct cli_args *args)
 {
     if (given.lists_gone == given.lists_refused) {
-        return cli_fail(CLI_USAGE, "say --deleted-upstream or --refused; `caisson tag list "
+        return cli_fail(CLI_USAGE, "specify --deleted-upstream or --refused; `caisson tag list "
                                    "REPOSITORY` lists the cached tags");
     }
     return given.lists_gone ? run_gone(args) : run_wanted(args);
@@ -289,7 +290,7 @@ static int run_drop(const struct cli_args *args)
     digest = digest_part(args->items[1]);
     if (strlen(digest) > 140 ||
         digest[strspn(digest, "abcdefghijklmnopqrstuvwxyz0123456789:")] != '\0') {
-        return cli_fail(CLI_USAGE, "%s has no digest: write library/nginx@sha256:...",
+        return cli_fail(CLI_USAGE, "%s has no digest: use the form library/nginx@sha256:...",
                         args->items[1]);
     }
     return (given.is_allowed ? unblock : block)(args, args->items[0], digest);
@@ -303,7 +304,7 @@ static int run_unfreeze(const struct cli_args *args)
     const struct cli_change change = {
         .call = {.method = "DELETE", .path = CLI_PATH(REMOTE_PATH "/freeze", name)},
         .name = name,
-        .done = CLI_TEXT_OF("The tags of %s follow their registry again.", name)};
+        .done = CLI_TEXT_OF("The tags of %s follow the upstream registry again.", name)};
 
     return cli_change(args, &change);
 }
@@ -314,7 +315,7 @@ static int run_freeze(const struct cli_args *args)
     struct cli_change change = {
         .call = {.method = "PUT", .path = CLI_PATH(REMOTE_PATH "/freeze", name)},
         .name = name,
-        .done = CLI_TEXT_OF("The tags of %s no longer move.", name)};
+        .done = CLI_TEXT_OF("The tags of %s are frozen, and no longer move.", name)};
 
     if (given.is_lifted) {
         return run_unfreeze(args);
@@ -325,7 +326,7 @@ static int run_freeze(const struct cli_args *args)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define ONE_IMAGE {1, 2, "name a remote, and an image there: hub/library/nginx:1.27"}
+#define ONE_IMAGE {1, 2, "specify a remote and an image, such as hub/library/nginx:1.27"}
 
 static const struct cli_option tags_options[] = {CLI_OPTION("--deleted-upstream", given.lists_gone),
                                                  CLI_OPTION("--refused", given.lists_refused),
@@ -337,29 +338,31 @@ static const struct cli_option freeze_options[] = {
     CLI_OPTION("--reason", given.reason), CLI_OLD_OPTION("--lift", given.is_lifted), {0}};
 
 const struct cli_command cli_cached_commands[] = {
-    {"remote test", CLI_NEW, "try a registry: login, tag, manifest, content",
+    {"remote test", CLI_NEW, "test a pull from the upstream registry",
      "Usage: caisson remote test NAME/REPOSITORY[:TAG]\n"
      "\n"
-     "Goes through the steps of a pull, and stores nothing. A registry with limits may\n"
-     "count it as two pulls. The exit code is 1 if a step failed.\n"
+     "Tests each step of a pull (login, tag, manifest and content), but stores\n"
+     "nothing. A registry with rate limits may count the test as two pulls. The exit\n"
+     "code is 1 if a step failed.\n"
      "\n"
      "Example:\n  caisson remote test hub/library/nginx\n",
      CLI_ACTION(run_test, ONE_IMAGE)},
-    {"remote refresh", CLI_KEPT, "check a tag at the registry now",
+    {"remote refresh", CLI_KEPT, "check a tag at the upstream registry now",
      "Usage: caisson remote refresh NAME/REPOSITORY[:TAG]\n"
      "\n"
-     "Otherwise a cached tag is used for the time of --fresh, or forever if it matches\n"
-     "--fixed. A dry run is `caisson remote test`.\n"
+     "Without a refresh, a cached tag is used for the duration set with --fresh, or\n"
+     "forever if it matches --fixed. A dry run is the same as `caisson remote test`.\n"
      "\n"
      "Example:\n  caisson remote refresh hub/library/nginx:1.27\n",
      CLI_ACTION(run_refresh, ONE_IMAGE, .changes = true)},
-    {"remote tags", CLI_NEW, "list tags that were deleted upstream, or refused here",
+    {"remote tags", CLI_NEW, "list tags deleted upstream, or rejected pulls",
      "Usage: caisson remote tags NAME [OPTIONS]\n"
      "\n"
-     "  --deleted-upstream   tags that the other registry has deleted; the cluster\n"
-     "                       serves them for the time of --keep-gone\n"
-     "  --refused            pulls that were refused because of --direct no, with the\n"
-     "                       command that promotes the image; a restart forgets them\n"
+     "  --deleted-upstream   tags that were deleted upstream; the cluster serves them\n"
+     "                       for the duration set with --keep-gone\n"
+     "  --refused            pulls that were rejected because of --direct no, with the\n"
+     "                       command that promotes each image; a restart clears this\n"
+     "                       list\n"
      "\n"
      "Example:\n  caisson remote tags hub --deleted-upstream\n",
      CLI_ACTION(run_tags, ONE_REMOTE, tags_options)},
@@ -367,31 +370,32 @@ const struct cli_command cli_cached_commands[] = {
      "Usage: caisson remote block NAME/IMAGE [OPTIONS]\n"
      "       caisson remote block NAME DIGEST [OPTIONS]\n"
      "\n"
-     "  --reason TEXT   why, for `caisson remote show`\n"
+     "  --reason TEXT   a reason to display in `caisson remote show`\n"
      "\n"
-     "No node serves its digest from any repository of the remote until you unblock\n"
-     "it. Promoted images are not affected: see `caisson image quarantine`.\n"
+     "No node serves the image's digest from any repository of the remote until you\n"
+     "unblock it. Promoted images are not affected: see `caisson image quarantine`.\n"
      "\n"
-     "Example:\n  caisson remote block hub/library/nginx:1.27 --reason 'has a backdoor'\n",
+     "Example:\n"
+     "  caisson remote block hub/library/nginx:1.27 --reason 'has a backdoor'\n",
      CLI_ACTION(run_block, ONE_IMAGE, block_options, .changes = true)},
     {"remote unblock", CLI_NEW, "let a remote serve a blocked digest again",
      "Usage: caisson remote unblock NAME DIGEST\n"
      "\n"
-     "`caisson remote show` lists the blocked digests; the start of one is enough.\n"
+     "`caisson remote show` lists the blocked digests; a prefix is enough.\n"
      "\n"
      "Example:\n  caisson remote unblock hub 6af7c1\n",
-     CLI_ACTION(run_unblock, {1, 2, "name a remote, and a digest that it blocks"},
+     CLI_ACTION(run_unblock, {1, 2, "specify a remote and one of its blocked digests"},
                 .changes = true)},
     {"remote freeze", CLI_KEPT, "stop the tags of a remote from moving",
      "Usage: caisson remote freeze NAME [OPTIONS]\n"
      "\n"
-     "  --reason TEXT   why, for `caisson remote show`\n"
+     "  --reason TEXT   a reason to display in `caisson remote show`\n"
      "\n"
-     "Cached tags keep their images, even if the other registry moves them.\n"
+     "Cached tags keep their images, even if the upstream registry moves them.\n"
      "\n"
      "Example:\n  caisson remote freeze hub --reason 'attack on the official images'\n",
      CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options, .changes = true)},
-    {"remote unfreeze", CLI_NEW, "let the tags of a remote follow their registry again",
+    {"remote unfreeze", CLI_NEW, "let a remote's tags follow the upstream again",
      "Usage: caisson remote unfreeze NAME\n\nExample:\n  caisson remote unfreeze hub\n",
      CLI_ACTION(run_unfreeze, ONE_REMOTE, .changes = true)},
     CLI_OLD_SPELLING("remote check", "remote test", "The exit code is 1 if a step failed.\n",
@@ -401,7 +405,8 @@ const struct cli_command cli_cached_commands[] = {
     CLI_OLD_SPELLING(
         "remote drop", "remote block", "",
         CLI_ACTION(run_drop,
-                   {1, 2, "name a remote, and a digest: library/nginx@sha256:...", remote_is_name},
+                   {1, 2, "specify a remote and a digest, such as library/nginx@sha256:...",
+                    remote_is_name},
                    drop_options, .changes = true)),
     {0},
 };

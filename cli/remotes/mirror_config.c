@@ -64,9 +64,8 @@ static void each_host(const struct mirror *mirror, visit_host visit)
 /* One file for all registries: containerd tells the mirror which one it means. */
 static void print_containerd(const struct mirror *mirror)
 {
-    add_line(
-        mirror,
-        "# /etc/containerd/certs.d/_default/hosts.toml; containerd 1 also wants, in config.toml:");
+    add_line(mirror, "# /etc/containerd/certs.d/_default/hosts.toml; containerd 1 also needs this "
+                     "in config.toml:");
     add_line(mirror, "# [plugins.\"io.containerd.grpc.v1.cri\".registry]");
     add_line(mirror, "#   config_path = \"/etc/containerd/certs.d\"");
     add_line(mirror, "[host.\"%s/mirror\"]", mirror->server);
@@ -96,8 +95,8 @@ static void print_docker_host(const struct mirror *mirror, const char *remote, c
         return;
     }
     add_line(mirror, "{\"registry-mirrors\": [\"%s/mirror/%s\"]}", mirror->server, remote);
-    fprintf(stderr, "caisson: only Docker with its containerd image store takes a path there; for "
-                    "others, set mirror_listen in the nodes' configuration\n");
+    fprintf(stderr, "caisson: Docker accepts a path in a mirror URL only with the containerd image "
+                    "store; otherwise, set mirror_listen in the nodes' configuration\n");
 }
 
 static void print_docker(const struct mirror *mirror)
@@ -125,7 +124,9 @@ static void print_podman(const struct mirror *mirror)
 static void print_buildkit_host(const struct mirror *mirror, const char *remote, const char *host)
 {
     if (strchr(host, '/') != NULL) {
-        add_line(mirror, "# BuildKit has mirrors for whole hosts only, so none for %s.", host);
+        add_line(mirror,
+                 "# BuildKit supports mirrors only for whole hosts, so there is none for %s.",
+                 host);
         return;
     }
     add_line(mirror, "[registry.\"%s\"]", host);
@@ -209,16 +210,16 @@ static int run(const struct cli_args *args)
 }
 
 static const struct cli_action action = {
-    run, {1, 1, "name one of containerd, docker, podman, cri-o and buildkit", is_engine}};
+    run, {1, 1, "specify containerd, docker, podman, cri-o or buildkit", is_engine}};
 
 const struct cli_command cli_mirror_config_commands[] = {
     {"remote client-config", CLI_NEW, "print the mirror settings for a container engine",
      "Usage: caisson remote client-config ENGINE\n"
      "\n"
      "ENGINE is containerd, docker, podman, cri-o or buildkit. The server must be a\n"
-     "URL that the engines reach. People then use the usual names of images, such as\n"
-     "nginx or ghcr.io/org/app, and the engine asks the registry itself only if the\n"
-     "cluster has no answer.\n"
+     "URL that the engines can reach. Users can then keep the usual image names, such\n"
+     "as nginx or ghcr.io/org/app. The engine contacts the upstream registry only if\n"
+     "the cluster cannot serve the image.\n"
      "\n"
      "Example:\n"
      "  caisson remote client-config containerd --server https://registry.example.com\n",

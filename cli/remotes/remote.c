@@ -7,6 +7,7 @@
 #include "cli/config/edit.h"
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -67,7 +68,7 @@ static void print_remotes(const json_t *body)
     static const struct cli_column columns[] = {
         {"REMOTE", "name"},
         {"UPSTREAM", "upstream"},
-        {"SERVES", "serves", cli_cell_list, .blank = "-"},
+        {"SERVES", "serves", cli_cell_list, .blank = "-", .is_minor = true},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},
         {"STATE", .cell = state_cell},
         {0},
@@ -113,7 +114,7 @@ static void rate_cell(struct cli_table *table, const json_t *rate)
 
 static void print_remote(const json_t *remote)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"NAME", "name"},
         {"UPSTREAM", "upstream"},
         {"PRESET", "preset"},
@@ -134,10 +135,10 @@ static void print_remote(const json_t *remote)
         {"STATE", .cell = state_cell},
         {"UP", "up", cli_cell_yes, .in = "state", .absent = ""},
         {"FROZEN", "frozen", freeze_cell, .in = "state", .absent = ""},
-        {"TROUBLE", "trouble", .in = "state"},
-        {"BARRED", "barred", .in = "state"},
-        {"ANSWERED", "answered", cli_cell_age, .in = "state", .absent = "",
-         .old_cell = cli_cell_time},
+        {cli_heading("PROBLEM", "TROUBLE"), "trouble", .in = "state"},
+        {cli_heading("BLOCKED", "BARRED"), "barred", .in = "state"},
+        {cli_heading("LAST RESPONSE", "ANSWERED"), "answered", cli_cell_age, .in = "state",
+         .absent = "", .old_cell = cli_cell_time},
         {"PULLS LEFT", "limit_remaining", cli_cell_number, .in = "state", .absent = ""},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},
@@ -207,7 +208,7 @@ static bool set_other(json_t *body, const char *assignment)
     char key[64];
 
     if (equals == NULL || equals == assignment) {
-        (void)cli_fail(CLI_USAGE, "--set %.100s: write KEY=VALUE, such as direct=false",
+        (void)cli_fail(CLI_USAGE, "--set %.100s: use the form KEY=VALUE, such as direct=false",
                        assignment);
         return false;
     }
@@ -244,8 +245,8 @@ static void forget_login(json_t *body, const char *new_preset)
         return;
     }
     if (given.credentials == NULL) {
-        cli_note("%s does not get the login %s, which is for another registry: name its "
-                 "own with --credentials",
+        cli_note("%s will not receive the credentials %s, which belong to another registry: "
+                 "specify its own with --credentials",
                  upstream, cli_text(body, "credentials"));
     }
     json_object_del(body, "credentials");
@@ -277,9 +278,10 @@ void remote_warn_of_logins(const json_t *remote)
         return;
     }
     (void)fflush(stdout);
-    cli_note("%s needs a login, which engines do not send to a mirror", name);
-    cli_note("only if everybody who reaches this cluster may pull all its images%s:",
-             json_object_get(remote, "credentials") != NULL ? ", also private ones" : "");
+    cli_note("%s requires a login, but container engines do not send one to a mirror", name);
+    cli_note("run the following only if everyone who can reach this cluster may pull all images of "
+             "the remote%s:",
+             json_object_get(remote, "credentials") != NULL ? ", including private images" : "");
     cli_note("  caisson access grant anonymous 'pull:%s/**'", name);
 }
 
@@ -305,10 +307,10 @@ static void warn_of_losses(struct setting_call *call, const json_t *body)
     edit_warn_of_copies(call, json_member_int(call->current, "copies", 0),
                         json_member_int(body, "copies", INT64_MAX));
     if (edit_is_shorter(unused, json_member_string(before, "unused"))) {
-        edit_warn(call, "images that nobody has pulled for %s then go", unused);
+        edit_warn(call, "images that nobody has pulled for %s will be deleted", unused);
     }
     if (edit_is_shorter(gone, json_member_string(before, "gone"))) {
-        edit_warn(call, "tags then go %s after the other registry has deleted them", gone);
+        edit_warn(call, "tags will be removed %s after the upstream registry deletes them", gone);
     }
 }
 
@@ -321,8 +323,8 @@ static void prepare_delete(struct setting_call *call)
     edit_done(call, "%s %s and its images.",
               call->args->spelling == CLI_NEW ? "Deleted the remote" : "removed", call->name);
     if (tags > 0 || bytes > 0) {
-        edit_warn(call, "its cached images go for good: %" PRId64 " tag%s, %s", tags,
-                  cli_plural(tags), CLI_SIZE((uint64_t)bytes));
+        edit_warn(call, "its cached images will be deleted permanently: %" PRId64 " tag%s, %s",
+                  tags, cli_plural(tags), CLI_SIZE((uint64_t)bytes));
     }
 }
 
@@ -365,9 +367,9 @@ static void advise(const struct cli_args *args)
     (void)fflush(stdout);
     if (barred != NULL) {
         cli_note("pulls from %s will fail: %s", cli_text(answer, "upstream"), barred);
-        cli_note("remote_networks is in each node's configuration file, and needs a restart");
+        cli_note("set remote_networks in each node's configuration file, then restart the node");
     } else if (!cli_wants_data() && !cli_is_quiet()) {
-        cli_line("Try it: caisson remote test %s/REPOSITORY:TAG", name);
+        cli_line("To test it, run: caisson remote test %s/REPOSITORY:TAG", name);
     }
     json_decref(answer);
 }
@@ -402,7 +404,8 @@ static int run_put(const struct cli_args *args)
     }
     if (!remote_is_name(name)) {
         json_decref(file);
-        return cli_fail(CLI_USAGE, "name one remote: lower-case letters, digits, '.', '_' and '-'");
+        return cli_fail(CLI_USAGE,
+                        "specify one remote name of lowercase letters, digits, '.', '_' and '-'");
     }
     return cli_setting_change(args, SETTING_PUT, name, file);
 }
@@ -421,19 +424,22 @@ static int run_put(const struct cli_args *args)
     CLI_OPTION("--serves", given.serves.all), CLI_OPTION("--fixed", given.fixed.all),              \
         CLI_OPTION("--allow", given.allow.all), CLI_OPTION("--deny", given.deny.all)
 #define OPTIONS_HELP                                                                               \
-    "  --upstream URL            the registry; not needed if NAME is a preset\n"                   \
+    "  --upstream URL            the upstream registry; optional if NAME is a preset\n"            \
     "  --preset NAME             docker-hub, ghcr, quay, mcr, ecr, ecr-public, acr,\n"             \
-    "                            gar, gitlab, k8s, caisson or generic; default: the\n"             \
-    "                            one of the URL\n"                                                 \
-    "  --credentials NAME        the login: a file in the nodes' remote_credentials\n"             \
-    "  --fresh DURATION          how long a cached tag counts as current; default: 1m\n"           \
-    "  --rate SIZE               bytes per second from the registry, such as 50MB\n"               \
-    "  --copies N                nodes that store each image; default: 2\n"                        \
-    "  --direct yes|no           no: people get its images by promotions only\n"                   \
-    "  --offline yes|no          yes: never contact the registry\n"                                \
+    "                            gar, gitlab, k8s, caisson or generic; default:\n"                 \
+    "                            detected from the URL\n"                                          \
+    "  --credentials NAME        the name of a file with the login, in the nodes'\n"               \
+    "                            remote_credentials directory\n"                                   \
+    "  --fresh DURATION          how long a cached tag is used before it is checked\n"             \
+    "                            again; default: 1m\n"                                             \
+    "  --rate SIZE               the download limit in bytes per second, such as 50MB\n"           \
+    "  --copies N                the number of copies of each image; default: 2\n"                 \
+    "  --direct yes|no           with no, images can be promoted but not pulled\n"                 \
+    "  --offline yes|no          with yes, never contact the upstream registry\n"                  \
     "  --keep-unused DURATION    remove images that nobody has pulled for this long\n"             \
-    "  --keep-bytes SIZE         above this, remove the least recently pulled images\n"            \
-    "  --keep-gone DURATION      how long tags stay that the registry has deleted\n"
+    "  --keep-bytes SIZE         above this size, remove the least recently pulled\n"              \
+    "                            images\n"                                                         \
+    "  --keep-gone DURATION      how long to keep tags that were deleted upstream\n"
 
 static const struct cli_option create_options[] = {FIRST_OPTIONS,
                                                    MORE_OPTIONS,
@@ -456,15 +462,16 @@ static const struct cli_option put_options[] = {
 
 static const char create_usage[] =
     "Usage: caisson remote create NAME [OPTIONS]\n"
-    "\n" OPTIONS_HELP "  --serves HOST             a host in image names whose mirror this is\n"
-    "  --auth-host HOST          another host that may get the login\n"
+    "\n" OPTIONS_HELP "  --serves HOST             act as the mirror for this registry host\n"
+    "  --auth-host HOST          another host that may receive the credentials\n"
     "  --fixed PATTERN           tags that never move, such as 'v#.#.#' (#: digits)\n"
     "  --allow PATTERN           names that may be pulled; default: all\n"
-    "  --deny PATTERN            names that may not, whatever --allow says\n"
+    "  --deny PATTERN            names that may not be pulled; overrides --allow\n"
     "\n"
-    "Serves the images of another registry as NAME/..., to all who may pull that, and\n"
-    "caches them. The last five options may be repeated. A registry with a private\n"
-    "address must be in remote_networks, in the configuration of every node.\n"
+    "Creates a pull-through cache. It serves the images of another registry as\n"
+    "NAME/... to users who have permission to pull those names. The last five options\n"
+    "may be repeated. If the registry has a private address, allow it with\n"
+    "remote_networks in the configuration of every node.\n"
     "\n"
     "Examples:\n"
     "  caisson remote create hub --preset docker-hub --credentials hub\n"
@@ -472,42 +479,45 @@ static const char create_usage[] =
 
 static const char update_usage[] =
     "Usage: caisson remote update NAME [OPTIONS]\n"
-    "\n" OPTIONS_HELP "  --add-serves HOST         a host in image names whose mirror this is\n"
-    "  --remove-serves HOST      remove one\n"
-    "  --add-auth-host HOST      another host that may get the login\n"
-    "  --remove-auth-host HOST   remove one\n"
+    "\n" OPTIONS_HELP "  --add-serves HOST         act as the mirror for this registry host\n"
+    "  --remove-serves HOST      remove a host\n"
+    "  --add-auth-host HOST      another host that may receive the credentials\n"
+    "  --remove-auth-host HOST   remove a host\n"
     "  --add-fixed PATTERN       tags that never move, such as 'v#.#.#' (#: digits)\n"
-    "  --remove-fixed PATTERN    remove such a pattern\n"
-    "  --add-allow PATTERN       names that may be pulled; without any, all may\n"
-    "  --remove-allow PATTERN    remove such a pattern\n"
+    "  --remove-fixed PATTERN    remove a pattern\n"
+    "  --add-allow PATTERN       names that may be pulled; if the list is empty, all\n"
+    "                            names are allowed\n"
+    "  --remove-allow PATTERN    remove a pattern\n"
     "  --add-deny PATTERN        names that may not be pulled\n"
-    "  --remove-deny PATTERN     remove such a pattern\n"
-    "  --unset NAME              return an option to its default: --unset keep-bytes\n"
+    "  --remove-deny PATTERN     remove a pattern\n"
+    "  --unset NAME              reset an option to its default, such as keep-bytes\n"
     "\n"
-    "Another registry does not get the login of the old one.\n"
+    "If you change the upstream registry, the new registry does not receive the old\n"
+    "credentials.\n"
     "\n"
-    "Example:\n  caisson remote update hub --add-allow 'grafana/**' --keep-unused 90d\n";
+    "Example:\n"
+    "  caisson remote update hub --add-allow 'grafana/**' --keep-unused 90d\n";
 
 const struct cli_command cli_remote_commands[] = {
-    {"remote list", CLI_KEPT, "list the registries that are cached here",
+    {"remote list", CLI_KEPT, "list remotes (pull-through caches)",
      "Usage: caisson remote list\n\nExample:\n  caisson remote list\n", CLI_ACTION(run_list)},
     {"remote show", CLI_KEPT, "show a remote's settings, state and blocked digests",
      "Usage: caisson remote show NAME\n\nExample:\n  caisson remote show hub\n",
      CLI_SETTING_SHOW(shown, ONE_REMOTE)},
-    {"remote create", CLI_NEW, "serve and cache the images of another registry", create_usage,
+    {"remote create", CLI_NEW, "create a pull-through cache of another registry", create_usage,
      CLI_ACTION(run_create, ONE_REMOTE, create_options, .changes = true, .setting = &remote)},
     {"remote update", CLI_NEW, "change the settings of a remote", update_usage,
      CLI_ACTION(run_update, ONE_REMOTE, update_options, .changes = true, .setting = &remote)},
     {"remote delete", CLI_NEW, "delete a remote and its cached images",
      "Usage: caisson remote delete NAME\n"
      "\n"
-     "The images cannot be restored. Those that were promoted stay in their stages.\n"
+     "The images cannot be restored. Promoted images remain in their stages.\n"
      "\n"
      "Example:\n  caisson remote delete hub\n",
      CLI_SETTING(delete, remote, ONE_REMOTE)},
     CLI_OLD_SPELLING("remote put", "remote create", "",
-                     CLI_ACTION(run_put, {0, 1, "name one remote, or a file with -f"}, put_options,
-                                .changes = true, .setting = &remote)),
+                     CLI_ACTION(run_put, {0, 1, "specify one remote, or a file with -f"},
+                                put_options, .changes = true, .setting = &remote)),
     CLI_OLD_SPELLING("remote remove", "remote delete", "", CLI_SETTING(delete, remote, ONE_REMOTE)),
     {0},
 };

@@ -32,7 +32,8 @@ static int run_delete(const struct cli_args *args)
         args, &(struct cli_change){
                   .call = {.method = "DELETE", .path = CLI_PATH("/api/v1/aliases?name=%s", name)},
                   .name = name,
-                  .question = CLI_TEXT_OF("Let pulls and pushes of %s no longer find it?", name),
+                  .question = CLI_TEXT_OF(
+                      "Delete the alias %s, so that pulls and pushes with this name fail?", name),
                   .done = CLI_TEXT_OF("The name %s no longer works.", name)});
 }
 
@@ -43,17 +44,17 @@ static bool is_plain(const char *text)
 
 static const struct cli_action list_action = {run_list};
 static const struct cli_action delete_action = {
-    run_delete, {1, 1, "name one old name: see caisson alias list", is_plain}, .changes = true};
+    run_delete, {1, 1, "specify one alias: see caisson alias list", is_plain}, .changes = true};
 
 const struct cli_command cli_alias_commands[] = {
-    {"alias list", CLI_NEW, "list old names that still work",
+    {"alias list", CLI_NEW, "list the old names of renamed repositories",
      "Usage: caisson alias list\n"
      "\n"
-     "`caisson repository rename --for` leaves such a name behind.\n"
+     "`caisson repository rename --for` keeps the old name as an alias.\n"
      "\n"
      "Example:\n  caisson alias list\n",
      &list_action},
-    {"alias delete", CLI_NEW, "end an old name; its repository stays",
+    {"alias delete", CLI_NEW, "delete an alias, but not its repository",
      "Usage: caisson alias delete NAME\n\nExample:\n  caisson alias delete dev/web\n",
      &delete_action},
     CLI_OLD_SPELLING("repository aliases", "alias list", "", &list_action),

@@ -89,7 +89,9 @@ static int warn_of_content(struct setting_call *call)
     if (code == CLI_OK && present.n > 0) {
         edit_warn(call, "%s has %zu repositor%s with %s, such as %s", call->name, present.n,
                   present.n == 1 ? "y" : "ies", CLI_SIZE(present.bytes), present.first);
-        edit_warn(call, "their images then have one copy, and go when there is no room");
+        edit_warn(
+            call,
+            "their images will have only one copy, and will be deleted when the cache is full");
         cli_add_force(call->change.call.body, cli_asks(call->args));
     }
     return code;
@@ -105,12 +107,12 @@ static int prepare(struct setting_call *call)
     int code = edit_by_pattern(call);
 
     if (code != CLI_OK || call->verb == SETTING_DELETE) {
-        edit_done(call, "%s is no longer a cache; its images stay.", call->name);
+        edit_done(call, "%s is no longer a cache; its images are kept.", call->name);
         return code;
     }
     code = edit_apply(call, members);
     cli_add_force(body, given.is_forced);
-    edit_done(call, "%s: one copy, and at most %s together.", call->name,
+    edit_done(call, "%s: one copy, and at most %s in total.", call->name,
               CLI_SIZE((uint64_t)json_member_int(body, "max_bytes", 0)));
     edit_warn_of_size(call, json_object_get(call->current, "max_bytes"),
                       json_object_get(body, "max_bytes"),
@@ -126,8 +128,8 @@ static int run_put(const struct cli_args *args)
     return given.size != NULL ? cli_setting_put(args) : cli_usage(args);
 }
 
-#define ONE_PATTERN {1, 1, "name one pattern of repositories, such as 'cache/**'"}
-#define BYTES_HELP  "  --bytes SIZE   the size of all of them together, such as 200GiB\n"
+#define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'cache/**'"}
+#define BYTES_HELP  "  --bytes SIZE   the maximum total size, such as 200GiB\n"
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--bytes", given.size), CLI_OPTION("--force", given.is_forced), {0}};
@@ -139,12 +141,12 @@ const struct cli_command cli_cache_commands[] = {
     {"cache show", CLI_NEW, "show a cache and its size",
      "Usage: caisson cache show PATTERN\n\nExample:\n  caisson cache show 'cache/**'\n",
      CLI_SETTING_SHOW(cache, ONE_PATTERN)},
-    {"cache create", CLI_NEW, "turn repositories into a cache, for content of builds",
+    {"cache create", CLI_NEW, "turn repositories into a build cache",
      "Usage: caisson cache create PATTERN --bytes SIZE [OPTIONS]\n"
      "\n" BYTES_HELP
      "  --force        include existing repositories, whose images may then be deleted\n"
      "\n"
-     "A cache has one copy of its content. When it is full, the least recently used\n"
+     "A cache stores one copy of its content. When it is full, the least recently used\n"
      "images are deleted.\n"
      "\n"
      "Example:\n  caisson cache create 'cache/**' --bytes 200GiB\n",
@@ -157,13 +159,13 @@ const struct cli_command cli_cache_commands[] = {
     {"cache delete", CLI_NEW, "turn a cache back into ordinary repositories",
      "Usage: caisson cache delete PATTERN\n"
      "\n"
-     "Its images stay.\n"
+     "The images in the repositories are kept.\n"
      "\n"
      "Example:\n  caisson cache delete 'cache/**'\n",
      CLI_SETTING(delete, cache, ONE_PATTERN)},
     CLI_OLD_SPELLING("cache put", "cache create", "",
                      CLI_ACTION(run_put,
-                                {1, 1, "name a pattern of repositories, and its size with --bytes"},
+                                {1, 1, "specify a repository pattern, and the size with --bytes"},
                                 create_options, .changes = true, .setting = &cache)),
     CLI_OLD_SPELLING("cache remove", "cache delete", "", CLI_SETTING(delete, cache, ONE_PATTERN)),
     {0},

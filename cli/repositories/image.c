@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -24,7 +25,7 @@
 #define FOUND_MAX 100 /* Of each kind: the most that the server gives. */
 
 static struct {
-    const char *cve, *package;
+    const char *cve, *package, *limit;
     bool is_untagged;
 } given;
 
@@ -45,7 +46,7 @@ static int fetch_query(const struct cli_client *client, struct buffer *path, jso
 
     *out = NULL;
     code = buffer_status(path) == OK ? cli_fetch(client, &call, out)
-                                     : cli_fail(CLI_USAGE, "the text to look for is too long");
+                                     : cli_fail(CLI_USAGE, "the search text is too long");
     buffer_release(path);
     return code;
 }
@@ -82,7 +83,7 @@ static int note_coverage(const json_t *document)
     bool is_said = !cli_wants_data() && (!cli_is_quiet() || incomplete + outdated + unscanned > 0);
 
     if (incomplete > 0) {
-        snprintf(partly, sizeof partly, ", %lld of them only in part", incomplete);
+        snprintf(partly, sizeof partly, ", %lld of them only partially", incomplete);
     }
     if (coverage != NULL && is_said) {
         cli_note("searched %lld scanned image%s%s; %lld %s not scanned. Attached SBOMs are not "
@@ -92,7 +93,7 @@ static int note_coverage(const json_t *document)
     }
     if (unscanned > 0 && is_said) {
         cli_note("a platform that a remote has not fetched is not scanned until you pull it; "
-                 "`caisson scan show IMAGE` names such platforms");
+                 "`caisson scan show IMAGE` lists these platforms");
     }
     if (outdated > 0 && is_said) {
         cli_note("%lld %s scanned with an older database, which may lack the vulnerability: scan "
@@ -102,10 +103,11 @@ static int note_coverage(const json_t *document)
     if (unreadable == 0) {
         return CLI_OK;
     }
-    return cli_fail(CLI_FAILED,
-                    "the findings of %lld image%s could not be read in full, so the list may be "
-                    "short: see `caisson cluster status`, or scan again with `caisson scan run`",
-                    unreadable, cli_plural(unreadable));
+    return cli_fail(
+        CLI_FAILED,
+        "the findings of %lld image%s could not be read in full, so the list may be incomplete: "
+        "see `caisson cluster status`, or scan again with `caisson scan run`",
+        unreadable, cli_plural(unreadable));
 }
 
 /* --- image list ------------------------------------------------------------------------------- */
@@ -116,9 +118,9 @@ static void print_images(const json_t *document)
         {"DIGEST", "digest", cli_cell_digest},
         {"TAGS", "tags", cli_cell_words, .blank = "-"},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {"PLATFORMS", "platforms", cli_cell_words, .blank = "-"},
+        {"PLATFORMS", "platforms", cli_cell_words, .blank = "-", .is_minor = true},
         {"SINCE", "since", cli_cell_age},
-        {"BY", "by", .blank = "-"},
+        {"BY", "by", .blank = "-", .is_minor = true},
         {0},
     };
 
@@ -130,8 +132,8 @@ static int compare_ages(const void *a, const void *b)
     return strcmp(cli_text(*(json_t *const *)b, "since"), cli_text(*(json_t *const *)a, "since"));
 }
 
-/* A new list of the wanted images, newest first. */
-static json_t *images_chosen(const json_t *list)
+/* A new list of the wanted images, newest first. most: 0 means all. */
+static json_t *images_chosen(const json_t *list, size_t most)
 {
     json_t **images = memory_alloc((json_array_size(list) + 1) * sizeof(json_t *));
     json_t *sorted = json_array(), *image;
@@ -144,7 +146,7 @@ static json_t *images_chosen(const json_t *list)
         }
     }
     qsort(images, n, sizeof(json_t *), compare_ages);
-    for (i = 0; i < n; i++) {
+    for (i = 0; i < n && (most == 0 || i < most); i++) {
         json_array_append(sorted, images[i]);
     }
     free(images);
@@ -156,10 +158,13 @@ static int list_images(const struct cli_client *client, const char *repository)
     const struct cli_call call = {.method = "GET",
                                   .path = CLI_PATH("/api/v1/images?repository=%s", repository)};
     json_t *document;
-    int code = cli_fetch(client, &call, &document);
+    size_t most;
+    int code = cli_limit_read(given.limit, &most);
 
+    code = code != CLI_OK ? code : cli_fetch(client, &call, &document);
     if (code == CLI_OK) {
-        json_object_set_new(document, "images", images_chosen(json_object_get(document, "images")));
+        json_object_set_new(document, "images",
+                            images_chosen(json_object_get(document, "images"), most));
         cli_platforms_fill(client, repository, json_object_get(document, "images"));
         cli_list_print(document, print_images);
         json_decref(document);
@@ -205,16 +210,16 @@ static json_t *distinct_findings(const json_t *findings)
 
 static void print_findings(const json_t *document)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"IMAGE", NULL, name_cell},
         {"VULNERABILITY", "vulnerability", .blank = "-"},
         {"SEVERITY", "severity", .blank = "-"},
-        {"PACKAGE", "package", .blank = "-"},
-        {"VERSION", NULL, version_cell},
-        {"FIXED IN", "fixed_in", .blank = "-"},
-        {"STAGE", "stage", .blank = "-"},
-        {"RUNS IN", "runs_in", cli_cell_words, .blank = "-"},
-        {"MENDED BY", "mended_by", name_cell, .absent = "-"},
+        {"PACKAGE", "package", .blank = "-", .is_minor = true},
+        {"VERSION", NULL, version_cell, .is_minor = true},
+        {"FIXED IN", "fixed_in", .blank = "-", .is_minor = true},
+        {"STAGE", "stage", .blank = "-", .is_minor = true},
+        {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
+        {cli_heading("FIXED BY", "MENDED BY"), "mended_by", name_cell, .absent = "-"},
         {0},
     };
     json_t *findings = distinct_findings(json_object_get(document, "findings"));
@@ -254,8 +259,8 @@ static int list_findings(const struct cli_client *client, const char *repository
     }
     if (n_cut > 0) {
         code = cli_fail(CLI_FAILED,
-                        "the list of packages is cut for %lld image%s, which may have %s or more "
-                        "versions of it: look into them with the scanner itself",
+                        "the package list is truncated for %lld image%s, which may contain %s or "
+                        "more versions of it: check them directly with the scanner",
                         (long long)n_cut, cli_plural(n_cut), given.package);
     }
     json_decref(wanted);
@@ -267,6 +272,7 @@ static const struct cli_option list_options[] = {
     CLI_OPTION("--untagged", given.is_untagged),
     CLI_OPTION("--cve", given.cve),
     CLI_OPTION("--package", given.package),
+    CLI_OPTION("--limit", given.limit),
     {0},
 };
 
@@ -277,6 +283,9 @@ static int run_list(const struct cli_args *args)
     json_t *entry = NULL;
     int code;
 
+    if (is_search && given.limit != NULL) {
+        return cli_fail(CLI_USAGE, "--limit cannot be combined with --cve or --package");
+    }
     if (args->n == 0) {
         return is_search ? list_findings(args->client, "") : cli_usage(args);
     }
@@ -306,7 +315,7 @@ static void print_deleted(const json_t *answer)
     }
     cli_line("Deleted the image %s@%.19s with %lld tag%s.", repository, deleted.digest,
              (long long)tags, cli_plural(tags));
-    cli_line("Until its content is collected, this restores it:");
+    cli_line("To restore it before garbage collection removes its content, run:");
     if (tags <= DELETED_TAGS_MAX) {
         cli_line("  caisson tag restore %s@%.19s", repository, deleted.digest);
     } else {
@@ -379,48 +388,55 @@ static int run_search(const struct cli_args *args)
         code = note_coverage(document);
     }
     if (json_is_true(json_object_get(document, "is_cut"))) {
-        code = cli_fail(CLI_FAILED, "there is more: give a longer text, or use `caisson tag list` "
-                                    "or `caisson image list --cve`");
+        code = cli_fail(CLI_FAILED, "there are more matches: use a longer search text, `caisson "
+                                    "tag list` or `caisson image list --cve`");
     }
     json_decref(document);
     return code;
 }
 
 const struct cli_command cli_image_commands[] = {
-    {"image list", CLI_NEW, "list a repository's images, or the vulnerable ones",
+    {"image list", CLI_NEW, "list images by repository, CVE or package",
      "Usage: caisson image list [REPOSITORY] [OPTIONS]\n"
      "\n"
      "  --untagged       only images without a tag\n"
-     "  --cve ID         images with this vulnerability\n"
-     "  --package NAME   images with this package, vulnerable or not\n"
+     "  --limit N        only the N newest images of the repository\n"
+     "  --cve ID         only images with this vulnerability\n"
+     "  --package NAME   only images with this package, vulnerable or not\n"
      "\n"
-     "The last two need no REPOSITORY. They read the results of the registry's\n"
-     "scanners and the reports that a pipeline has verified, and say how many images\n"
-     "have none or an incomplete one. They fail if a result cannot be read. Images in\n"
-     "a last stage and those that run come first. MENDED BY is the first later\n"
-     "release, there or in an earlier stage, that was scanned and does not have the\n"
-     "vulnerability.\n"
+     "REPOSITORY is optional with --cve and --package. These options search the\n"
+     "results of the registry's scanners and the reports that a pipeline has verified.\n"
+     "The output shows how many images have no result or an incomplete one. The\n"
+     "command fails if a result cannot be read. Running images and images in a final\n"
+     "stage are listed first. FIXED BY is the first later release, in the same or an\n"
+     "earlier stage, that was scanned and does not have the vulnerability.\n"
      "\n"
-     "Examples:\n  caisson image list dev/web\n  caisson image list --cve CVE-2026-1111\n",
-     CLI_ACTION(run_list, {0, 1, "name one repository, or give --cve or --package"}, list_options)},
-    {"image delete", CLI_NEW, "delete an image of a repository with all its tags",
+     "Examples:\n"
+     "  caisson image list dev/web\n"
+     "  caisson image list --cve CVE-2026-1111\n",
+     CLI_ACTION(run_list, {0, 1, "specify one repository, or use --cve or --package"},
+                list_options)},
+    {"image delete", CLI_NEW, "delete an image and all its tags",
      "Usage: caisson image delete IMAGE\n"
      "\n"
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest that only one repository\n"
-     "has. `caisson tag delete` deletes one tag alone. `caisson tag restore` brings\n"
-     "the image back until it is collected; `caisson gc show` says how soon.\n"
+     "has. To delete only a tag, use `caisson tag delete`. You can restore the image\n"
+     "with `caisson tag restore` until garbage collection removes it. To see how soon\n"
+     "that happens, run `caisson gc show`.\n"
      "\n"
      "Example:\n  caisson image delete dev/web@4f53cda18c2b\n",
      CLI_ACTION(run_delete, ONE_IMAGE, .changes = true)},
     {"search", CLI_NEW, "find images by name, tag, digest, commit or CVE",
      "Usage: caisson search TEXT\n"
      "\n"
-     "TEXT is a part of a repository's name; the start of a tag, also as\n"
-     "REPOSITORY:TAG, with the registry's host or without the folders; at least the\n"
-     "first 6 digits of a digest or 7 of a commit; or a vulnerability's id. It fails\n"
-     "if there are more than the 100 matches of a kind that it shows.\n"
+     "TEXT is part of a repository name, the start of a tag, at least 6 digits of a\n"
+     "digest, at least 7 digits of a commit, or a vulnerability id. You can also use\n"
+     "REPOSITORY:TAG, even with the registry host or without the leading folders. The\n"
+     "command shows up to 100 matches of each kind, and fails if there are more.\n"
      "\n"
-     "Examples:\n  caisson search web\n  caisson search CVE-2026-1111\n",
-     CLI_ACTION(run_search, {1, 1, "name one text to look for"})},
+     "Examples:\n"
+     "  caisson search web\n"
+     "  caisson search CVE-2026-1111\n",
+     CLI_ACTION(run_search, {1, 1, "specify one search text"})},
     {0},
 };

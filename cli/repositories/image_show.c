@@ -48,8 +48,8 @@ static void print_platform_evidence(const json_t *body)
         }
     }
     if (json_is_true(json_object_get(body, "is_platform_evidence_cut"))) {
-        cli_line("the evidence of its other images is left out: run caisson image show with the "
-                 "digest of one");
+        cli_line("the evidence for its other images is omitted: run caisson image show with the "
+                 "digest of one of them");
     }
 }
 
@@ -89,7 +89,7 @@ static void print_reports(const json_t *body)
     print_platform_evidence(body);
     json_array_foreach(json_object_get(body, "statuses"), i, one)
     {
-        cli_line("check %s: %s, says %s", cli_text(one, "context"), cli_text(one, "state"),
+        cli_line("check %s: %s, reported by %s", cli_text(one, "context"), cli_text(one, "state"),
                  cli_text(one, "reporter"));
     }
     json_array_foreach(json_object_get(body, "holds"), i, one)
@@ -111,7 +111,7 @@ static void print_followed(const json_t *promotion)
     const json_t *one;
     size_t i;
 
-    cli_line("promotion %s to %s at %s on %s, asked for by %s", cli_text(promotion, "promotion"),
+    cli_line("promotion %s to %s at %s on %s, requested by %s", cli_text(promotion, "promotion"),
              cli_text(promotion, "to"), cli_text(promotion, "remote"),
              cli_text(promotion, "committed"), cli_text(promotion, "requester"));
     json_array_foreach(json_object_get(promotion, "approvals"), i, one)
@@ -132,7 +132,7 @@ static void print_places(const json_t *body)
         {"TAG", "tag"},
         {"FROM", "from", cli_cell_time},
         {"TO", "to", cli_cell_time, .absent = "now"},
-        {"BY", "by"},
+        {"BY", "by", .is_minor = true},
         {"STAGE", "stage", .blank = "-"},
         {0},
     };
@@ -212,7 +212,7 @@ static void print_leases(const json_t *image)
 
         cli_line("runs in %s as %s@%.19s, leased %s%s", cli_text(lease, "holder"),
                  cli_text(lease, "repository"), cli_text(lease, "digest"),
-                 until_ms == 0 ? "without an end" : "until ",
+                 until_ms == 0 ? "indefinitely" : "until ",
                  until_ms == 0 ? "" : quantity_time(until_ms, until));
     }
 }
@@ -299,12 +299,14 @@ const struct cli_command cli_image_show_commands[] = {
     {"image show", CLI_NEW, "show an image, its stages and its evidence",
      "Usage: caisson image show IMAGE\n"
      "\n"
-     "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest; six digits of it are\n"
-     "enough. Shows its platforms, size and vulnerabilities, every tag that it has or\n"
-     "had, its signatures, checks and promotions, and where it runs. -o json adds\n"
-     "layers and config.\n"
+     "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or at least six digits of a digest.\n"
+     "Shows the image's platforms, size, vulnerabilities, current and former tags,\n"
+     "signatures, checks and promotions, and where it runs. With -o json, the output\n"
+     "also includes the layers and the config.\n"
      "\n"
-     "Examples:\n  caisson image show dev/shop/web:1.0\n  caisson image show 4f53cda18c2b\n",
+     "Examples:\n"
+     "  caisson image show dev/shop/web:1.0\n"
+     "  caisson image show 4f53cda18c2b\n",
      &show_action},
     CLI_OLD_SPELLING("digest", "image show", "", &show_action),
     {0},

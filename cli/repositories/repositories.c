@@ -20,7 +20,7 @@ int cli_repository_read(const struct cli_client *client, const char *text, struc
     int code = cli_image_split(client, text, out);
 
     return code == CLI_OK && (out->tag[0] != '\0' || out->digest[0] != '\0')
-               ? cli_fail(CLI_USAGE, "name only the repository: %s", out->repository)
+               ? cli_fail(CLI_USAGE, "specify only the repository: %s", out->repository)
                : code;
 }
 
@@ -29,7 +29,7 @@ int cli_tag_read(const struct cli_client *client, const char *text, struct cli_i
     int code = cli_image_split(client, text, out);
 
     return code == CLI_OK && (out->tag[0] == '\0' || out->digest[0] != '\0')
-               ? cli_fail(CLI_USAGE, "name one tag with its repository, such as %s:1.0",
+               ? cli_fail(CLI_USAGE, "specify one tag with its repository, such as %s:1.0",
                           out->repository)
                : code;
 }
@@ -41,7 +41,7 @@ int cli_repositories_fetch(const struct cli_client *client, const char *pattern,
     int code = cli_fetch(client, &call, out);
 
     return code == CLI_OK && pattern[0] != '\0' && json_object_get(*out, "pattern") == NULL
-               ? cli_fail(CLI_FAILED, "this server is too old to choose repositories: upgrade it")
+               ? cli_fail(CLI_FAILED, "this server is too old to filter repositories: upgrade it")
                : code;
 }
 

@@ -13,8 +13,8 @@ struct cli_client;
 struct cli_image;
 struct cli_table;
 
-#define ONE_TAG   {1, 1, "name one tag with its repository, such as dev/web:1.0"}
-#define ONE_IMAGE {1, 1, "name one image, such as dev/web:1.0 or dev/web@4f53cd"}
+#define ONE_TAG   {1, 1, "specify one tag with its repository, such as dev/web:1.0"}
+#define ONE_IMAGE {1, 1, "specify one image, such as dev/web:1.0 or dev/web@4f53cd"}
 
 /* Read an argument that is only a repository, or REPOSITORY:TAG. No request. */
 int cli_repository_read(const struct cli_client *client, const char *text,

@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -58,12 +59,13 @@ static json_t *sum_of(const json_t *list)
 
 static void print_usage(const json_t *document)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "name", .absent = "(all of these)"},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {"ALONE", "alone", cli_cell_size, .absent = "-"},
+        {cli_heading("UNSHARED", "ALONE"), "alone", cli_cell_size, .absent = "-"},
         {"TAGS", "tags", cli_cell_number},
-        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
+        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute,
+         .is_minor = true},
         {"LAST PULL", "pulled", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
         {0},
     };
@@ -92,8 +94,8 @@ static void print_list(const json_t *document)
         {"TAGS", "tags", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"NEWEST", "tag", .in = "newest", .blank = "-"},
-        {"SINCE", "since", cli_cell_age, .in = "newest", .absent = "-"},
-        {"STAGE", "stage", .blank = "-"},
+        {"SINCE", "since", cli_cell_age, .in = "newest", .absent = "-", .is_minor = true},
+        {"STAGE", "stage", .blank = "-", .is_minor = true},
         {0},
     };
 
@@ -105,7 +107,7 @@ static bool is_pattern(const char *text)
     return cli_is_plain(text, "*/", NAME_MAX_SIZE);
 }
 
-#define PATTERN {0, 1, "name at most one pattern of repositories, such as 'dev/**'", is_pattern}
+#define PATTERN {0, 1, "specify at most one repository pattern, such as 'dev/**'", is_pattern}
 
 static const struct cli_option list_options[] = {CLI_OPTION("--usage", given.is_usage), {0}};
 
@@ -128,14 +130,15 @@ static int run_list(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "name"},
         {"PIPELINE", "pipeline"},
         {"STAGE", "stage"},
         {"TAGS", "tags", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"NEWEST TAG", "tag", .in = "newest"},
-        {"ITS DIGEST", "digest", cli_cell_short, .in = "newest", .absent = ""},
+        {cli_heading("NEWEST DIGEST", "ITS DIGEST"), "digest", cli_cell_short, .in = "newest",
+         .absent = ""},
         {"SINCE", "since", cli_cell_time, .in = "newest", .absent = ""},
         {"KIND", "kind"},
         {"PULLS", "pulls", cli_cell_number, .absent = ""},
@@ -204,7 +207,8 @@ static int delete_all(const struct cli_client *client, const struct cli_call *ca
     int code = cli_fetch(client, call, sum);
 
     if (code == CLI_OK && !json_is_true(json_object_get(*sum, "is_done"))) {
-        cli_note("if this is interrupted, run it again, or undo it: %s", undo_of(*sum, undo));
+        cli_note("if the command is interrupted, run it again, or undo it with: %s",
+                 undo_of(*sum, undo));
     }
     while (code == CLI_OK && !json_is_true(json_object_get(*sum, "is_done"))) {
         json_t *part;
@@ -233,7 +237,7 @@ static void print_deleted(const json_t *sum)
     } else {
         cli_line("Deleted the repository %s with %lld tag%s.", cli_text(sum, "repository"),
                  (long long)tags, cli_plural(tags));
-        cli_line("Until its content is collected, this restores it:");
+        cli_line("To restore it before garbage collection removes its content, run:");
         cli_line("  %s", undo_of(sum, undo));
     }
 }
@@ -280,18 +284,20 @@ static int run_rename(const struct cli_args *args)
                                 .done = CLI_TEXT_OF("renamed %s to %s", from, to)});
 }
 
-#define ONE_REPOSITORY {1, 1, "name one repository: see caisson repository list"}
+#define ONE_REPOSITORY {1, 1, "specify one repository: see caisson repository list"}
 
 const struct cli_command cli_repository_commands[] = {
-    {"repository list", CLI_NEW, "list the repositories that you may pull from",
+    {"repository list", CLI_NEW, "list the repositories that you can pull from",
      "Usage: caisson repository list [PATTERN] [OPTIONS]\n"
      "\n"
-     "  --usage   for administrators: also the last pull, and the part that no other\n"
-     "            repository uses (ALONE), which deleting it frees in each copy\n"
+     "  --usage   also show the last pull, and the size that no other repository\n"
+     "            shares, which a deletion frees on each copy (administrators only)\n"
      "\n"
-     "SIZE is all content of a repository, also what others have, too.\n"
+     "SIZE includes content that the repository shares with other repositories.\n"
      "\n"
-     "Examples:\n  caisson repository list\n  caisson repository list 'team-a/**' --usage\n",
+     "Examples:\n"
+     "  caisson repository list\n"
+     "  caisson repository list 'team-a/**' --usage\n",
      CLI_ACTION(run_list, PATTERN, list_options)},
     {"repository show", CLI_NEW, "show a repository's size, stage and newest tag",
      "Usage: caisson repository show REPOSITORY\n\nExample:\n  caisson repository show dev/web\n",
@@ -299,23 +305,28 @@ const struct cli_command cli_repository_commands[] = {
     {"repository delete", CLI_NEW, "delete a repository with all its tags and images",
      "Usage: caisson repository delete REPOSITORY\n"
      "\n"
-     "Refused if it only takes promotions, is read-only, belongs to a remote, or has\n"
-     "an image with a lease. If it is interrupted, run it again. `caisson tag restore`\n"
-     "brings its tags back until they are collected; `caisson gc show` says how soon.\n"
+     "You cannot delete a repository that is promotion-only, is read-only, belongs to\n"
+     "a remote, or has an image with a lease. If the command is interrupted, run it\n"
+     "again. You can restore the tags with `caisson tag restore` until garbage\n"
+     "collection removes their images. To see how soon that happens, run\n"
+     "`caisson gc show`.\n"
      "\n"
      "Example:\n  caisson repository delete dev/old-web\n",
      CLI_ACTION(run_delete, ONE_REPOSITORY, .changes = true)},
     {"repository rename", CLI_KEPT, "rename a repository",
      "Usage: caisson repository rename FROM TO [OPTIONS]\n"
      "\n"
-     "  --for DURATION   how long the old name still works, with a warning: 90d\n"
+     "  --for DURATION   keep the old name as an alias for this long, such as 90d;\n"
+     "                   clients that use it get a warning\n"
      "\n"
-     "Its tags, their history and its images move at once, and for good.\n"
+     "The tags, their history and the images move to the new name immediately and\n"
+     "permanently.\n"
      "\n"
      "Example:\n  caisson repository rename dev/web dev/site --for 90d\n",
-     CLI_ACTION(run_rename, {2, 2, "name the repository, then its new name"}, rename_options,
+     CLI_ACTION(run_rename, {2, 2, "specify the repository and its new name"}, rename_options,
                 .changes = true)},
-    CLI_OLD_SPELLING("usage", "repository list", "There, --usage shows the same columns.\n",
+    CLI_OLD_SPELLING("usage", "repository list",
+                     "Use its --usage option to get the same columns.\n",
                      CLI_ACTION(run_list, PATTERN)),
     {0},
 };

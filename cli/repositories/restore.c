@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -30,7 +31,7 @@ static int fetch_deleted(const struct cli_client *client, const char *repository
 
     *out = NULL;
     if (since != NULL && !cli_is_plain(since, ":+,", 40)) {
-        return cli_fail(CLI_USAGE, "--since takes a time, or a duration such as 7d");
+        return cli_fail(CLI_USAGE, "--since must be a time, or a duration such as 7d");
     }
     buffer_init(&escaped, CLI_URL_MAX);
     escape_append(&escaped, bytes_of_string(since != NULL ? since : ""));
@@ -42,12 +43,12 @@ static int fetch_deleted(const struct cli_client *client, const char *repository
 
 static void print_deleted(const json_t *document)
 {
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"TAG", "tag", .blank = "-"},
         {"DIGEST", "digest", cli_cell_digest},
         {"SINCE", "time", cli_cell_time},
-        {"BY", "by"},
-        {"CAN RETURN", "can_return", cli_cell_yes},
+        {"BY", "by", .is_minor = true},
+        {cli_heading("RESTORABLE", "CAN RETURN"), "can_return", cli_cell_yes},
         {0},
     };
     struct cli_table table;
@@ -149,14 +150,14 @@ static void note_attachments(const struct cli_client *client, const struct cli_i
         /* Earlier releases ignore the filter, and list everything. */
         is_known = json_object_get(item, "subject") != NULL;
         if (is_known && json_is_true(json_object_get(item, "can_return"))) {
-            cli_note("an attachment that was deleted at %s is left out; to restore it: caisson tag "
-                     "restore %s",
+            cli_note("an attachment that was deleted at %s was not restored; to restore it, run: "
+                     "caisson tag restore %s",
                      cli_text(item, "time"), name_of(item, name));
         }
     }
     if (!is_known) {
-        cli_note("if the image has deleted attachments, they are left out: see `caisson tag list "
-                 "%s --deleted`",
+        cli_note("if the image has deleted attachments, they were not restored: see `caisson tag "
+                 "list %s --deleted`",
                  image->repository);
     }
     cli_reply_release(&reply);
@@ -300,8 +301,8 @@ static void note_earlier(const char *repository, const json_t *all, const json_t
 {
     if (json_array_size(json_object_get(all, "deleted")) >
         json_array_size(json_object_get(chosen, "deleted"))) {
-        cli_note("tags that were deleted earlier stay so, and images that had only those may, too: "
-                 "see `caisson tag list %s --deleted`",
+        cli_note("tags that were deleted earlier were not restored, and images that had only those "
+                 "tags may still be missing: see `caisson tag list %s --deleted`",
                  repository);
     }
 }
@@ -334,8 +335,8 @@ static int restore_repository(const struct cli_args *args, const char *repositor
     note_earlier(repository, all, document);
     if (code == CLI_OK && n_lost > 0 && args->spelling == CLI_NEW) {
         code = cli_fail(CLI_FAILED,
-                        "%zu more cannot return, as the content was collected: see `caisson tag "
-                        "list %s --deleted`",
+                        "%zu more cannot be restored, because garbage collection removed the "
+                        "content: see `caisson tag list %s --deleted`",
                         n_lost, repository);
     }
     json_decref(items);
@@ -355,7 +356,7 @@ static int run_restore(const struct cli_args *args)
     }
     if (image.tag[0] != '\0' || image.digest[0] != '\0') {
         return given.since != NULL && args->spelling == CLI_NEW
-                   ? cli_fail(CLI_USAGE, "--since goes with a whole repository")
+                   ? cli_fail(CLI_USAGE, "--since can only be used to restore a whole repository")
                    : restore_one(args, &image);
     }
     return given.is_list ? cli_deleted_list(args, image.repository, since)
@@ -369,19 +370,22 @@ static const struct cli_option old_options[] = {
     {0},
 };
 
-#define ONE_NAME {1, 1, "name a repository, with the tag or digest to restore"}
+#define ONE_NAME {1, 1, "specify a repository, and optionally the tag or digest to restore"}
 
 const struct cli_command cli_tag_restore_commands[] = {
     {"tag restore", CLI_NEW, "restore deleted tags, images or a repository",
      "Usage: caisson tag restore REPOSITORY[:TAG|@DIGEST] [OPTIONS]\n"
      "\n"
-     "  --since TIME   for a repository: all that it has lost since then; default: 1d\n"
+     "  --since TIME   for a whole repository, restore everything that was deleted\n"
+     "                 since this time; default: 1d\n"
      "\n"
-     "Restores one tag, an image with up to 100 of its tags, or all that a repository\n"
-     "has lost, as long as the content is there. `caisson tag list --deleted` shows\n"
-     "what can return.\n"
+     "Restores one tag, an image with up to 100 of its tags, or everything that was\n"
+     "deleted from a repository. This works until garbage collection removes the\n"
+     "content. To see what you can restore, run `caisson tag list --deleted`.\n"
      "\n"
-     "Examples:\n  caisson tag restore dev/web:1.0\n  caisson tag restore dev/web --since 2h\n",
+     "Examples:\n"
+     "  caisson tag restore dev/web:1.0\n"
+     "  caisson tag restore dev/web --since 2h\n",
      CLI_ACTION(run_restore, ONE_NAME, options, .changes = true)},
     CLI_OLD_SPELLING("undelete", "tag restore", "",
                      CLI_ACTION(run_restore, ONE_NAME, old_options, .changes = true)),

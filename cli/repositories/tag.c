@@ -6,6 +6,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -46,7 +47,7 @@ static int put_tag(const struct cli_args *args, const struct cli_image *tag)
     int code;
 
     if (given.image == NULL) {
-        return cli_fail(CLI_USAGE, "say which image the tag is for: --image %s:1.0",
+        return cli_fail(CLI_USAGE, "specify the image to tag, such as --image %s:1.0",
                         tag->repository);
     }
     code = cli_image_read(args->client, given.image, &image);
@@ -68,7 +69,7 @@ static int run_create(const struct cli_args *args)
 
     code = code != CLI_OK ? code : put_tag(args, &tag);
     if (code == CLI_CONFLICT) {
-        cli_note("`caisson tag update` moves a tag that exists");
+        cli_note("to move an existing tag, use `caisson tag update`");
     }
     return code;
 }
@@ -185,10 +186,10 @@ static void name_cell(struct cli_table *table, const json_t *end)
 static void print_ends(const json_t *body)
 {
     static const struct cli_column names[] = {{"TAG", NULL, name_cell}, {0}};
-    static const struct cli_column columns[] = {
+    const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {"ENDS", "ends", cli_cell_time},
+        {cli_heading("EXPIRES", "ENDS"), "ends", cli_cell_time},
         {0},
     };
 
@@ -221,7 +222,7 @@ static int run_expire(const struct cli_args *args)
     int code;
 
     if ((given.lifetime != NULL) + given.is_never + given.is_list != 1) {
-        return cli_fail(CLI_USAGE, "give one of --for DURATION and --never");
+        return cli_fail(CLI_USAGE, "specify either --for DURATION or --never");
     }
     if (given.is_list) {
         return cli_expiring_list(args);
@@ -245,44 +246,44 @@ static int run_expire(const struct cli_args *args)
     return cli_change(args, &change);
 }
 
-#define IMAGE_OPTION "  --image IMAGE   an image of the same repository, by a tag or its digest\n"
+#define IMAGE_OPTION "  --image IMAGE   an image in the same repository, by tag or digest\n"
 
 const struct cli_command cli_tag_commands[] = {
-    {"tag create", CLI_NEW, "give an image a further tag",
+    {"tag create", CLI_NEW, "add a tag to an image",
      "Usage: caisson tag create REPOSITORY:TAG --image IMAGE\n"
      "\n" IMAGE_OPTION "\n"
-     "It counts as a push, so stages that only take promotions refuse it.\n"
+     "Creating a tag is treated as a push, so promotion-only stages reject it.\n"
      "\n"
      "Example:\n  caisson tag create dev/web:stable --image dev/web:1.0\n",
      CLI_ACTION(run_create, ONE_TAG, put_options, .changes = true)},
     {"tag update", CLI_NEW, "move a tag to another image",
      "Usage: caisson tag update REPOSITORY:TAG --image IMAGE\n"
      "\n" IMAGE_OPTION "\n"
-     "Its former image stays; `caisson tag history` names it.\n"
+     "The previous image is kept. To find it, use `caisson tag history`.\n"
      "\n"
      "Example:\n  caisson tag update dev/web:stable --image dev/web:1.1\n",
      CLI_ACTION(run_update, ONE_TAG, put_options, .changes = true)},
-    {"tag delete", CLI_NEW, "delete tags; their images and other tags stay",
+    {"tag delete", CLI_NEW, "delete tags, but not their images",
      "Usage: caisson tag delete REPOSITORY:TAG...\n"
      "\n"
-     "If one of them is unknown or may not be deleted, all stay.\n"
-     "`caisson tag restore` brings a tag back as long as its image is there.\n"
+     "If any tag does not exist or cannot be deleted, no tag is deleted. You can\n"
+     "restore a tag with `caisson tag restore` as long as its image exists.\n"
      "\n"
      "Example:\n  caisson tag delete dev/web:pr-41 dev/web:pr-42\n",
-     CLI_ACTION(run_delete, {1, CLI_ANY, "name tags with their repository, such as dev/web:1.0"},
+     CLI_ACTION(run_delete, {1, CLI_ANY, "specify tags with their repository, such as dev/web:1.0"},
                 .changes = true)},
-    {"tag expire", CLI_KEPT, "let a tag expire",
+    {"tag expire", CLI_KEPT, "set or cancel the expiry of a tag",
      "Usage: caisson tag expire REPOSITORY:TAG [OPTIONS]\n"
      "\n"
-     "  --for DURATION   how long it stays from now on: 14d, 36h\n"
+     "  --for DURATION   delete the tag after this time, such as 14d or 36h\n"
      "  --never          cancel the expiry\n"
      "\n"
-     "A promotion of the image, or a lease on it, cancels it, too. Images can set the\n"
-     "time themselves, by the label or annotation quay.expires-after, such as 2w.\n"
-     "`caisson tag list --expiring` lists such tags.\n"
+     "Promoting or leasing the image also cancels the expiry. An image can set its own\n"
+     "expiry with the label or annotation quay.expires-after, such as 2w. To list the\n"
+     "tags that expire, run `caisson tag list --expiring`.\n"
      "\n"
      "Example:\n  caisson tag expire dev/web:pr-42 --for 14d\n",
-     CLI_ACTION(run_expire, {0, 1, "name one tag: caisson tag expire dev/web:pr-42 --for 14d"},
-                expire_options, .changes = true)},
+     CLI_ACTION(run_expire, {0, 1, "specify one tag, such as dev/web:pr-42"}, expire_options,
+                .changes = true)},
     {0},
 };

@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
+#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -15,7 +16,7 @@
 #include <string.h>
 
 static struct {
-    const char *order, *type, *search, *since;
+    const char *order, *type, *search, *since, *limit;
     bool is_deleted, is_expiring;
 } given;
 
@@ -25,11 +26,11 @@ static void print_tags(const json_t *document)
 {
     static const struct cli_column columns[] = {
         {"TAG", "tag"},
-        {"TYPE", "type", .blank = "-"},
+        {"TYPE", "type", .blank = "-", .is_minor = true},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {"PLATFORMS", "platforms", cli_cell_words, .blank = "-"},
+        {"PLATFORMS", "platforms", cli_cell_words, .blank = "-", .is_minor = true},
         {"SINCE", "since", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
-        {"BY", "by"},
+        {"BY", "by", .is_minor = true},
         {"DIGEST", "digest", cli_cell_digest},
         {0},
     };
@@ -38,13 +39,10 @@ static void print_tags(const json_t *document)
 }
 
 static const struct cli_option list_options[] = {
-    CLI_OPTION("--order", given.order),
-    CLI_OPTION("--type", given.type),
-    CLI_OPTION("--search", given.search),
-    CLI_OPTION("--deleted", given.is_deleted),
-    CLI_OPTION("--since", given.since),
-    CLI_OPTION("--expiring", given.is_expiring),
-    {0},
+    CLI_OPTION("--order", given.order),          CLI_OPTION("--type", given.type),
+    CLI_OPTION("--search", given.search),        CLI_OPTION("--limit", given.limit),
+    CLI_OPTION("--deleted", given.is_deleted),   CLI_OPTION("--since", given.since),
+    CLI_OPTION("--expiring", given.is_expiring), {0},
 };
 
 static int list_present(const struct cli_client *client, const char *repository)
@@ -58,12 +56,14 @@ static int list_present(const struct cli_client *client, const char *repository)
 
     if (!cli_is_plain(order, "", 20) || (type[0] != '\0' && !cli_is_plain(type, "/", 200)) ||
         (search[0] != '\0' && !cli_is_plain(search, "", 128))) {
-        return cli_fail(CLI_USAGE, "--order, --type and --search take letters, digits, '.', '_' "
-                                   "and '-'");
+        return cli_fail(
+            CLI_USAGE,
+            "--order, --type and --search accept only letters, digits, '.', '_' and '-'");
     }
     call.path = CLI_PATH("/api/v1/repositories/%s/tags?order=%s&type=%s&q=%s", repository, order,
                          type, search);
-    code = cli_fetch(client, &call, &document);
+    code = cli_limit_read(given.limit, &call.most);
+    code = code != CLI_OK ? code : cli_fetch(client, &call, &document);
     if (code == CLI_OK) {
         cli_platforms_fill(client, repository, json_object_get(document, "tags"));
         cli_list_print(document, print_tags);
@@ -74,16 +74,17 @@ static int list_present(const struct cli_client *client, const char *repository)
 
 static int run_list(const struct cli_args *args)
 {
-    bool is_filtered = given.order != NULL || given.type != NULL || given.search != NULL;
+    bool is_filtered = given.order != NULL || given.type != NULL || given.search != NULL ||
+                       given.limit != NULL;
     struct cli_image name;
     int code;
 
     if (is_filtered + given.is_deleted + given.is_expiring > 1) {
-        return cli_fail(CLI_USAGE, "--deleted and --expiring go neither together nor with --order, "
-                                   "--type or --search");
+        return cli_fail(CLI_USAGE, "--deleted and --expiring cannot be combined with each other, "
+                                   "or with --order, --type, --search or --limit");
     }
     if (given.since != NULL && !given.is_deleted) {
-        return cli_fail(CLI_USAGE, "--since goes with --deleted");
+        return cli_fail(CLI_USAGE, "--since requires --deleted");
     }
     if (given.is_expiring) {
         return cli_expiring_list(args);
@@ -148,7 +149,7 @@ static void print_history(const json_t *document)
         {"TIME", ANNOTATION "timestamp", cli_cell_time, .in = "annotations"},
         {"EVENT", ANNOTATION "event", .in = "annotations"},
         {"BY", "caisson.by", .in = "annotations"},
-        {"PROMOTION", "caisson.promotion", .in = "annotations", .blank = "-"},
+        {"PROMOTION", "caisson.promotion", .in = "annotations", .blank = "-", .is_minor = true},
         {"DIGEST", "digest", cli_cell_digest},
         {0},
     };
@@ -158,7 +159,7 @@ static void print_history(const json_t *document)
     cli_table_list(cli_is_quiet() ? digests : columns, json_object_get(document, "manifests"));
     if (cut_until != NULL) {
         fflush(stdout);
-        cli_note("until %s, events about images that are gone were cut from the history",
+        cli_note("up to %s, events about deleted images have been removed from the history",
                  cut_until);
     }
 }
@@ -180,28 +181,30 @@ const struct cli_command cli_tag_list_commands[] = {
      "Usage: caisson tag list REPOSITORY [OPTIONS]\n"
      "\n"
      "  --order ORDER   newest (the default), version (the highest first) or name\n"
-     "  --type TYPE     only image, or a part of an artifact's type, such as helm\n"
-     "  --search TEXT   only tags with this text\n"
-     "  --deleted       the tags that it has lost, and whether they can return\n"
-     "  --since TIME    with --deleted: only those lost since then, such as 7d\n"
-     "  --expiring      the tags that expire; without REPOSITORY, those of all\n"
+     "  --type TYPE     only this type: image, or part of an artifact type, such as\n"
+     "                  helm\n"
+     "  --search TEXT   only tags that contain this text\n"
+     "  --limit N       list only the first N tags in this order\n"
+     "  --deleted       list deleted tags, and whether they can be restored\n"
+     "  --since TIME    with --deleted, only tags deleted since this time, such as 7d\n"
+     "  --expiring      list tags that expire; without REPOSITORY, in all repositories\n"
      "\n"
      "Examples:\n"
      "  caisson tag list dev/shop/web\n"
      "  caisson tag list charts/web --order version\n"
      "  caisson tag list dev/shop/web --deleted --since 7d\n",
-     CLI_ACTION(run_list, {0, 1, "name one repository, such as dev/web"}, list_options)},
+     CLI_ACTION(run_list, {0, 1, "specify one repository, such as dev/web"}, list_options)},
     {"tag show", CLI_NEW, "show the image of a tag, and who set it",
      "Usage: caisson tag show REPOSITORY:TAG\n"
      "\n"
-     "`caisson image show` tells more about the image.\n"
+     "For more about the image, use `caisson image show`.\n"
      "\n"
      "Example:\n  caisson tag show dev/shop/web:latest\n",
      CLI_ACTION(run_show, ONE_TAG)},
     {"tag history", CLI_KEPT, "show the history of a tag, and who moved it",
      "Usage: caisson tag history REPOSITORY:TAG\n"
      "\n"
-     "The newest image comes first. This also works for deleted tags.\n"
+     "The newest image is listed first. This also works for deleted tags.\n"
      "\n"
      "Example:\n  caisson tag history dev/shop/web:latest\n",
      CLI_ACTION(run_history, ONE_TAG)},

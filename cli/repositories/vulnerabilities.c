@@ -159,7 +159,7 @@ void cli_vulnerabilities_print(const json_t *list, size_t most)
         {"VULNERABILITY", "vulnerability"},
         {"SEVERITY", "severity"},
         {"PACKAGE", "package", .blank = "-"},
-        {"VERSION", "version", .blank = "-"},
+        {"VERSION", "version", .blank = "-", .is_minor = true},
         {"FIXED IN", "fixed_in", .blank = "-"},
         {0},
         {0},

@@ -83,16 +83,16 @@ static void print_unranked(const json_t *body)
     int64_t n = json_member_int(unranked, "tags", 0);
 
     if (n > 0) {
-        cli_line("\"versions\" cannot rank %" PRId64 " tag%s (%" PRId64 " to go)%s:", n,
+        cli_line("\"versions\" cannot rank %" PRId64 " tag%s (%" PRId64 " to be removed)%s:", n,
                  cli_plural(n), json_member_int(unranked, "removed", 0),
                  n > (int64_t)json_array_size(examples) ? ", such as" : "");
     }
     for (size_t i = 0; i < json_array_size(examples); i++) {
         const json_t *example = json_array_get(examples, i);
 
-        cli_line("  %s:%s is no version, and %s", cli_text(example, "repository"),
+        cli_line("  %s:%s is not a version, and %s", cli_text(example, "repository"),
                  cli_text(example, "tag"),
-                 json_is_true(json_object_get(example, "stays")) ? "stays" : "goes");
+                 json_is_true(json_object_get(example, "stays")) ? "is kept" : "is removed");
     }
 }
 
@@ -122,7 +122,7 @@ static int list_removals(const struct cli_client *client, struct cli_call call, 
     call.data = &first;
     code = cli_fetch(client, &call, NULL);
     if (code == CLI_OK) {
-        print_totals(first, "Would go:");
+        print_totals(first, "Would remove:");
     }
     if (code == CLI_OK && name != NULL && !cli_is_quiet()) {
         cli_line("%" PRId64 " of them by %s. Nothing was changed",
@@ -165,7 +165,7 @@ static void print_rules(const json_t *body)
         {"REPOSITORIES", "repositories", cli_cell_list},
         {"TAGS", "tags", cli_cell_list},
         {"KEEPS", "keep", keep_cell},
-        {"KINDS", "kinds", cli_cell_list, .absent = "all"},
+        {"KINDS", "kinds", cli_cell_list, .absent = "all", .is_minor = true},
         {0},
     };
 
@@ -212,6 +212,17 @@ static const struct edit_member members[] = {
     {0},
 };
 
+/* Many users expect "6m" to mean six months, and this mistake removes tags. */
+static void warn_of_minutes(struct setting_call *call, const char *option, const char *value)
+{
+    size_t digits = value != NULL ? strspn(value, "0123456789") : 0;
+
+    if (digits > 0 && strcmp(value + digits, "m") == 0) {
+        edit_warn(call, "in %s %s, m means minutes; for months, use days, such as 180d", option,
+                  value);
+    }
+}
+
 static int read_options(struct setting_call *call)
 {
     json_t *body = edit_keep(call);
@@ -224,8 +235,12 @@ static int read_options(struct setting_call *call)
     }
     cli_add_text(body, "retention", call->name);
     code = edit_apply(call, members);
+    warn_of_minutes(call, "--keep-within", given.within);
+    warn_of_minutes(call, "--keep-pulled", given.pulled);
     return code == CLI_OK && json_object_size(json_object_get(body, "keep")) == 0
-               ? cli_fail(CLI_USAGE, "say what stays, such as --keep-newest 5 or --keep-within 30d")
+               ? cli_fail(
+                     CLI_USAGE,
+                     "specify which tags to keep, such as --keep-newest 5 or --keep-within 30d")
                : code;
 }
 
@@ -245,15 +260,15 @@ static int warn_of_removals(struct setting_call *call, struct cli_call request)
     list = json_object_get(found, "remove");
     n = json_member_int(found, "tags", 0);
     if (n > 0) {
-        edit_warn(call, "%" PRId64 " tag%s (%s) then go%s within seconds:", n, cli_plural(n),
-                  CLI_SIZE((uint64_t)json_member_int(found, "bytes", 0)), n == 1 ? "es" : "");
+        edit_warn(call, "%" PRId64 " tag%s (%s) will be removed within seconds:", n, cli_plural(n),
+                  CLI_SIZE((uint64_t)json_member_int(found, "bytes", 0)));
     }
     for (size_t i = 0; i < json_array_size(list) && i < NAMED_MAX; i++) {
         const json_t *row = json_array_get(list, i);
 
         edit_warn(call, "  %s:%s, by the rule %s%s", cli_text(row, "repository"),
                   cli_text(row, "tag"), cli_text(row, "retention"),
-                  json_is_true(json_object_get(row, "is_unranked")) ? " (it is no version)" : "");
+                  json_is_true(json_object_get(row, "is_unranked")) ? " (not a version)" : "");
     }
     if (n > NAMED_MAX) {
         edit_warn(call, "  ... and %" PRId64 " more, which --dry-run -o json lists", n - NAMED_MAX);
@@ -265,7 +280,7 @@ static void print_put(const json_t *rule)
 {
     int64_t n = json_member_int(rule, "removes", 0);
 
-    cli_line("%s is in force: it removes %" PRId64 " tag%s", cli_text(rule, "retention"), n,
+    cli_line("%s is active: it removes %" PRId64 " tag%s", cli_text(rule, "retention"), n,
              cli_plural(n));
     print_unranked(rule);
 }
@@ -308,7 +323,7 @@ static int run_put(const struct cli_args *args)
     }
     if (!is_rule_name(name)) {
         json_decref(file);
-        return cli_fail(CLI_USAGE, "%s: retention must be the rule's name, such as builds",
+        return cli_fail(CLI_USAGE, "%s: \"retention\" must be the rule's name, such as builds",
                         args->items[0]);
     }
     rule_body_expand(file);
@@ -349,7 +364,7 @@ static int run_now(const struct cli_client *client)
     for (unsigned waited = 0; code == CLI_OK && done < run; waited += POLL_MS) {
         if (waited >= WAIT_MS) {
             return cli_fail(CLI_WAITING,
-                            "not all tags are removed yet: the rest follows automatically");
+                            "some tags are not removed yet: they will be removed automatically");
         }
         (void)usleep(POLL_MS * 1000);
         code = cli_fetch(client, &state, &answer);
@@ -402,9 +417,9 @@ static void print_why(const json_t *body)
         return;
     }
     cli_line("%s:%s %s: %s", cli_text(body, "repository"), cli_text(body, "tag"),
-             stays           ? "stays"
-             : waits_ms != 0 ? "is removed by the next run"
-                             : "is removed within minutes",
+             stays           ? "is kept"
+             : waits_ms != 0 ? "will be removed by the next run"
+                             : "will be removed within minutes",
              cli_text(body, "why"));
     if (rule[0] != '\0') {
         cli_line("The rule %s applies to it%s%s", rule, until_ms != 0 ? ", until " : "",
@@ -434,7 +449,7 @@ static int run_why(const struct cli_args *args)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define ONE_RULE {1, 1, "name one rule: letters, digits and '._-'", is_rule_name}
+#define ONE_RULE {1, 1, "specify one rule name of letters, digits and '._-'", is_rule_name}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--keep-newest", given.newest), CLI_OPTION("--keep-images", given.images),          \
         CLI_OPTION("--keep-versions", given.versions), CLI_OPTION("--keep-within", given.within),  \
@@ -442,13 +457,15 @@ static int run_why(const struct cli_args *args)
         CLI_OPTION("--undo", given.undo)
 #define OPTIONS_HELP                                                                               \
     "  --keep-newest N                 keep the last N pushed tags\n"                              \
-    "  --keep-images N                 the same, but an image's tags count as one\n"               \
+    "  --keep-images N                 keep the tags of the last N pushed images\n"                \
     "  --keep-versions N               keep the N highest releases of each variant\n"              \
-    "  --keep-within DURATION          keep tags that were pushed within this time\n"              \
-    "  --keep-pulled DURATION          keep tags that were pushed or pulled within it\n"           \
-    "  --keep-all                      keep all: an exception from a wider rule\n"                 \
-    "  --undo DURATION                 how long `caisson tag restore` can bring an\n"              \
-    "                                  image back; default: 3d\n"
+    "  --keep-within DURATION          keep tags that were pushed within this time,\n"             \
+    "                                  such as 180d (6m means 6 minutes)\n"                        \
+    "  --keep-pulled DURATION          keep tags that were pushed or pulled within\n"              \
+    "                                  this time\n"                                                \
+    "  --keep-all                      keep all tags, as an exception to a wider rule\n"           \
+    "  --undo DURATION                 how long `caisson tag restore` can restore an\n"            \
+    "                                  image; default: 3d\n"
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--repositories", given.repositories.all),
@@ -476,15 +493,15 @@ static const char create_usage[] =
     "  --kind KIND                     only image, chart, or this artifact type\n"
     "  --stage STAGE                   only promotion-only repositories of this "
     "stage\n" OPTIONS_HELP "\n"
-    "Give at least one --keep option. Without --keep-newest or --keep-images, the\n"
-    "last pushed tag stays, too.\n"
+    "Specify at least one --keep option. Without --keep-newest or --keep-images, the\n"
+    "last pushed tag is also kept.\n"
     "\n"
-    "The first four options may be repeated. A tag stays if any option keeps it; the\n"
-    "others go within seconds, and are listed first. Images stay in any case if they\n"
-    "have a lease, are in a later stage, are under a channel, are needed for a\n"
-    "rollback, or are frozen. If several rules match a tag, the one with the longest\n"
-    "patterns applies. A rule for a stage of a pipeline with \"changes\" waits for\n"
-    "approval: exit code 3.\n"
+    "The first four options may be repeated. A tag is kept if any option keeps it.\n"
+    "The command lists the other tags, which are then removed within seconds. Images\n"
+    "are always kept if they have a lease, are in a later stage, are in a channel,\n"
+    "are needed for a rollback, or are frozen. If several rules match a tag, the rule\n"
+    "with the longest patterns applies. If the rule affects a stage of a pipeline\n"
+    "with a \"changes\" setting, it waits for approval, and the exit code is 3.\n"
     "\n"
     "Example:\n"
     "  caisson retention create builds --repositories 'dev/**' --keep-newest 5\n";
@@ -492,17 +509,17 @@ static const char create_usage[] =
 static const char update_usage[] =
     "Usage: caisson retention update NAME [OPTIONS]\n"
     "\n"
-    "  --add-repositories PATTERN      apply the rule to these, too\n"
-    "  --remove-repositories PATTERN   no longer\n"
-    "  --add-tags PATTERN              apply it to these tags; '*' stands for all\n"
-    "  --remove-tags PATTERN           remove such a pattern\n"
-    "  --add-kind KIND                 apply it to image, chart, or this type\n"
-    "  --remove-kind KIND              remove one\n"
-    "  --add-stage STAGE               apply it to this stage\n"
-    "  --remove-stage STAGE            remove one\n" OPTIONS_HELP
-    "  --unset NAME                    return an option to its default: --unset tags\n"
+    "  --add-repositories PATTERN      also apply the rule to these repositories\n"
+    "  --remove-repositories PATTERN   remove a repository pattern\n"
+    "  --add-tags PATTERN              apply the rule to these tags ('*' for all)\n"
+    "  --remove-tags PATTERN           remove a tag pattern\n"
+    "  --add-kind KIND                 apply the rule to image, chart, or this type\n"
+    "  --remove-kind KIND              remove a kind\n"
+    "  --add-stage STAGE               apply the rule to this stage\n"
+    "  --remove-stage STAGE            remove a stage\n" OPTIONS_HELP
+    "  --unset NAME                    reset an option to its default, such as tags\n"
     "\n"
-    "The tags that then go are listed first.\n"
+    "The command first lists the tags that the change would remove.\n"
     "\n"
     "Example:\n  caisson retention update builds --keep-within 30d --dry-run\n";
 
@@ -512,36 +529,38 @@ const struct cli_command cli_retention_commands[] = {
     {"retention show", CLI_NEW, "show a retention rule",
      "Usage: caisson retention show NAME\n\nExample:\n  caisson retention show builds\n",
      CLI_SETTING_SHOW(retention, ONE_RULE)},
-    {"retention create", CLI_NEW, "set a rule for the tags to keep", create_usage,
+    {"retention create", CLI_NEW, "create a rule for which tags to keep", create_usage,
      CLI_SETTING(create, retention, ONE_RULE, create_options)},
     {"retention update", CLI_NEW, "change a retention rule", update_usage,
      CLI_SETTING(update, retention, ONE_RULE, update_options)},
     {"retention delete", CLI_NEW, "delete a retention rule",
      "Usage: caisson retention delete NAME\n"
      "\n"
-     "A wider rule may then apply to its tags. Those that it removes are listed first.\n"
+     "A wider rule may then apply to the tags. The command first lists the tags that\n"
+     "the wider rule would remove.\n"
      "\n"
      "Example:\n  caisson retention delete builds\n",
      CLI_SETTING(delete, retention, ONE_RULE)},
-    {"retention run", CLI_KEPT, "remove the tags that no rule keeps, now",
+    {"retention run", CLI_KEPT, "apply the retention rules now",
      "Usage: caisson retention run\n"
      "\n"
-     "Removes them now instead of within minutes, and lists them with their size.\n"
+     "Removes the tags that the rules do not keep, without waiting a few minutes for\n"
+     "the next automatic run. Lists the removed tags with their size.\n"
      "\n"
      "Example:\n  caisson retention run --dry-run\n",
      CLI_ACTION(run_run, CLI_NONE("run"), .changes = true)},
     {"retention why", CLI_KEPT, "show which rule keeps or removes a tag, and when",
      "Usage: caisson retention why REPOSITORY:TAG\n"
      "\n"
-     "For a tag that is gone, it says when and by what it was removed, and the exit\n"
-     "code is 1.\n"
+     "For a tag that was removed, shows when and by what it was removed, and exits\n"
+     "with code 1.\n"
      "\n"
      "Example:\n  caisson retention why dev/web:pr-42\n",
-     CLI_ACTION(run_why, {1, 1, "name one tag: caisson retention why dev/web:pr-42"})},
+     CLI_ACTION(run_why, {1, 1, "specify one tag, such as dev/web:pr-42"})},
     CLI_OLD_SPELLING("retention put", "retention create",
-                     "A rule that waits for approval gives the exit code 3.\n",
-                     CLI_ACTION(run_put, {1, 1, "name the file with the rule"}, .changes = true,
-                                .setting = &retention)),
+                     "The exit code is 3 if the rule is waiting for approval.\n",
+                     CLI_ACTION(run_put, {1, 1, "specify the file that contains the rule"},
+                                .changes = true, .setting = &retention)),
     CLI_OLD_SPELLING("retention remove", "retention delete", "",
                      CLI_SETTING(delete, retention, ONE_RULE)),
     {0},

@@ -89,7 +89,7 @@ static int run_show(const struct cli_args *args)
     int code;
 
     if (given.remote != NULL && given.pipeline != NULL) {
-        return cli_fail(CLI_USAGE, "give --remote or --pipeline, not both");
+        return cli_fail(CLI_USAGE, "specify either --remote or --pipeline, not both");
     }
     buffer_init(&path, CLI_URL_MAX);
     buffer_print(&path, "/api/v1/statistics?of=%s", of);
@@ -113,14 +113,16 @@ const struct cli_command cli_statistics_commands[] = {
     {"statistics show", CLI_NEW, "show storage, pulls and releases over time",
      "Usage: caisson statistics show [--remote NAME | --pipeline NAME] [OPTIONS]\n"
      "\n"
-     "  --remote NAME    its blobs that were cached (hits) or not (misses)\n"
-     "  --pipeline NAME  its releases, and how long promotions waited at each gate\n"
+     "  --remote NAME    show the cache hits and misses for a remote's blobs\n"
+     "  --pipeline NAME  show a pipeline's releases, and how long promotions waited at\n"
+     "                   each gate\n"
      "  --step STEP      day (the default; kept for 400 days) or hour (for 8 days)\n"
      "  --since TIME     a time, or a duration before now (default: 30 days, or\n"
      "                   48 hours)\n"
      "\n"
-     "Without a name: the cluster's stored bytes, pushes and pulls. Days are in UTC.\n"
-     "Nodes report once a minute; what one has not reported when it stops is lost.\n"
+     "Without --remote or --pipeline, shows the cluster's stored bytes, pushes and\n"
+     "pulls. Days are in UTC. Nodes report once a minute. If a node stops, the counts\n"
+     "that it has not yet reported are lost.\n"
      "\n"
      "Example:\n"
      "  caisson statistics show --pipeline shop --since 90d\n",

@@ -57,7 +57,8 @@ static int add_claim(json_t *claims, const char *text)
     return size > 0 && json_array_append_new(json_object_getn(claims, text, size),
                                              json_string(end + 1)) == 0
                ? CLI_OK
-               : cli_fail(CLI_USAGE, "a claim is written as MEMBER='PATTERN', not \"%s\"", text);
+               : cli_fail(CLI_USAGE, "a claim must have the form MEMBER='PATTERN', not \"%s\"",
+                          text);
 }
 
 static bool has_member(const json_t *setting, const char *name)
@@ -120,7 +121,8 @@ static void print_put(const json_t *reply)
     char members[1200];
 
     cli_join(json_object_get(reply, "members"), ", ", members, sizeof members);
-    cli_line("%s/... has the repositories of %s, in this order", cli_text(reply, "name"), members);
+    cli_line("%s/... serves the repositories of %s, in this order", cli_text(reply, "name"),
+             members);
 }
 
 static int prepare(struct setting_call *call)
@@ -136,7 +138,7 @@ static int prepare(struct setting_call *call)
 
     if (call->verb == SETTING_DELETE) {
         call->change.call.timeout_ms = REMOTE_LONG_MS;
-        edit_done(call, "%s %s; its members stay.",
+        edit_done(call, "%s %s; its members are kept.",
                   call->args->spelling == CLI_NEW ? "Deleted the virtual repository" : "removed",
                   call->name);
         return CLI_OK;
@@ -148,7 +150,7 @@ static int prepare(struct setting_call *call)
     }
     code = edit_apply(call, members);
     if (code == CLI_OK && json_object_get(body, "members") == NULL) {
-        return cli_fail(CLI_USAGE, "a new virtual repository needs --members A,B,C");
+        return cli_fail(CLI_USAGE, "a new virtual repository requires --members A,B,C");
     }
     call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
     return code != CLI_OK ? code : write_claims(body, call->current);
@@ -243,7 +245,7 @@ static int run_why(const struct cli_args *args)
 static const struct cli_setting virtual = {"virtual", PATH, .prepare = prepare,
                                            .print = print_virtual, .one = "virtual repository"};
 
-#define ONE_VIRTUAL {1, 1, "name one virtual repository", remote_is_name}
+#define ONE_VIRTUAL {1, 1, "specify one virtual repository", remote_is_name}
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--member", given.members.all),
@@ -267,7 +269,7 @@ static const struct cli_option put_options[] = {
 };
 static const struct cli_action why = {
     run_why,
-    {1, 1, "name a repository by its virtual name, such as all/acme/web", is_virtual_name}};
+    {1, 1, "specify a repository by its virtual name, such as all/acme/web", is_virtual_name}};
 
 const struct cli_command cli_virtual_commands[] = {
     {"virtual list", CLI_KEPT, "list the virtual repositories",
@@ -275,34 +277,37 @@ const struct cli_command cli_virtual_commands[] = {
     {"virtual show", CLI_KEPT, "show the members and claims of a virtual repository",
      "Usage: caisson virtual show NAME\n\nExample:\n  caisson virtual show all\n",
      CLI_SETTING_SHOW(virtual, ONE_VIRTUAL)},
-    {"virtual create", CLI_NEW, "serve the repositories of several members as one name",
+    {"virtual create", CLI_NEW, "serve several sources of images under one name",
      "Usage: caisson virtual create NAME --member MEMBER... [OPTIONS]\n"
      "\n"
-     "  --member MEMBER          a remote, or the first part of repository names;\n"
-     "                           repeat it in their order, local ones before remotes\n"
+     "  --member MEMBER          a remote, or the first component of repository names;\n"
+     "                           repeat it in search order, with local members before\n"
+     "                           remotes\n"
      "  --claim MEMBER=PATTERN   names that always belong to this member, even if\n"
      "                           others have them; may be repeated\n"
-     "  --push MEMBER            where pushes to NAME/... go; default: refused\n"
+     "  --push MEMBER            the member that receives pushes to NAME/...; default:\n"
+     "                           pushes are rejected\n"
      "\n"
-     "NAME/acme/web is then MEMBER/acme/web of the first member that has it.\n"
+     "NAME/acme/web resolves to MEMBER/acme/web in the first member that has it.\n"
      "\n"
      "Example:\n"
      "  caisson virtual create all --member apps --member hub --claim 'apps=acme/**'\n",
      CLI_SETTING(create, virtual, ONE_VIRTUAL, create_options)},
-    {"virtual update", CLI_NEW, "change the members or claims of a virtual repository",
+    {"virtual update", CLI_NEW, "change a virtual repository's members or claims",
      "Usage: caisson virtual update NAME [OPTIONS]\n"
      "\n"
-     "  --add-member MEMBER             add one at the end\n"
-     "  --remove-member MEMBER          remove one, with its claims\n"
-     "  --member MEMBER                 for a new order: repeat it for all members\n"
+     "  --add-member MEMBER             add a member at the end\n"
+     "  --remove-member MEMBER          remove a member and its claims\n"
+     "  --member MEMBER                 set a new order; repeat it for all members\n"
      "  --add-claim MEMBER=PATTERN      names that always belong to this member\n"
-     "  --remove-claim MEMBER=PATTERN   remove such a claim\n"
-     "  --push MEMBER                   where pushes to NAME/... go\n"
-     "  --unset NAME                    push: refuse pushes; claim: remove all claims\n"
+     "  --remove-claim MEMBER=PATTERN   remove a claim\n"
+     "  --push MEMBER                   the member that receives pushes to NAME/...\n"
+     "  --unset NAME                    push (reject pushes) or claim (remove all\n"
+     "                                  claims)\n"
      "\n"
      "Example:\n  caisson virtual update all --add-claim base=library/nginx\n",
      CLI_SETTING(update, virtual, ONE_VIRTUAL, update_options)},
-    {"virtual delete", CLI_NEW, "delete a virtual repository; its members stay",
+    {"virtual delete", CLI_NEW, "delete a virtual repository, but not its members",
      "Usage: caisson virtual delete NAME\n\nExample:\n  caisson virtual delete all\n",
      CLI_SETTING(delete, virtual, ONE_VIRTUAL)},
     {"virtual why", CLI_NEW, "show which member a name belongs to, and why",

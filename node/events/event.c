@@ -364,6 +364,14 @@ static void describe_record(struct catalog_txn *txn, const struct audit_record *
     }
 }
 
+json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *record)
+{
+    struct event event = {0};
+
+    describe_record(txn, record, &event);
+    return event.data;
+}
+
 /* Returns its cost beyond that of the row. The record exists. */
 static size_t describe_audit(struct catalog_txn *txn, uint64_t number, struct event *out)
 {

@@ -21,6 +21,7 @@
  *                                  [{repository (the target), from, digest, tags: [name]}].
  *                                  Its details lack the plan's items. */
 
+struct audit_record;
 struct catalog_txn;
 struct webhook_record;
 
@@ -48,6 +49,9 @@ struct event {
 };
 
 void event_release(struct event *event);
+
+/* The data that an event about this audit record has. The caller releases it. */
+json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *record);
 
 /* The first two are packed arrays of strings (NAME_FOR_EACH). All is borrowed. No bytes, or no
  * strings: all events. */

@@ -10,6 +10,8 @@
 #include "node/api/promotion/visible.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
+#include "node/events/event.h"
+#include "node/events/sentence.h"
 #include "node/http/exchange.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/rights.h"
@@ -47,7 +49,7 @@ struct listing {
     uint64_t n, last;              /* last: number of the last record examined. */
     uint64_t before, since_ms, left;
     uint64_t end; /* Number of the first record that is too late for ?until=; 0: no limit. */
-    bool is_newest_first;
+    bool is_newest_first, wants_sentences;
     size_t size;
     json_t *list;
     /* For callers without the right to read all of it. */
@@ -165,6 +167,22 @@ static json_t *entry_json(const struct audit_record *record, bool is_whole)
     return entry;
 }
 
+/* The record in the words of its event. */
+static json_t *sentence_json(struct catalog_txn *txn, const struct audit_record *record)
+{
+    json_t *event = json_pack("{s:o, s:o}", "type", json_of_text(record->kind), "data",
+                              event_data_of_audit(txn, record));
+    struct buffer text;
+    json_t *sentence;
+
+    buffer_init(&text, EVENT_SENTENCE_MAX + 1);
+    event_sentence(&text, event);
+    sentence = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    json_decref(event);
+    return sentence;
+}
+
 /* List the record if it is wanted. False: the page is full with it. */
 static bool examine(struct listing *listing, const struct audit_record *record)
 {
@@ -172,7 +190,12 @@ static bool examine(struct listing *listing, const struct audit_record *record)
     listing->last = record->number;
     if (is_wanted(listing, record) &&
         (listing->caller == NULL || is_for(listing->caller, listing->txn, record))) {
-        json_array_append_new(listing->list, entry_json(record, listing->caller == NULL));
+        json_t *entry = entry_json(record, listing->caller == NULL);
+
+        if (listing->wants_sentences) {
+            json_object_set_new(entry, "sentence", sentence_json(listing->txn, record));
+        }
+        json_array_append_new(listing->list, entry);
         listing->size += record->details.size + record->before.size + record->after.size;
     }
     return json_array_size(listing->list) < listing->n && listing->size <= LIST_SIZE;
@@ -426,7 +449,8 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
 
 enum error audit_get(struct api_call *call)
 {
-    struct listing listing = {.txn = call->txn};
+    struct listing listing = {.txn = call->txn,
+                              .wants_sentences = query_is(call->exchange, "sentences", "true")};
 
     return list_trail(call, &listing);
 }

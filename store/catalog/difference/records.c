@@ -207,12 +207,28 @@ static void refine_replication(const struct reading *reading)
                                      : BYTES_LITERAL("cluster"));
 }
 
+/* A lifetime of 0 means forever. As a number, it would look like a member that is not set. */
+static void spell_forever(json_t *side, const char *name)
+{
+    if (json_member_int(side, "milliseconds", -1) == 0) {
+        json_object_del(side, "milliseconds");
+        json_object_set_new(side, name, json_string("forever"));
+    }
+}
+
 /* All these lifetimes are members of one object. */
 static void refine_gc(const struct reading *reading)
 {
+    const char *name = buffer_string(&reading->part->name);
+    bool has_pattern = strncmp(name, "untagged ", strlen("untagged ")) == 0;
     char member[PART_NAME_MAX + sizeof "_milliseconds"];
 
-    snprintf(member, sizeof member, "%s_milliseconds", buffer_string(&reading->part->name));
+    /* Forever is the default, so a new record with it is a change only for a repository pattern. */
+    if (has_pattern || (reading->part->before != NULL && reading->part->after != NULL)) {
+        spell_forever(reading->part->before, name);
+        spell_forever(reading->part->after, name);
+    }
+    snprintf(member, sizeof member, "%s_milliseconds", name);
     rename_member(reading->part, "milliseconds", member);
     part_set_name(reading->part, BYTES_LITERAL("cluster"));
     reading->part->is_detail = true;
