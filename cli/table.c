@@ -19,6 +19,11 @@
 
 #define CELL_MAX 4096 /* Has room for the reason of a gate with its remedy. */
 
+const char *cli_heading(const char *at_terminal, const char *in_pipe)
+{
+    return at_terminal != NULL && terminal_columns(STDOUT_FILENO) > 0 ? at_terminal : in_pipe;
+}
+
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings)
 {
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX);
@@ -164,8 +169,9 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
     table->has_headings = true;
     for (size_t i = 0; i < n; i++) {
         bool is_old = columns[i].old_heading != NULL && cli_prints_as_released();
+        const char *heading = cli_heading(columns[i].at_terminal, columns[i].heading);
 
-        cli_table_cell(table, "%s", is_old ? columns[i].old_heading : columns[i].heading);
+        cli_table_cell(table, "%s", is_old ? columns[i].old_heading : heading);
         table->is_minor[i] = columns[i].is_minor;
     }
 }
@@ -248,7 +254,7 @@ void cli_fields_print(const struct cli_column *columns, const json_t *object)
             cli_table_cell(&table, "%s%s%s", column->in != NULL ? column->in : "",
                            column->in != NULL ? " " : "", column->key);
         } else {
-            add_label(&table, column->heading);
+            add_label(&table, cli_heading(column->at_terminal, column->heading));
         }
         add_cell(&table, column, object);
         if (table.cells[table.n_cells - 1][0] == '\0') {

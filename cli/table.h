@@ -34,6 +34,8 @@ struct cli_column {
     const char *absent; /* Shown if the value is missing or null. */
     const char *blank;  /* Shown instead of an empty cell. */
     bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
+    /* A clearer heading for people. Pipes keep the one that scripts know. NULL: the same. */
+    const char *at_terminal;
     /* In place of heading and cell if cli_prints_as_released(); NULL: they have not changed. */
     const char *old_heading;
     void (*old_cell)(struct cli_table *table, const json_t *value);
@@ -67,6 +69,8 @@ void cli_cell_minute(struct cli_table *table, const json_t *value);
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 
+/* Choose a heading, as at_terminal of a column does. */
+const char *cli_heading(const char *at_terminal, const char *in_pipe);
 /* headings: the names of all columns, for the first row; NULL: none. Without headings, a table with
  * as many columns (more than two) as the previous one is its next page, and hides the same ones. */
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings);

@@ -5037,6 +5037,7 @@ paths:
         - {name: pipeline, in: query, schema: {type: string}}
         - {name: promotion, in: query, schema: {type: string}}
         - {name: kind, in: query, schema: {type: string}}
+        - {name: sentences, in: query, description: Adds a sentence to each record, schema: {type: boolean}}
       responses:
         '200':
           description: >-
@@ -6333,6 +6334,7 @@ components:
         from: {description: 'IP address of the client, a string; null if a node acted by itself'}
         digest: {description: 'The hash that the next record has as previous; null if parts of this one are hidden'}
         action: {type: string, description: The same as kind}
+        sentence: {type: string, description: 'Describes the record in plain text; only with sentences=true'}
         object: {type: string, description: 'The changed object, or the promotion or pipeline'}
         before: {description: 'An object with the old values; null for something new'}
         after: {description: 'An object with the new values; null if it was removed'}

@@ -8,7 +8,6 @@
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/input.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -262,11 +261,11 @@ static int run_put(const struct cli_args *args)
 
 static void print_directories(const json_t *body)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"DIRECTORY", "name", .absent = "-"},
         {"STATE", "state", state_cell},
         {"SERVERS", "url", .absent = "-"},
-        {cli_heading("SEARCH USER", "SEARCHES AS"), "user", .absent = "-", .is_minor = true},
+        {"SEARCHES AS", "user", .absent = "-", .is_minor = true, .at_terminal = "SEARCH USER"},
         {0},
     };
 

@@ -4,7 +4,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/setting.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"
@@ -72,10 +71,10 @@ static void print_robot(const json_t *robot)
         {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
         {0},
     };
-    const struct cli_column keys[] = {
+    static const struct cli_column keys[] = {
         {"KEY", NULL, key_cell},
-        {cli_heading("CREATED", "MADE"), "made", cli_cell_time},
-        {cli_heading("EXPIRES", "ENDS"), "expires", cli_cell_time},
+        {"MADE", "made", cli_cell_time, .at_terminal = "CREATED"},
+        {"ENDS", "expires", cli_cell_time, .at_terminal = "EXPIRES"},
         {"VALID", NULL, cli_cell_valid},
         {0},
     };

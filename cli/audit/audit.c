@@ -10,7 +10,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/lists.h"
+#include "cli/limit_option.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"

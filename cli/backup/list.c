@@ -68,7 +68,8 @@ static void print_list(const json_t *list)
 {
     struct cli_column columns[] = {
         {"BACKUP", "backup"},
-        {"TAKEN", "taken", cli_cell_time, .absent = "?", .is_minor = true},
+        {"TAKEN", "taken", cli_cell_time, .absent = "?", .is_minor = true,
+         .at_terminal = "CREATED"},
         {"BLOBS", "blobs", cli_cell_number, .is_minor = true},
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},

@@ -228,7 +228,7 @@ static int run_show(const struct cli_args *args)
         {"TO WRITE", "waiting", cell_any, .in = "state"},
         {"TO DELETE", "dead", cell_any, .in = "state"},
         {"MISSING", "missing", cell_any, .in = "state"},
-        {"OF THAT UNREADABLE", "unreadable", cell_any, .in = "state"},
+        {"OF THAT UNREADABLE", "unreadable", cell_any, .in = "state", .at_terminal = "UNREADABLE"},
         {0},
     };
     json_t *bucket;

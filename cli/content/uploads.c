@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/id_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -28,11 +27,11 @@ static void old_idle_cell(struct cli_table *table, const json_t *seconds)
 static void print_uploads(const json_t *body)
 {
     static const struct cli_column ids[] = {{"ID", "id"}, {0}};
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"USER", "user"},
         {"NODE", "node", .is_minor = true},
-        {cli_heading("STARTED", "BEGUN"), "begun", cli_cell_time, .is_minor = true},
+        {"BEGUN", "begun", cli_cell_time, .is_minor = true, .at_terminal = "STARTED"},
         {"BYTES", "bytes", cli_cell_size, .old_cell = cli_cell_number},
         {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)",
          .old_cell = old_idle_cell},

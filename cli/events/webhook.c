@@ -7,7 +7,6 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -182,7 +181,7 @@ static int run_list(const struct cli_args *args)
 
 static void print_webhook(const json_t *webhook)
 {
-    const struct cli_column fields[] = {
+    static const struct cli_column fields[] = {
         {"WEBHOOK", "name"},
         {"ADDRESS", NULL, cell_address},
         {"FORMAT", "format"},
@@ -196,7 +195,7 @@ static void print_webhook(const json_t *webhook)
         {"WHY", "state", cell_why},
         {"FAILING SINCE", "failing_since", cli_cell_time, .in = "state", .absent = ""},
         {"BEHIND", "state", cell_behind},
-        {cli_heading("CURSOR", "DONE UP TO"), "cursor", .in = "state"},
+        {"DONE UP TO", "cursor", .in = "state", .at_terminal = "CURSOR"},
         {"NEWEST EVENT", "newest", .in = "state"},
         {"LOST EVENTS", "dropped", cell_dropped, .in = "state"},
         {0},

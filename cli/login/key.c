@@ -77,8 +77,8 @@ static const struct cli_id_kind key_ids = {"key", "key list", "name"};
 /* --- list, show ------------------------------------------------------------------------------- */
 
 #define COLUMNS                                                                                    \
-    {"KEY", "name", .absent = "?"}, {"MADE", "made", cli_cell_time},                               \
-        {"ENDS", "expires", cli_cell_time},                                                        \
+    {"KEY", "name", .absent = "?"}, {"MADE", "made", cli_cell_time, .at_terminal = "CREATED"},     \
+        {"ENDS", "expires", cli_cell_time, .at_terminal = "EXPIRES"},                              \
     {                                                                                              \
         "VALID", NULL, cli_cell_valid                                                              \
     }

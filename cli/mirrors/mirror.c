@@ -8,7 +8,6 @@
 #include "cli/config/edit.h"
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
-#include "cli/lists.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/remotes/remote.h"
@@ -94,11 +93,11 @@ static void sync_cell(struct cli_table *table, const json_t *sync)
 /* lists: has "looks" and "quarantines". */
 static void print_looks(const json_t *lists, const json_t *state)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "repository", .blank = "(their list)"},
         {"TAGS", "tags", cli_cell_number},
         {"NEW", "images", cli_cell_number},
-        {cli_heading("LAST CHECK", "LAST LOOK"), "time", cli_cell_time},
+        {"LAST LOOK", "time", cli_cell_time, .at_terminal = "LAST CHECK"},
         {"STATE", .cell = sync_cell},
         {0},
     };

@@ -6,7 +6,6 @@
 #include "cli/client.h"
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
@@ -102,11 +101,11 @@ static int run_list(const struct cli_args *args)
 
 static int show(const struct cli_args *args, const json_t *holds)
 {
-    const struct cli_column fields[] = {
+    static const struct cli_column fields[] = {
         {"ID", "id"},
         {"KIND", "kind"},
         {"SCOPE", .cell = scope_cell},
-        {cli_heading("BLOCKS", "STOPS"), .cell = stops_cell},
+        {"STOPS", .cell = stops_cell, .at_terminal = "BLOCKS"},
         {"SINCE", "since", cli_cell_time},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by"},

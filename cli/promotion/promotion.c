@@ -8,7 +8,6 @@
 #include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
-#include "cli/lists.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -246,12 +245,12 @@ static bool moves_anything(const json_t *promotion)
 
 void cli_promotion_print(const json_t *promotion)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"PROMOTION", "id", .absent = "(dry run)"},
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
-        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
+        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {0},
     };
     struct cli_table table;

@@ -5,7 +5,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/lists.h"
+#include "cli/limit_option.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
@@ -205,13 +205,13 @@ static void target_cell(struct cli_table *table, const json_t *items)
 /* Scripts count the columns of `caisson promotions`. */
 static void print_released_list(const json_t *body)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"PROMOTION", "id"},
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
         {"IMAGE", "items", target_cell},
-        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
+        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {0},
     };
 

@@ -4,7 +4,6 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
@@ -204,7 +203,7 @@ static void print_released_history(const json_t *body)
         {"REVISION", "revision", cli_cell_number},
         {"TIME", "time"},
         {"KIND", "kind"},
-        {cli_heading("REQUESTED BY", "ASKED BY"), "requester"},
+        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {"PROMOTION", "promotion"},
         {"REASON", "reason"},
         {0},

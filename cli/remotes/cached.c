@@ -8,7 +8,6 @@
 #include "cli/client.h"
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/remotes/remote.h"
@@ -136,10 +135,10 @@ static int run_refresh(const struct cli_args *args)
 
 static void print_gone(const json_t *body)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {cli_heading("DELETED SINCE", "GONE SINCE"), "since", cli_cell_time},
+        {"GONE SINCE", "since", cli_cell_time, .at_terminal = "DELETED SINCE"},
         {0},
     };
 

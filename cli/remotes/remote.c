@@ -7,7 +7,6 @@
 #include "cli/config/edit.h"
 #include "cli/config/files.h"
 #include "cli/config/setting.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -114,7 +113,7 @@ static void rate_cell(struct cli_table *table, const json_t *rate)
 
 static void print_remote(const json_t *remote)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"NAME", "name"},
         {"UPSTREAM", "upstream"},
         {"PRESET", "preset"},
@@ -135,10 +134,10 @@ static void print_remote(const json_t *remote)
         {"STATE", .cell = state_cell},
         {"UP", "up", cli_cell_yes, .in = "state", .absent = ""},
         {"FROZEN", "frozen", freeze_cell, .in = "state", .absent = ""},
-        {cli_heading("PROBLEM", "TROUBLE"), "trouble", .in = "state"},
-        {cli_heading("BLOCKED", "BARRED"), "barred", .in = "state"},
-        {cli_heading("LAST RESPONSE", "ANSWERED"), "answered", cli_cell_age, .in = "state",
-         .absent = "", .old_cell = cli_cell_time},
+        {"TROUBLE", "trouble", .in = "state", .at_terminal = "PROBLEM"},
+        {"BARRED", "barred", .in = "state", .at_terminal = "BLOCKED"},
+        {"ANSWERED", "answered", cli_cell_age, .in = "state", .absent = "",
+         .old_cell = cli_cell_time, .at_terminal = "LAST RESPONSE"},
         {"PULLS LEFT", "limit_remaining", cli_cell_number, .in = "state", .absent = ""},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},

@@ -9,7 +9,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
+#include "cli/limit_option.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -210,7 +210,7 @@ static json_t *distinct_findings(const json_t *findings)
 
 static void print_findings(const json_t *document)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"IMAGE", NULL, name_cell},
         {"VULNERABILITY", "vulnerability", .blank = "-"},
         {"SEVERITY", "severity", .blank = "-"},
@@ -219,7 +219,7 @@ static void print_findings(const json_t *document)
         {"FIXED IN", "fixed_in", .blank = "-", .is_minor = true},
         {"STAGE", "stage", .blank = "-", .is_minor = true},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
-        {cli_heading("FIXED BY", "MENDED BY"), "mended_by", name_cell, .absent = "-"},
+        {"MENDED BY", "mended_by", name_cell, .absent = "-", .at_terminal = "FIXED BY"},
         {0},
     };
     json_t *findings = distinct_findings(json_object_get(document, "findings"));

@@ -7,7 +7,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -59,10 +58,10 @@ static json_t *sum_of(const json_t *list)
 
 static void print_usage(const json_t *document)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "name", .absent = "(all of these)"},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {cli_heading("UNSHARED", "ALONE"), "alone", cli_cell_size, .absent = "-"},
+        {"ALONE", "alone", cli_cell_size, .absent = "-", .at_terminal = "UNSHARED"},
         {"TAGS", "tags", cli_cell_number},
         {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute,
          .is_minor = true},
@@ -130,15 +129,15 @@ static int run_list(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "name"},
         {"PIPELINE", "pipeline"},
         {"STAGE", "stage"},
         {"TAGS", "tags", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"NEWEST TAG", "tag", .in = "newest"},
-        {cli_heading("NEWEST DIGEST", "ITS DIGEST"), "digest", cli_cell_short, .in = "newest",
-         .absent = ""},
+        {"ITS DIGEST", "digest", cli_cell_short, .in = "newest", .absent = "",
+         .at_terminal = "NEWEST DIGEST"},
         {"SINCE", "since", cli_cell_time, .in = "newest", .absent = ""},
         {"KIND", "kind"},
         {"PULLS", "pulls", cli_cell_number, .absent = ""},

@@ -7,7 +7,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -43,12 +42,12 @@ static int fetch_deleted(const struct cli_client *client, const char *repository
 
 static void print_deleted(const json_t *document)
 {
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"TAG", "tag", .blank = "-"},
         {"DIGEST", "digest", cli_cell_digest},
         {"SINCE", "time", cli_cell_time},
         {"BY", "by", .is_minor = true},
-        {cli_heading("RESTORABLE", "CAN RETURN"), "can_return", cli_cell_yes},
+        {"CAN RETURN", "can_return", cli_cell_yes, .at_terminal = "RESTORABLE"},
         {0},
     };
     struct cli_table table;

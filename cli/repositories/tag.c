@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
@@ -186,10 +185,10 @@ static void name_cell(struct cli_table *table, const json_t *end)
 static void print_ends(const json_t *body)
 {
     static const struct cli_column names[] = {{"TAG", NULL, name_cell}, {0}};
-    const struct cli_column columns[] = {
+    static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {cli_heading("EXPIRES", "ENDS"), "ends", cli_cell_time},
+        {"ENDS", "ends", cli_cell_time, .at_terminal = "EXPIRES"},
         {0},
     };
 

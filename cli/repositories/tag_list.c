@@ -5,7 +5,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/lists.h"
+#include "cli/limit_option.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"

@@ -212,17 +212,6 @@ static const struct edit_member members[] = {
     {0},
 };
 
-/* Many users expect "6m" to mean six months, and this mistake removes tags. */
-static void warn_of_minutes(struct setting_call *call, const char *option, const char *value)
-{
-    size_t digits = value != NULL ? strspn(value, "0123456789") : 0;
-
-    if (digits > 0 && strcmp(value + digits, "m") == 0) {
-        edit_warn(call, "in %s %s, m means minutes; for months, use days, such as 180d", option,
-                  value);
-    }
-}
-
 static int read_options(struct setting_call *call)
 {
     json_t *body = edit_keep(call);
@@ -235,8 +224,6 @@ static int read_options(struct setting_call *call)
     }
     cli_add_text(body, "retention", call->name);
     code = edit_apply(call, members);
-    warn_of_minutes(call, "--keep-within", given.within);
-    warn_of_minutes(call, "--keep-pulled", given.pulled);
     return code == CLI_OK && json_object_size(json_object_get(body, "keep")) == 0
                ? cli_fail(
                      CLI_USAGE,

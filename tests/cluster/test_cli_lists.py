@@ -73,12 +73,3 @@ def test_keeping_untagged_images_forever_is_reported_as_a_change(cluster, run):
     first = shop(*words).stdout
     assert "Nothing changed" not in first and "forever" in first, first
     assert "Nothing changed" in shop(*words).stdout
-
-
-def test_retention_warns_that_m_means_minutes(cluster, run):
-    shop = Shop(cluster, run)
-    words = ("retention", "create", shop.name, "--repositories", f"{shop.dev}/**", "--dry-run", "--keep-within")
-
-    for duration, warns in (("6m", True), ("180d", False)):
-        done = shop(*words, duration)
-        assert ("m means minutes" in done.stdout + done.stderr) == warns, done

@@ -1,11 +1,8 @@
-#include "cli/lists.h"
+#include "cli/limit_option.h"
 
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/report.h"
-#include "cli/terminal.h"
-
-#include <unistd.h>
 
 int cli_limit_read(const char *text, size_t *most)
 {
@@ -17,9 +14,4 @@ int cli_limit_read(const char *text, size_t *most)
     }
     *most = (size_t)number;
     return CLI_OK;
-}
-
-const char *cli_heading(const char *at_terminal, const char *in_pipe)
-{
-    return terminal_columns(STDOUT_FILENO) > 0 ? at_terminal : in_pipe;
 }
