@@ -5960,6 +5960,7 @@ components:
         type: {type: string}
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
+        explanation: {type: string, description: The detail in the current wording; absent if that is the same}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: 'The current value, a number or a text; absent if the gate does not count'}
         want: {description: 'The required value, likewise'}
@@ -5969,7 +5970,7 @@ components:
           items: {type: string}
         code: {type: string}
         fix: {type: string}
-        remedy: {type: string, description: The fix with today's spelling of its command; absent if that is the same}
+        remedy: {type: string, description: The fix in the current wording; absent if that is the same}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion

@@ -425,10 +425,10 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
     }
     if (unpack_end(body) != OK || taking.id.size != PROMOTION_ID_SIZE ||
         bytes_find(taking.id, 0) >= 0 || !pipeline_name_is_valid(taking.stage_name)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.automatic does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.automatic: malformed command");
     } else if (promotion_load(context->txn, taking.id, &existing) == OK) {
         promotion_release(&existing);
-        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is taken");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
     } else {
         take_change(&taking, outcome);
     }

@@ -114,7 +114,7 @@ void apply_promotion_await(const struct command_context *context, struct unpacke
         json_object_set_new(details, "approvers", approvers_of(context, &promotion, &evaluation));
         audit_append(context, "promotion.awaiting-approval", promotion.pipeline, id, details);
     } else {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "there is nothing new to tell its approvers");
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the approvers were already notified");
     }
     promotion_release(&promotion);
 }

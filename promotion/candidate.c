@@ -249,7 +249,7 @@ enum error candidate_make(const struct pipeline *pipeline, const struct candidat
         const struct stage *stage = stage_of(pipeline, items[i].repository);
 
         if (stage == NULL) {
-            return fail(why, ERROR_INVALID, "%.*s is of no stage of pipeline %s",
+            return fail(why, ERROR_INVALID, "%.*s does not belong to any stage of pipeline %s",
                         BYTES_ARG(items[i].repository), pipeline->name);
         }
         add_item(out, stage, items[i].repository, &items[i].digest);
@@ -320,7 +320,7 @@ void apply_candidate_put(const struct command_context *context, struct unpacker 
         is_valid = is_valid && items[i].digest.algorithm != 0;
     }
     if (unpack_end(body) != OK || n == 0 || !is_valid) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "candidate.put does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "candidate.put: malformed command");
     } else {
         put(context, name, label, items, n, outcome);
     }

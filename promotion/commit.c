@@ -311,7 +311,7 @@ void apply_promotion_commit(const struct command_context *context, struct unpack
     }
     if (unpack_end(body) != OK || n == 0 || n > most ||
         (n == 3 && !storage_code_is_note(note_code))) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.commit does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.commit: malformed command");
         return;
     }
     if (promotion_load(context->txn, id, &promotion) != OK) {

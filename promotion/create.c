@@ -36,19 +36,20 @@
 /* Without this refusal, a promotion could remove a bad report from an image in a stage that is
  * closed to pushes. */
 #define REFUSED_ATTACHMENT                                                                         \
-    "tag %.*s holds what is attached to an image: promote that image, and it comes along"
+    "tag %.*s holds the attachments of an image: promote that image, and its attachments are "     \
+    "promoted with it"
 
 static enum error check_item(const struct promotion_request_item *item, struct reason *why)
 {
     size_t i;
 
     if (!repository_name_is_valid(item->source)) {
-        return fail(why, ERROR_INVALID, "repo \"%.*s\" is no repository name",
+        return fail(why, ERROR_INVALID, "repo \"%.*s\" is not a valid repository name",
                     item->source.size > 80 ? 80 : (int)item->source.size,
                     (const char *)item->source.data);
     }
     if ((item->root.algorithm == 0) == (item->tag.size == 0)) {
-        return fail(why, ERROR_INVALID, "%.*s: give either a digest or a tag",
+        return fail(why, ERROR_INVALID, "%.*s: specify either a digest or a tag",
                     BYTES_ARG(item->source));
     }
     if (item->tag.size > 0 && !tag_is_valid(item->tag)) {
@@ -59,12 +60,12 @@ static enum error check_item(const struct promotion_request_item *item, struct r
         return fail(why, ERROR_INVALID, REFUSED_ATTACHMENT, BYTES_ARG(item->tag));
     }
     if (item->n_tags > PROMOTION_TAGS_MAX) {
-        return fail(why, ERROR_INVALID, "%.*s: at most %d tags", BYTES_ARG(item->source),
-                    PROMOTION_TAGS_MAX);
+        return fail(why, ERROR_INVALID, "%.*s: at most %d tags are allowed",
+                    BYTES_ARG(item->source), PROMOTION_TAGS_MAX);
     }
     for (i = 0; i < item->n_tags; i++) {
         if (!tag_is_valid(item->tags[i])) {
-            return fail(why, ERROR_INVALID, "%.*s: \"%.*s\" is no valid tag",
+            return fail(why, ERROR_INVALID, "%.*s: \"%.*s\" is not a valid tag",
                         BYTES_ARG(item->source),
                         item->tags[i].size > 128 ? 128 : (int)item->tags[i].size,
                         (const char *)item->tags[i].data);
@@ -83,14 +84,14 @@ enum error promotion_request_check(const struct promotion_request *request, stru
 
     if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
         return fail(why, ERROR_INVALID,
-                    "a promotion needs \"pipeline\" and \"to\": the names of a pipeline and of the "
-                    "stage that it leads to");
+                    "a promotion requires \"pipeline\" and \"to\": the names of the pipeline and "
+                    "of the target stage");
     }
     if (request->kind > KIND_SYNC) {
         return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");
     }
     if (request->n_items == 0 || request->n_items > PROMOTION_ITEMS_MAX) {
-        return fail(why, ERROR_INVALID, "a promotion has 1 to %d items", PROMOTION_ITEMS_MAX);
+        return fail(why, ERROR_INVALID, "a promotion must have 1 to %d items", PROMOTION_ITEMS_MAX);
     }
     if (request->reason.size > PROMOTION_TEXT_MAX) {
         return fail(why, ERROR_INVALID, "the reason is longer than %d bytes", PROMOTION_TEXT_MAX);
@@ -101,7 +102,8 @@ enum error promotion_request_check(const struct promotion_request *request, stru
     for (i = 0; i < request->n_expects && error == OK; i++) {
         if (!repository_name_is_valid(request->expects[i].target) ||
             !tag_is_valid(request->expects[i].tag)) {
-            error = fail(why, ERROR_INVALID, "expect: write \"repository:tag\" of the target");
+            error = fail(why, ERROR_INVALID,
+                         "expect: each key must be a \"repository:tag\" in the target stage");
         }
     }
     return error;
@@ -267,8 +269,8 @@ static bool answer_repeat(const struct command_context *context, struct bytes ke
     }
     if (promotion_load(context->txn, id, &promotion) != OK) {
         (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
-                           "this Idempotency-Key was used for promotion %.*s, which ended long ago "
-                           "and was cut from the history: use a new key",
+                           "this Idempotency-Key was used for promotion %.*s, which has since been "
+                           "removed from the history: use a new key",
                            BYTES_ARG(id));
         return true;
     }
@@ -300,14 +302,14 @@ void apply_promotion_create(const struct command_context *context, struct unpack
     read_request(body, &request);
     if (unpack_end(body) != OK || id.size != PROMOTION_ID_SIZE || bytes_find(id, 0) >= 0 ||
         bytes_find(key, 0) >= 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
     } else if (answer_repeat(context, key, &request_hash, outcome)) {
         /* A repeated request or an error: the outcome is set. */
     } else if (check_request(context, &request, &why) != OK) {
         (void)outcome_fail(outcome, ERROR_INVALID, "%s", why.text);
     } else if (promotion_load(context->txn, id, &existing) == OK) {
         promotion_release(&existing);
-        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is taken");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
     } else {
         promotion_init(&promotion, request.n_items);
         promotion.id = id;

@@ -64,9 +64,10 @@ static void accept(const struct decision *decision)
     PRE(promotion->state == PROMOTION_OPEN);
     slot = approval_slot(promotion, context->actor, &decision->plan_hash);
     if (slot == NULL) {
-        (void)outcome_fail(decision->outcome, ERROR_TOO_LARGE,
-                           "this promotion has %d decisions already: ask for a new one",
-                           APPROVALS_MAX);
+        (void)outcome_fail(
+            decision->outcome, ERROR_TOO_LARGE,
+            "this promotion has reached the limit of %d decisions: request a new promotion",
+            APPROVALS_MAX);
         return;
     }
     *slot = (struct approval){.actor = context->actor,
@@ -102,7 +103,7 @@ static void decide(const struct decision *decision)
     stage = pipeline_stage(pipeline, promotion->to);
     if (stage == NULL) {
         (void)outcome_fail(decision->outcome, ERROR_CONFLICT,
-                           "stage %.*s is not in the pipeline any more: cancel the promotion",
+                           "stage %.*s is no longer in the pipeline: cancel the promotion",
                            BYTES_ARG(promotion->to));
     } else if (gates_check_approver(context->txn, stage, promotion, context->actor,
                                     decision->is_approval, &why) != OK) {
@@ -129,7 +130,7 @@ void apply_promotion_decide(const struct command_context *context, struct unpack
     decision.comment = unpack_string(body, PROMOTION_TEXT_MAX);
     unpack_digest(body, &decision.plan_hash);
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.approve does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.approve: malformed command");
         return;
     }
     if (apply_load_plan(context, id, &decision.plan_hash, &promotion, outcome)) {
@@ -148,7 +149,7 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
     id = unpack_string(body, PROMOTION_ID_SIZE);
     reason = unpack_string(body, PROMOTION_TEXT_MAX);
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.cancel does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.cancel: malformed command");
         return;
     }
     if (!apply_load_open(context, id, &promotion, outcome)) {
@@ -160,8 +161,8 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
         apply_answer(outcome, promotion.id, OK, "", "", false);
     } else {
         (void)outcome_fail(outcome, ERROR_NOT_ELIGIBLE,
-                           "%.*s may not cancel this: only the account that asked for it, and "
-                           "those that may approve in the target",
+                           "%.*s cannot cancel this promotion: only its requester and users with "
+                           "the approve permission on the target can",
                            BYTES_ARG(context->actor));
     }
     promotion_release(&promotion);

@@ -27,8 +27,8 @@ enum error environment_of_revision(struct catalog_txn *txn, const struct pipelin
 
         if (revision >= 1 && revision <= last) {
             return fail(why, ERROR_NOT_FOUND,
-                        "revision %llu of stage %s was cut from the history, since its images are "
-                        "gone: caisson stage history lists those that are left",
+                        "revision %llu of stage %s was removed from the history, because its "
+                        "images were deleted: caisson stage history lists the remaining revisions",
                         (unsigned long long)revision, stage->name);
         }
         if (last <= 1) {
@@ -116,8 +116,8 @@ enum error environment_check_kept(struct catalog_txn *txn, const struct environm
     }
     clock_format(complete_ms, time);
     return fail(why, ERROR_NOT_FOUND,
-                "what stage %s had then is no longer known: the history of its tags was cut, and "
-                "is complete from %s on (see caisson gc show)",
+                "the content of stage %s at that time is no longer known, because its tag history "
+                "only goes back to %s (see caisson gc show)",
                 part->stage->name, time);
 }
 

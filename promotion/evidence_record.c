@@ -191,15 +191,15 @@ static enum error check_recording(struct catalog_txn *txn, const struct recordin
     enum error error = policy_load(txn, recording->pipeline, &pipeline, why);
 
     if (error == OK && !digest_equal(&pipeline->trust_revision, &recording->place.trust)) {
-        error = fail(why, ERROR_CONFLICT, "the keys of pipeline %.*s changed meanwhile",
+        error = fail(why, ERROR_CONFLICT, "the keys of pipeline %.*s were changed in the meantime",
                      BYTES_ARG(recording->pipeline));
     }
     if (error == OK && recording->finding.verifier_revision < finding_newest_verifier(txn)) {
-        error = fail(why, ERROR_CONFLICT, "a newer version verifies evidence by now");
+        error = fail(why, ERROR_CONFLICT, "a newer version now verifies evidence");
     }
     if (error == OK && (catalog_blob(txn, &recording->place.subject, &blob) != OK ||
                         catalog_blob(txn, &recording->place.evidence, &blob) != OK)) {
-        error = fail(why, ERROR_MANIFEST_UNKNOWN, "the image or its evidence is not there");
+        error = fail(why, ERROR_MANIFEST_UNKNOWN, "the image or its evidence does not exist");
     }
     pipeline_release(pipeline);
     return error;
@@ -213,7 +213,7 @@ void apply_evidence_record(const struct command_context *context, struct unpacke
     enum error error;
 
     if (read_recording(body, &recording) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "evidence.record does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "evidence.record: malformed command");
         return;
     }
     error = check_recording(context->txn, &recording, &why);

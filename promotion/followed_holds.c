@@ -275,7 +275,7 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
     size_t i;
 
     if (!is_valid(holds, hidden)) {
-        return fail(why, ERROR_INVALID, "the followed site sent something else than a list");
+        return fail(why, ERROR_INVALID, "the response of the followed site is not a list");
     }
     comparison.hidden = json_object();
     comparison.here = json_object();
@@ -292,11 +292,12 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
     lift_the_rest(&comparison);
     json_decref(comparison.hidden);
     json_decref(comparison.here);
-    return comparison.is_cut ? fail(why, ERROR_TOO_LARGE,
-                                    "not all were taken over, since %u freezes and quarantines are "
-                                    "in force here: lift some, here or there",
-                                    HOLDS_MAX - HOLDS_SPARE)
-                             : OK;
+    return comparison.is_cut
+               ? fail(why, ERROR_TOO_LARGE,
+                      "not all holds were copied, because the limit of %u active freezes and "
+                      "quarantines is reached: lift some here or at the followed site",
+                      HOLDS_MAX - HOLDS_SPARE)
+               : OK;
 }
 
 void command_hold_change(struct buffer *out, const struct command_id *id,

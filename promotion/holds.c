@@ -591,7 +591,7 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);
     unpack_scope(body, &hold);
     if (unpack_end(body) != OK || !is_valid(&hold)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "hold.put does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "hold.put: malformed command");
         return;
     }
     if (!scope_check(context->txn, &hold, outcome)) {
@@ -599,10 +599,12 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
     }
     take_out_ended(context);
     if (table_get(context->txn, TABLE_HOLDS, hold.id, &before) == OK) {
-        (void)outcome_fail(outcome, ERROR_EXISTS, "this hold id is taken");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this hold id is already in use");
     } else if (table_count(context->txn, TABLE_HOLDS) >= HOLDS_MAX) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "%d freezes and quarantines are in force: lift some first", HOLDS_MAX);
+        (void)outcome_fail(
+            outcome, ERROR_TOO_LARGE,
+            "the limit of %d active freezes and quarantines is reached: lift some first",
+            HOLDS_MAX);
     } else {
         save_hold(context, &hold);
         if (hold.blocks_pull) {
@@ -623,12 +625,12 @@ void apply_hold_lift(const struct command_context *context, struct unpacker *bod
     id = unpack_string(body, PROMOTION_ID_SIZE);
     reason = unpack_string(body, HOLD_REASON_MAX);
     if (unpack_end(body) != OK || id.size != PROMOTION_ID_SIZE) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "hold.lift does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "hold.lift: malformed command");
         return;
     }
     if (table_get(context->txn, TABLE_HOLDS, id, &value) != OK) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND,
-                           "no freeze or quarantine with this id is in force");
+                           "there is no active freeze or quarantine with this id");
         return;
     }
     hold_read(id, value, &hold);

@@ -88,8 +88,8 @@ static enum error check_target(struct import *import, struct reason *why)
 
     if (virtual_of_repository(import->context->txn, import->target, &virtual, &name)) {
         return fail(why, ERROR_INVALID,
-                    "%.*s is a name of the virtual repository %.*s, in which nothing is stored: "
-                    "import into a repository outside of it",
+                    "%.*s is in the virtual repository %.*s, which stores no content: import into "
+                    "a repository outside of it",
                     BYTES_ARG(import->target), BYTES_ARG(virtual.name));
     }
     catalog_write_rule(import->context->txn, import->target, &rule);
@@ -98,15 +98,16 @@ static enum error check_target(struct import *import, struct reason *why)
     }
     if (rule.mode != WRITE_PROMOTION_ONLY) {
         return fail(why, ERROR_INVALID,
-                    "%.*s is in no promotion-only stage: import into it without --as-release",
+                    "%.*s is not in a promotion-only stage: import into it without --as-release",
                     BYTES_ARG(import->target));
     }
     if (table_first_key(tag_interval_cursor(import->context->txn, import->target, BYTES_NONE),
                         &first) ||
         catalog_cut_mark(import->context->txn, HISTORY_TAGS, import->target).n > 0) {
-        return fail(why, ERROR_EXISTS,
-                    "%.*s has had images already: after the first import it takes only promotions",
-                    BYTES_ARG(import->target));
+        return fail(
+            why, ERROR_EXISTS,
+            "%.*s has already had images: after the first import, it accepts only promotions",
+            BYTES_ARG(import->target));
     }
     error = policy_load(import->context->txn, rule.pipeline, &import->pipeline, why);
     if (error == OK) {
@@ -357,12 +358,12 @@ void import_apply(const struct command_context *context, struct bytes body,
     struct promotion existing;
 
     if (!read_body(body, &import)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "stage.import does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "stage.import: malformed command");
         return;
     }
     if (promotion_load(context->txn, import.id, &existing) == OK) {
         promotion_release(&existing);
-        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is taken");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
         return;
     }
     outcome->error = prepare(&import, &outcome->why);

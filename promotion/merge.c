@@ -330,7 +330,7 @@ void apply_attachment_merge(const struct command_context *context, struct unpack
     read_merging(body, &merging);
     if (unpack_end(body) != OK || merging.made.digest.algorithm == 0 ||
         !attachment_subject(merging.tag, &subject)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "attachment.merge does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "attachment.merge: malformed command");
         return;
     }
     if (apply_load_open(context, id, &promotion, outcome)) {

@@ -204,9 +204,10 @@ static void save_override(const struct command_context *context, struct promotio
     struct override *slot = override_slot(promotion, override);
 
     if (slot == NULL) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "this promotion has %d overrides already: ask for a new one",
-                           OVERRIDES_MAX);
+        (void)outcome_fail(
+            outcome, ERROR_TOO_LARGE,
+            "this promotion has reached the limit of %d overrides: request a new promotion",
+            OVERRIDES_MAX);
         return;
     }
     *slot = *override;
@@ -232,7 +233,7 @@ static void give(const struct command_context *context, struct promotion *promot
     stage = pipeline_stage(pipeline, promotion->to);
     if (stage == NULL) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "stage %.*s is not in the pipeline any more: cancel the promotion",
+                           "stage %.*s is no longer in the pipeline: cancel the promotion",
                            BYTES_ARG(promotion->to));
         pipeline_release(pipeline);
         return;
@@ -269,7 +270,7 @@ void apply_promotion_override(const struct command_context *context, struct unpa
     unpack_digest(body, &override.plan_hash);
     if (unpack_end(body) != OK || override.gates.size == 0 || override.reason.size == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "an override names the gates, and says why in its reason");
+                           "an override requires a list of gates and a reason");
         return;
     }
     if (apply_load_plan(context, id, &override.plan_hash, &promotion, outcome)) {

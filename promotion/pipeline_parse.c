@@ -89,8 +89,8 @@ static enum error stage_gates(const json_t *gates, const struct pipeline *pipeli
         }
         if (repeats_webhook(out, gate)) {
             error = fail(why, ERROR_INVALID,
-                         "stage %s, gate %s: two webhooks have the same id, so that the answer of "
-                         "one would count for both",
+                         "stage %s, gate %s: two webhooks have the same id, so the response of one "
+                         "would apply to both",
                          out->name, gate->id);
             gate_release(gate);
             return error;
@@ -137,10 +137,9 @@ static enum error stage_automatic(const json_t *value, struct stage *out, struct
 {
     if (value != NULL &&
         !(json_is_string(value) && strcmp(json_string_value(value), "newest") == 0)) {
-        return fail(
-            why, ERROR_INVALID,
-            "stage %s: auto must be newest, or left out: nothing is promoted by itself then",
-            out->name);
+        return fail(why, ERROR_INVALID,
+                    "stage %s: auto must be newest; omit it to turn off automatic promotions",
+                    out->name);
     }
     out->is_automatic = value != NULL;
     return OK;
@@ -284,8 +283,9 @@ static enum error resolve_from(struct pipeline *pipeline, const json_t *stages, 
                           : NULL;
         if (stage->from == NULL) {
             pipeline_stage_names(pipeline, names, sizeof names);
-            return fail(why, ERROR_INVALID, "stage %s: from must name a stage of it: %s",
-                        stage->name, names);
+            return fail(why, ERROR_INVALID,
+                        "stage %s: from must be one of the pipeline's stages: %s", stage->name,
+                        names);
         }
     }
     return OK;
@@ -301,36 +301,33 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
     for (; up != NULL; up = up->from) {
         if (up == stage || ++steps > STAGES_MAX) {
             return fail(why, ERROR_INVALID,
-                        "stage %s comes from itself: from must not go in a "
-                        "circle",
-                        stage->name);
+                        "stage %s is its own source: from must not form a cycle", stage->name);
         }
     }
     if (stage->is_remote && (stage->from != NULL || stage->n_gates > 0)) {
         return fail(why, ERROR_INVALID,
-                    "stage %s holds what a remote brings from another registry: it has no from and "
-                    "no gates. Put the gates on the stage that comes after it",
+                    "stage %s holds the images that a remote caches from another registry, so it "
+                    "cannot have from or gates. Put the gates on the next stage",
                     stage->name);
     }
     if (stage->n_gates > 0 && !stage->is_promotion_only) {
         return fail(why, ERROR_INVALID,
-                    "stage %s has gates, but write is open, so that a push walks around them: set "
-                    "write to promotion-only",
+                    "stage %s has gates, but write is open, so a push would bypass them: set write "
+                    "to promotion-only",
                     stage->name);
     }
     if (stage->from == NULL && stage->is_promotion_only) {
         return fail(why, ERROR_INVALID,
-                    "stage %s is promotion-only, but nothing leads to it: say from which stage",
-                    stage->name);
+                    "stage %s is promotion-only, but has no source stage: set from", stage->name);
     }
     if (stage->from == NULL && stage->is_automatic) {
-        return fail(why, ERROR_INVALID,
-                    "stage %s has auto, but nothing leads to it: say from which stage",
+        return fail(why, ERROR_INVALID, "stage %s has auto, but no source stage: set from",
                     stage->name);
     }
     if (stage->from != NULL && stage->from->repos.wildcard != stage->repos.wildcard) {
         return fail(why, ERROR_INVALID,
-                    "stages %s and %s need the same wildcard in %s, so that names map",
+                    "stages %s and %s need the same wildcard in %s, so that repository names can "
+                    "be mapped between them",
                     stage->from->name, stage->name, field_name("repos"));
     }
     for (i = 0; &pipeline->stages[i] != stage; i++) {
@@ -340,9 +337,10 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
             return fail(why, ERROR_INVALID, "there are two stages with the name %s", stage->name);
         }
         if (repository_pattern_overlap(&other->repos, &stage->repos)) {
-            return fail(why, ERROR_INVALID,
-                        "%s of the stages %s and %s overlap: a repository has one stage",
-                        field_name("repos"), other->name, stage->name);
+            return fail(
+                why, ERROR_INVALID,
+                "%s of the stages %s and %s overlap: a repository can belong to only one stage",
+                field_name("repos"), other->name, stage->name);
         }
     }
     return pipeline_check_receipts(pipeline, stage, why);
@@ -363,7 +361,8 @@ static enum error parse_groups(const json_t *groups, struct reason *why)
 
         if (!pipeline_name_is_valid(bytes_of_string(name))) {
             return fail(why, ERROR_INVALID,
-                        "group names are lower-case letters, digits and dashes, not \"%.64s\"",
+                        "a group name must consist of lower-case letters, digits and dashes, "
+                        "unlike \"%.64s\"",
                         name);
         }
         snprintf(place, sizeof place, "group %s", name);
@@ -457,8 +456,10 @@ static enum error parse_name(struct pipeline *out, struct bytes expected, struct
     }
     out->name = json_string_value(name);
     if (expected.size > 0 && !bytes_equal_string(expected, out->name)) {
-        return fail(why, ERROR_INVALID, "the document is of pipeline %s, but was put to " BYTES_FMT,
-                    out->name, BYTES_ARG(expected));
+        return fail(
+            why, ERROR_INVALID,
+            "the document describes pipeline %s, but the request is for pipeline " BYTES_FMT,
+            out->name, BYTES_ARG(expected));
     }
     return OK;
 }
@@ -495,7 +496,8 @@ enum error pipeline_parse_at(unsigned level, struct bytes json, struct bytes exp
     pipeline_write(pipeline, &canonical);
     if (buffer_status(&canonical) != OK) {
         error = fail(why, ERROR_TOO_LARGE,
-                     "the pipeline is over the limit of %u bytes as it is kept", PIPELINE_SIZE_MAX);
+                     "the stored form of the pipeline is over the limit of %u bytes",
+                     PIPELINE_SIZE_MAX);
         pipeline_release(pipeline);
     } else {
         digest_of(DIGEST_SHA256, buffer_view(&canonical), &pipeline->revision);

@@ -480,6 +480,29 @@ static bool follows_its_part(struct catalog_txn *txn, const struct promotion *pr
            stage_tag_names_part(txn, &promotion->items[0], promotion->items[0].tags[0].name);
 }
 
+/* Replace the reason why a source is not in the stage before the target with one that names the
+ * stages. Unlike other reasons of a plan, this one is never stored: the sources of an automatic
+ * promotion are always in that stage. */
+static void explain_wrong_stage(const struct pipeline *pipeline, const struct stage *target,
+                                const struct promotion *promotion, struct reason *why)
+{
+    const struct stage *from = target->from;
+    struct bytes capture;
+
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        struct bytes source = promotion->items[i].source;
+
+        if (!repository_pattern_match(&from->repos, source, &capture)) {
+            (void)fail(why, ERROR_NOT_FOUND,
+                       "cannot promote %.*s to stage %s of pipeline %s, which accepts images only "
+                       "from stage %s (%.*s): the image must be in %s first",
+                       BYTES_ARG(source), target->name, pipeline->name, from->name,
+                       BYTES_ARG(from->repos.text), from->name);
+            return;
+        }
+    }
+}
+
 enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
                      const struct promotion_request *request, struct promotion *out,
                      struct reason *why)
@@ -504,6 +527,9 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     }
     if (error == OK) {
         error = map_items(stage, out, why);
+        if (error == ERROR_NOT_FOUND) {
+            explain_wrong_stage(pipeline, stage, out, why);
+        }
     }
     if (error != OK) {
         return error;

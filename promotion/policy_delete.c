@@ -74,10 +74,11 @@ static bool is_free(const struct command_context *context, struct bytes name,
     }
     HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
         if (concerns(&hold, pipeline)) {
-            (void)outcome_fail(outcome, ERROR_CONFLICT,
-                               "a hold is in force in pipeline " BYTES_FMT
-                               ": end it first, with caisson hold delete " BYTES_FMT,
-                               BYTES_ARG(name), BYTES_ARG(hold.id));
+            (void)outcome_fail(
+                outcome, ERROR_CONFLICT,
+                "pipeline " BYTES_FMT
+                " has an active hold: lift it first with caisson hold delete " BYTES_FMT,
+                BYTES_ARG(name), BYTES_ARG(hold.id));
             break;
         }
     }

@@ -37,7 +37,7 @@ static enum error check_apart(const struct pipeline *pipeline, const struct pipe
             if (repository_pattern_overlap(&ours->repos, &theirs->repos)) {
                 return fail(why, ERROR_INVALID,
                             "stage %s: %s \"%.*s\" overlap \"%.*s\" of pipeline %s: a repository "
-                            "belongs to one pipeline",
+                            "can belong to only one pipeline",
                             ours->name, field_name("repos"), BYTES_ARG(ours->repos.text),
                             BYTES_ARG(theirs->repos.text), other->name);
             }
@@ -59,10 +59,9 @@ static enum error check_receipts(const struct pipeline *pipeline, const struct p
 
 static enum error refuse_groups(const char *place, struct reason *why)
 {
-    return fail(
-        why, ERROR_INVALID,
-        "%s: groups of the cluster need a newer version at every member: upgrade them first",
-        place);
+    return fail(why, ERROR_INVALID,
+                "%s: cluster groups require a newer version on all nodes: upgrade them first",
+                place);
 }
 
 /* Older members refuse an unknown type of gate with ERROR_INVALID. This one must do the same, since
@@ -75,19 +74,18 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
     size_t i, k;
 
     if (time != NULL) {
-        return fail(why, ERROR_INVALID,
-                    "%s: write it in UTC, such as 2026-12-24T18:00:00Z, until every member is "
-                    "upgraded",
-                    time);
+        return fail(
+            why, ERROR_INVALID,
+            "%s: write it in UTC, such as 2026-12-24T18:00:00Z, until all nodes are upgraded",
+            time);
     }
     if (level < LEVEL_GUARANTEES && trust_has_trusted_root(pipeline->trust)) {
-        return fail(why, ERROR_INVALID,
-                    "roots: give pem instead of %s until every member is upgraded",
+        return fail(why, ERROR_INVALID, "roots: use pem instead of %s until all nodes are upgraded",
                     field_name("trustedRoot"));
     }
     if (level < LEVEL_GUARANTEES && trust_has_scanner(pipeline->trust)) {
         return fail(why, ERROR_INVALID,
-                    "keys: a scanner needs a newer version at every member: upgrade them first");
+                    "keys: a scanner requires a newer version on all nodes: upgrade them first");
     }
     if (pipeline->changes.level > level) {
         return refuse_groups("changes", why);
@@ -99,18 +97,18 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
             return refuse_groups(stage->name, why);
         }
         if (stage->is_remote && level < LEVEL_REMOTES) {
-            return fail(why, ERROR_INVALID,
-                        "stage %s: write must be open or promotion-only until every member is "
-                        "upgraded",
-                        stage->name);
+            return fail(
+                why, ERROR_INVALID,
+                "stage %s: write must be open or promotion-only until all nodes are upgraded",
+                stage->name);
         }
         for (k = 0; k < stage->n_gates; k++) {
             unsigned needed = gate_level(&stage->gates[k]);
 
             if (needed > level) {
                 return fail(why, ERROR_INVALID,
-                            "stage %s, gate %s: it needs feature level %u, and the cluster "
-                            "is at %u: upgrade every member first",
+                            "stage %s, gate %s: it requires feature level %u, but the cluster is "
+                            "at level %u: upgrade all nodes first",
                             stage->name, stage->gates[k].id, needed, level);
             }
         }

@@ -200,7 +200,7 @@ void apply_pipeline_put(const struct command_context *context, struct unpacker *
     document = unpack_string(body, PIPELINE_SIZE_MAX);
     unpack_digest(body, &expected);
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.put does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.put: malformed command");
         return;
     }
     if (policy_find(context->txn, putting.name, &putting.before) != OK) {
@@ -208,8 +208,8 @@ void apply_pipeline_put(const struct command_context *context, struct unpacker *
     }
     if (expected.algorithm != 0 && !digest_equal(&expected, &putting.before.revision)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "pipeline %.*s was changed meanwhile: read it again, and put the change "
-                           "on what is there now",
+                           "pipeline %.*s was changed in the meantime: read it again, and apply "
+                           "your change to the current version",
                            BYTES_ARG(putting.name));
         return;
     }
@@ -238,14 +238,16 @@ static enum error check_say(const struct putting *putting, const struct policy_c
         (!approvers_include(txn, &(*in_force)->changes, actor) || catalog_is_robot(txn, actor)) &&
         (is_approval || !bytes_equal(actor, change->author))) {
         return fail(why, ERROR_NOT_ELIGIBLE,
-                    "%.*s has no say about changes of pipeline %.*s: its \"changes\" names who has",
+                    "%.*s cannot approve or reject changes to pipeline %.*s: its \"changes\" "
+                    "setting lists who can",
                     BYTES_ARG(actor), BYTES_ARG(putting->name));
     }
     if (error == OK && is_approval && policy_change_has_lapsed(txn, change)) {
-        return fail(why, ERROR_CONFLICT,
-                    "%.*s, who proposed this change, was removed or disabled, or lost the right to "
-                    "make it: reject it, or let somebody who has that right submit it again",
-                    BYTES_ARG(change->author));
+        return fail(
+            why, ERROR_CONFLICT,
+            "%.*s, who proposed this change, was removed or disabled, or lost the permission to "
+            "make it: reject the change, or have a user with that permission submit it again",
+            BYTES_ARG(change->author));
     }
     return error;
 }
@@ -335,7 +337,7 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
     unpack_digest(body, &revision);
     is_approval = unpack_bool(body);
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.decide does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.decide: malformed command");
         return;
     }
     if (policy_find(context->txn, putting.name, &putting.before) == OK &&
@@ -351,8 +353,8 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
     }
     if (!digest_equal(&change.revision, &revision)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "another change of pipeline %.*s waits than the one you looked at: look "
-                           "again, then decide",
+                           "the pending change of pipeline %.*s is not the one that you reviewed: "
+                           "review it again, then decide",
                            BYTES_ARG(putting.name));
         return;
     }

@@ -39,15 +39,16 @@ static json_t *consequence_of(const struct pipeline *pipeline, const struct stag
                               bool is_same_place)
 {
     if (after != NULL && after->receipts.size > 0 && !is_same_place) {
-        return json_sprintf("new ones are made in " BYTES_FMT ", and admission control refuses "
-                            "pods until its policy names that repository",
-                            BYTES_ARG(after->receipts));
+        return json_sprintf(
+            "new receipts are created in " BYTES_FMT
+            ", and admission control rejects pods until its policy uses that repository",
+            BYTES_ARG(after->receipts));
     }
     return json_sprintf("%s, so admission control refuses pods with such an image",
                         pipeline == NULL ? "the pipeline is deleted"
                         : after == NULL  ? "the stage is removed or renamed"
                         : is_same_place  ? "the stage gets other repositories"
-                                         : "the stage makes no receipts any more");
+                                         : "the stage no longer creates receipts");
 }
 
 /* It foresees what judge() in stage_receipts.c decides after stage_receipts_configure(). */

@@ -1,79 +1,187 @@
 #include "promotion/remedy.h"
 
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/json.h"
+#include "promotion/remedy_wordings.h"
+
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
-#define ANY_ARGUMENTS (-1)
+#define CAPTURES_MAX 9
+/* Limits the recursion for a text that nests itself. The rest is shown as it is. */
+#define DEPTH_MAX 16
 
-struct spelling {
-    const char *lead; /* What stands before the command; "": it begins the text. */
-    const char *released, *today;
-    int n_arguments; /* The number of words between the command and the end of the text. */
+struct match {
+    struct bytes captures[CAPTURES_MAX];
+    const char *nested; /* The start of the capture of %r; NULL: none. */
+    const char *end;    /* The end of the text, or the "; " before its next clause. */
 };
 
-static const struct spelling of_gates[] = {
-    {" has to run: ", "caisson status-check", "caisson check create", ANY_ARGUMENTS},
-    {": ", "caisson drill handover", "caisson drill run handover", ANY_ARGUMENTS},
-    {": see ", "caisson drill --help", "caisson drill run --help", 0},
-    {": ", "caisson freeze lift", "caisson hold delete", 1},
-    {": ", "caisson quarantine lift", "caisson hold delete", 1},
-    {"", "caisson verify-copies", "caisson image verify", ANY_ARGUMENTS},
-    {0},
+struct output {
+    char *text;
+    size_t size, used;
 };
 
-static const struct spelling of_errors[] = {
-    {"): wait for the end, or run ", "caisson freeze lift", "caisson hold delete", 1},
-    {" that contain it, or run ", "caisson quarantine lift", "caisson hold delete", 1},
-    {" nothing to go back to: see ", "caisson env", "caisson stage history", 0},
-    {"`, or make it with `", "caisson pipeline apply", "caisson apply", 2},
-    {" waits: put one with ", "caisson pipeline apply", "caisson apply", 0},
-    {0},
-};
-
-static bool follows_lead(const char *text, const char *command, const char *lead)
+static void put(struct output *out, struct bytes text)
 {
-    size_t before = (size_t)(command - text), size = strlen(lead);
+    size_t room = out->size - 1 - out->used, n = text.size < room ? text.size : room;
 
-    return size == 0 ? before == 0 : before >= size && memcmp(command - size, lead, size) == 0;
+    memcpy(out->text + out->used, text.data, n);
+    out->used += n;
+    out->text[out->used] = '\0';
 }
 
-static bool has_arguments(const char *rest, int wanted)
+/* The most bytes that a placeholder of this kind can match at the start of text. */
+static size_t longest_capture(char kind, const char *text)
 {
-    int n = 0;
+    const char *colon = kind == 'l' ? strstr(text, ": ") : NULL;
 
-    if (*rest != ' ' && *rest != '\0') {
-        return false; /* The command is only the start of a longer word. */
-    }
-    for (; *rest != '\0'; rest++) {
-        n += *rest == ' ';
-    }
-    return wanted == ANY_ARGUMENTS || n == wanted;
+    return kind == 'w' ? strcspn(text, " ") : colon != NULL ? (size_t)(colon - text) : strlen(text);
 }
 
-static const char *respell(const struct spelling *spellings, const char *text, char *out,
-                           size_t size)
+/* n: the number of placeholders before pattern. */
+static bool matches(const char *pattern, const char *text, size_t n, struct match *match)
 {
-    for (const struct spelling *one = spellings; one->released != NULL; one++) {
-        for (const char *at = text; (at = strstr(at, one->released)) != NULL; at++) {
-            const char *rest = at + strlen(one->released);
+    size_t longest;
+    char kind;
 
-            if (follows_lead(text, at, one->lead) && has_arguments(rest, one->n_arguments)) {
-                snprintf(out, size, "%.*s%s%s", (int)(at - text), text, one->today, rest);
-                return out;
-            }
+    for (; *pattern != '\0' && *pattern != '%'; pattern++) {
+        if (*pattern != '|' && *pattern != *text++) {
+            return false;
         }
     }
-    snprintf(out, size, "%s", text);
+    if (*pattern == '\0') {
+        match->end = text;
+        return *text == '\0' || strncmp(text, "; ", 2) == 0;
+    }
+    PRE(n < CAPTURES_MAX);
+    kind = pattern[1];
+    longest = longest_capture(kind, text);
+    for (size_t i = 0; i <= longest; i++) {
+        size_t size = kind == 's' || kind == 'r' ? longest - i : i;
+
+        if ((kind != 'w' || (size > 0 && text[size - 1] != ':')) &&
+            matches(pattern + 2, text + size, n + 1, match)) {
+            match->captures[n] = bytes_of(text, size);
+            match->nested = kind == 'r' ? text : match->nested;
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *find_in(const struct wording *table, const char *text, struct match *match)
+{
+    for (; table->stored != NULL; table++) {
+        if (matches(table->stored, text, 0, match)) {
+            return table->shown;
+        }
+    }
+    return NULL;
+}
+
+static void reword(const struct wording *table, const char *text, unsigned depth,
+                   struct output *out)
+{
+    struct match match = {.nested = NULL};
+    const char *shown = find_in(table, text, &match);
+
+    if (shown == NULL && table != remedy_errors) {
+        shown = find_in(remedy_errors, text, &match);
+    }
+    if (shown == NULL || depth == DEPTH_MAX) {
+        put(out, bytes_of_string(text));
+        return;
+    }
+    for (; *shown != '\0'; shown++) {
+        struct bytes part = *shown == '$' ? match.captures[*++shown - '1'] : bytes_of(shown, 1);
+
+        if (match.nested != NULL && (const char *)part.data == match.nested) {
+            reword(table, match.nested, depth + 1, out);
+        } else {
+            put(out, part);
+        }
+    }
+    if (*match.end != '\0') {
+        put(out, BYTES_LITERAL("; "));
+        reword(table, match.end + 2, depth + 1, out);
+    }
+}
+
+static const char *reword_into(const struct wording *table, const char *text, char *out,
+                               size_t size)
+{
+    PRE(size > 0);
+    out[0] = '\0';
+    reword(table, text, 0, &(struct output){out, size, 0});
     return out;
+}
+
+const char *remedy_reword_detail(const char *detail, char *out, size_t size)
+{
+    return reword_into(remedy_details, detail, out, size);
 }
 
 const char *remedy_respell(const char *remedy, char *out, size_t size)
 {
-    return respell(of_gates, remedy, out, size);
+    return reword_into(remedy_fixes, remedy, out, size);
 }
 
 const char *remedy_respell_in_error(const char *message, char *out, size_t size)
 {
-    return respell(of_errors, message, out, size);
+    return reword_into(remedy_errors, message, out, size);
+}
+
+/* --- views ------------------------------------------------------------------------------------ */
+
+static void add_reworded(json_t *gate, const char *from, const struct wording *table,
+                         const char *to)
+{
+    const char *stored = json_member_string(gate, from);
+    char shown[REMEDY_SIZE];
+
+    json_object_del(gate, to);
+    if (stored != NULL && strcmp(reword_into(table, stored, shown, sizeof shown), stored) != 0) {
+        json_object_set_new(gate, to, json_of_text(bytes_of_string(shown)));
+    }
+}
+
+void remedy_add_to_gate(json_t *gate)
+{
+    add_reworded(gate, "detail", remedy_details, "explanation");
+    add_reworded(gate, "fix", remedy_fixes, "remedy");
+}
+
+/* The summary that view.c writes for a promotion that this gate stops, from the members detail and
+ * fix if the gate has them. NULL if the gate passes. The caller owns the result. */
+static json_t *summary_of(const json_t *gate, const char *detail, const char *fix)
+{
+    const char *id = json_member_string(gate, "id");
+
+    detail = json_member_string(gate, json_object_get(gate, detail) != NULL ? detail : "detail");
+    fix = json_member_string(gate, json_object_get(gate, fix) != NULL ? fix : "fix");
+    return id != NULL && detail != NULL && fix != NULL
+               ? json_sprintf("gate %s: %s; %s", id, detail, fix)
+               : NULL;
+}
+
+void remedy_add_to_promotion(json_t *promotion)
+{
+    const json_t *summary = json_object_get(promotion, "summary");
+    json_t *gate;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "gates"), i, gate)
+    {
+        json_t *stored = summary_of(gate, "detail", "fix"), *shown;
+
+        remedy_add_to_gate(gate);
+        shown = json_equal(stored, summary) ? summary_of(gate, "explanation", "remedy") : NULL;
+        if (shown != NULL && !json_equal(shown, summary)) {
+            json_object_set(promotion, "explanation", shown);
+        }
+        json_decref(shown);
+        json_decref(stored);
+    }
 }

@@ -1,20 +1,31 @@
 #ifndef PROMOTION_REMEDY_H
 #define PROMOTION_REMEDY_H
 
+#include <jansson.h>
 #include <stddef.h>
 
-/* What the state machine stores or answers keeps the commands that it was released with. People
- * get today's spellings. A command is replaced only by whole words, and only after the words with
- * which Caisson recommends it, so that quoted names and comments stay as they are.
+/* The texts of gates, plans and refused approvals are stored in the replicated state, so they keep
+ * the wording and the commands that they were released with. These functions translate them for
+ * display, using the tables of promotion/remedy_wordings.h. Quoted names, comments and reasons are
+ * never changed. Never call them from apply.
  *
- * Both functions write the result to out, cut it to size bytes with the NUL, and return out. */
+ * The first three write the result to out, cut it to size bytes with the NUL, and return out. */
 
-/* Has room for every remedy of a gate. */
+/* Has room for every detail and remedy of a gate. */
 #define REMEDY_SIZE 4096
 
+/* detail: the "detail" of a gate. */
+const char *remedy_reword_detail(const char *detail, char *out, size_t size);
 /* remedy: the "fix" of a gate, or one of its "fixes". */
 const char *remedy_respell(const char *remedy, char *out, size_t size);
-/* message: of an error. Only a remedy at its very end is replaced. */
+/* message: of an error. */
 const char *remedy_respell_in_error(const char *message, char *out, size_t size);
+
+/* Set "explanation" and "remedy" in the view of a gate to its reworded "detail" and "fix". Each is
+ * removed if the rewording changes nothing. */
+void remedy_add_to_gate(json_t *gate);
+/* Do that for all "gates" of a promotion's view. If its "summary" quotes a gate that was reworded,
+ * also set the promotion's "explanation" to the reworded summary. */
+void remedy_add_to_promotion(json_t *promotion);
 
 #endif

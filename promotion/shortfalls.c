@@ -96,8 +96,8 @@ static void add_incomplete(const struct promotion *promotion, const struct gate_
                       json_sprintf("an incomplete scan result blocks the promotion " BYTES_FMT,
                                    BYTES_ARG(promotion->id)),
                       "remedy",
-                      json_sprintf("Close the gap that `caisson why " BYTES_FMT
-                                   "` names, or add its reason to allow_incomplete",
+                      json_sprintf("Fix the cause that `caisson why " BYTES_FMT
+                                   "` reports, or add its reason to allow_incomplete",
                                    BYTES_ARG(promotion->id))));
     }
     json_decref(what);
@@ -230,8 +230,8 @@ json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference)
     json_t *known = json_array_size(after) > 0 ? find_places(before) : NULL, *warnings = NULL;
 
     if (json_is_null(after)) {
-        return json_pack("[s]", "there are too many accounts to foresee whether all gates can "
-                                "still pass: run caisson doctor afterwards");
+        return json_pack("[s]", "there are too many accounts to check in advance whether all gates "
+                                "can still pass: run caisson doctor afterward");
     }
     for (size_t i = 0; i < json_array_size(after); i++) {
         const json_t *shortfall = json_array_get(after, i);

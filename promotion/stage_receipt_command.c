@@ -142,7 +142,7 @@ static void apply_store(const struct command_context *context, struct unpacker *
     unpack_digest(body, &id);
     unpack_digest(body, &subject);
     if (!pieces_unpack(body, pieces) || unpack_end(body) != OK || id.algorithm == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");
         return;
     }
     if (!receipted_image_load(context->txn, &id, &image)) {
@@ -165,6 +165,6 @@ void apply_stage_receipt(const struct command_context *context, struct unpacker 
     } else if (n == STORE_FIELDS) {
         apply_store(context, body, outcome);
     } else {
-        (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");
     }
 }

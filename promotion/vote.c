@@ -250,8 +250,8 @@ static void save(const struct command_context *context, const struct tally *tall
     if (drop_ended(context->txn, BYTES_NONE, context->time_ms) >= PENDING_CHANGES_MAX ||
         buffer_status(&document) != OK || buffer_status(&tally->pipelines) != OK) {
         (void)outcome_fail(tally->outcome, ERROR_TOO_LARGE,
-                           "too much waits for approval: approve or reject some changes first "
-                           "(caisson pipeline show %s --pending)",
+                           "too many changes are waiting for approval: approve or reject some "
+                           "first (caisson pipeline show %s --pending)",
                            tally->result.pipeline);
     } else {
         change.document = buffer_view(&document);
@@ -301,10 +301,10 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
         return true;
     }
     if (pending->approved != NULL && !digest_equal(pending->approved, &pending->revision)) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "%s would do something else now than when it was proposed: propose it "
-                           "again",
-                           pending->subject);
+        (void)outcome_fail(
+            outcome, ERROR_CONFLICT,
+            "%s would now have a different effect than when it was proposed: propose it again",
+            pending->subject);
         return false;
     }
     kind = resume(context, pending, out) ? "policy.change-approved" : "policy.change-proposed";

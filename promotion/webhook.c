@@ -260,12 +260,14 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
                digest_equal(&before.plan_hash, &answer->plan_hash);
     if (is_known && before.until_ms != 0 && before.until_ms <= context->time_ms) {
         if (before.state == WEBHOOK_ASKED) {
-            (void)outcome_fail(answering->outcome, ERROR_CONFLICT,
-                               "the time for this answer is over: ask for a new promotion");
+            (void)outcome_fail(
+                answering->outcome, ERROR_CONFLICT,
+                "the deadline for this response has passed: request a new promotion");
             return;
         }
     } else if (is_known && is_decision(before.state)) {
-        (void)outcome_fail(answering->outcome, ERROR_CONFLICT, "this gate has its answer already");
+        (void)outcome_fail(answering->outcome, ERROR_CONFLICT,
+                           "this gate has already received a response");
         return;
     }
     was_failed = is_known && before.state == WEBHOOK_FAILED;
@@ -299,8 +301,9 @@ static void answer_open(struct answering *answering)
         (void)outcome_fail(answering->outcome, ERROR_NOT_FOUND,
                            "the promotion has no webhook gate with this id");
     } else if (!digest_equal(&answering->answer.plan_hash, &promotion->plan_hash)) {
-        (void)outcome_fail(answering->outcome, ERROR_CONFLICT,
-                           "the plan changed since this was asked: the question comes again");
+        (void)outcome_fail(
+            answering->outcome, ERROR_CONFLICT,
+            "the plan has changed since the webhook was called: it will be called again");
     } else {
         keep_answer(answering, settings);
     }
@@ -323,7 +326,7 @@ void apply_webhook_answer(const struct command_context *context, struct unpacker
     answering.answer.text = unpack_string(body, text_max(context->txn));
     if (unpack_end(body) != OK || state < WEBHOOK_APPROVED || state > WEBHOOK_FAILED ||
         answering.answer.plan_hash.algorithm == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "webhook.answer does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "webhook.answer: malformed command");
         return;
     }
     answering.answer.state = (enum webhook_answer_state)state;

@@ -112,7 +112,7 @@ set_tests_properties(${longest} PROPERTIES COST 100)
 # They read files of the tree.
 if(NOT CAISSON_SANITIZE STREQUAL "thread")
     set_tests_properties(unit/node_config_keys unit/node_openapi unit/node_gates_page unit/promotion_hostile
-        unit/promotion_signed unit/cli_grammar PROPERTIES
+        unit/promotion_signed unit/promotion_remedy unit/cli_grammar PROPERTIES
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 

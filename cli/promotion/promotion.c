@@ -96,7 +96,12 @@ static void print_remedies(const json_t *gate)
 
 static void detail_cell(struct cli_table *table, const json_t *gate)
 {
-    cli_table_cell(table, "%s", cli_text(gate, "detail"));
+    const char *detail = cli_text(gate, "detail");
+    char text[REMEDY_SIZE];
+
+    cli_table_cell(table, "%s",
+                   cli_prints_as_released() ? detail
+                                            : remedy_reword_detail(detail, text, sizeof text));
 }
 
 void cli_promotion_print_gates(const json_t *promotion)

@@ -139,7 +139,7 @@ static bool report_block(const json_t *promotion)
 
     if (gate != NULL) {
         cli_note("still waiting, though the gate %s fails: %s", cli_text(gate, "id"),
-                 cli_text(gate, "detail"));
+                 cli_text_or(gate, "explanation", cli_text(gate, "detail")));
     }
     return gate != NULL;
 }

@@ -69,8 +69,8 @@ enum error authority_add(struct authority *authority, struct bytes der, struct r
         name_for_people(certificate, name, sizeof name);
         X509_free(certificate);
         return fail(why, ERROR_INVALID,
-                    "%s is no CA; put the public key of a certificate that signed itself under "
-                    "keys (openssl x509 -pubkey -noout)",
+                    "%s is not a CA; for a self-signed certificate, put its public key under keys "
+                    "(openssl x509 -pubkey -noout)",
                     name);
     }
     CHECK(sk_X509_push(is_anchor ? authority->anchors : authority->helpers, certificate) > 0);
@@ -102,7 +102,7 @@ static enum error add_crl(void *data, struct bytes der, struct reason *why)
         X509_CRL_get_ext_by_critical(crl, 1, -1) >= 0 || X509_CRL_get0_nextUpdate(crl) == NULL) {
         X509_CRL_free(crl);
         return fail(why, ERROR_INVALID,
-                    "crls must hold whole revocation lists that name their next update");
+                    "crls must contain complete revocation lists that state their next update");
     }
     CHECK(sk_X509_CRL_push(authority->crls, crl) > 0);
     return OK;

@@ -87,8 +87,8 @@ static enum error check_scanner(const json_t *document, const json_t *entry, con
     if (name == NULL || !account_name_is_valid(bytes_of_string(name)) ||
         json_object_size(entry) > 1) {
         return fail(why, ERROR_INVALID,
-                    "%s: scanner must be the name of one of this registry's scanners, and stands "
-                    "without pem and other members",
+                    "%s: scanner must be the name of a scanner of this registry, and cannot be "
+                    "combined with pem or other fields",
                     place);
     }
     json_object_foreach(json_object_get(document, "keys"), id, other)
@@ -165,7 +165,7 @@ static enum error check_identity(const json_t *document, const json_t *entry, co
         error = fail(why, ERROR_INVALID, "%s: root must be the id of one of the roots", place);
     }
     if (error == OK && (subject == NULL) == (parts == NULL)) {
-        error = fail(why, ERROR_INVALID, "%s: either subject or %s must be there", place,
+        error = fail(why, ERROR_INVALID, "%s: either subject or %s is required", place,
                      field_name("x509Subject"));
     }
     if (error == OK && parts != NULL) {
@@ -186,8 +186,8 @@ static enum error check_root(const json_t *document, const json_t *entry, const 
         return json_is_object(trusted_root) && json_object_size(entry) == 1
                    ? OK
                    : fail(why, ERROR_INVALID,
-                          "%s: %s must be the object in a trusted_root.json, not its name or a "
-                          "string, and stands without pem and crls",
+                          "%s: %s must be the JSON object from a trusted_root.json, not a file "
+                          "name or a string, and cannot be combined with pem or crls",
                           place, field_name("trustedRoot"));
     }
     if (error == OK) {
@@ -246,7 +246,7 @@ static enum error check_kind(const json_t *document, size_t kind, const char *pl
     json_object_foreach(entries, id, entry)
     {
         if (id[0] == '\0' || strlen(id) > TRUST_ID_MAX) {
-            return fail(why, ERROR_INVALID, "%s: an id in %s has 1 to %d characters", place,
+            return fail(why, ERROR_INVALID, "%s: an id in %s must have 1 to %d characters", place,
                         kinds[kind].member, TRUST_ID_MAX);
         }
         snprintf(where, sizeof where, "%.120s, %s %s", place, kinds[kind].what, id);
@@ -266,12 +266,12 @@ static enum error check_distinct(const json_t *document, const char *place, stru
     const char *id;
 
     if (keys == NULL && identities == NULL) {
-        return fail(why, ERROR_INVALID, "%s: keys or identities must be there", place);
+        return fail(why, ERROR_INVALID, "%s: keys or identities is required", place);
     }
     json_object_foreach(keys, id, entry)
     {
         if (json_object_get(identities, id) != NULL) {
-            return fail(why, ERROR_INVALID, "%s: %s is the id of a key and of an identity", place,
+            return fail(why, ERROR_INVALID, "%s: %s is the id of both a key and an identity", place,
                         id);
         }
     }

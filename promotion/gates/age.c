@@ -35,7 +35,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         return error;
     }
     if (settings->min_ms == 0 && settings->max_ms == 0) {
-        return fail(why, ERROR_INVALID, "%s limits nothing: give %s or %s", document->place,
+        return fail(why, ERROR_INVALID, "%s sets no limit: specify %s or %s", document->place,
                     field_name("minAge"), field_name("maxAge"));
     }
     if (settings->max_ms > 0 && settings->min_ms >= settings->max_ms) {

@@ -37,7 +37,7 @@ static enum error parse_map(const struct gate_document *document, const char *ke
     json_object_foreach((json_t *)(uintptr_t)map, name, value)
     {
         if (!json_is_string(value) || name[0] == '\0') {
-            return fail(why, ERROR_INVALID, "%s: %s: the value of \"%.64s\" must be text",
+            return fail(why, ERROR_INVALID, "%s: %s: the value of \"%.64s\" must be a string",
                         document->place, key, name);
         }
     }
@@ -54,7 +54,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         error = parse_map(document, "deny", &settings->deny, why);
     }
     if (error == OK && settings->require == NULL && settings->deny == NULL) {
-        return fail(why, ERROR_INVALID, "%s checks nothing: give require or deny", document->place);
+        return fail(why, ERROR_INVALID, "%s checks nothing: specify require or deny",
+                    document->place);
     }
     return error;
 }

@@ -23,14 +23,15 @@ static enum error parse_part(const struct gate_document *document, size_t number
     if (error == OK && (out->kind == &gate_kind_any || out->mode != GATE_ENFORCE)) {
         gate_release(out);
         return fail(why, ERROR_INVALID,
-                    "%s, gate %s: a gate of an any-gate is not of type any and has no mode of its "
-                    "own",
+                    "%s, gate %s: a gate inside a gate of type any cannot be of type any or have "
+                    "its own mode",
                     document->place, out->id);
     }
     /* A part that does not apply would pass, and the whole gate with it. */
     if (error == OK && out->applies_to != NULL) {
         gate_release(out);
-        return fail(why, ERROR_INVALID, "%s, gate %s: set %s on the gate of type any, not in it",
+        return fail(why, ERROR_INVALID,
+                    "%s, gate %s: set %s on the gate of type any, not on the gates inside it",
                     document->place, out->id, field_name("appliesTo"));
     }
     return error;

@@ -97,9 +97,10 @@ static enum error parse_distinct(const struct gate_document *document, struct ga
         gate->level = LEVEL_GUARANTEES;
     }
     if (error == OK && out->is_distinct && !can_be_distinct(out)) {
-        return fail(why, ERROR_INVALID,
-                    "%s can never pass: with distinct, its rules want more people than they name",
-                    document->place);
+        return fail(
+            why, ERROR_INVALID,
+            "%s can never pass: with distinct, its rules require more people than they list",
+            document->place);
     }
     return error;
 }
@@ -452,7 +453,7 @@ static bool lacks_people(const struct gate *gate, const struct stage *stage, str
             seats_add(&seats, people[k], 1u << i);
         }
     }
-    snprintf(why->text, sizeof why->text, "its rules want more different people than can approve");
+    snprintf(why->text, sizeof why->text, "its rules require more distinct approvers than exist");
     return seats_empty(&seats, &lacking) > 0;
 }
 

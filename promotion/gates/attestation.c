@@ -46,10 +46,10 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         return error;
     }
     if (settings->type == NULL) {
-        return fail(
-            why, ERROR_INVALID,
-            "%s: %s is missing: what the statement says, such as \"https://example.com/scan/v1\"",
-            document->place, field_name("predicateType"));
+        return fail(why, ERROR_INVALID,
+                    "%s: %s is missing: specify the type of the statement, such as "
+                    "\"https://example.com/scan/v1\"",
+                    document->place, field_name("predicateType"));
     }
     if (list != NULL && (!json_is_array(list) || json_array_size(list) > CONDITIONS_MAX)) {
         return fail(why, ERROR_INVALID, "%s: conditions must be a list of at most %d",

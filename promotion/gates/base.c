@@ -55,8 +55,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
                 bytes_slice(text, 0, colon < 0 ? text.size : (size_t)colon)) ||
             (colon >= 0 && !tag_is_valid(bytes_slice(text, (size_t)colon + 1, text.size)))) {
             error = fail(why, ERROR_INVALID,
-                         "%s: \"%.*s\" is no repository of this registry, such as base/debian or "
-                         "base/debian:12",
+                         "%s: \"%.*s\" is not a valid repository in this registry, such as "
+                         "base/debian or base/debian:12",
                          place, text.size > 80 ? 80 : (int)text.size, (const char *)text.data);
         }
     }

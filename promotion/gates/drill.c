@@ -56,7 +56,7 @@ static enum error check_kinds(const json_t *kinds, const struct gate_document *d
         }
         if (k == sizeof known / sizeof known[0]) {
             return fail(why, ERROR_INVALID,
-                        "%s: unknown kind of drill \"%.40s\"; there are handover, kill-leader, "
+                        "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
                         "pause, partition, full-disk%s and rolling-restart",
                         place, name == NULL ? "?" : name, knows_hangs ? ", hang-disk" : "");
         }
@@ -77,8 +77,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     error = gate_duration(document, "maxAge", &settings->max_age_ms, why);
     if (error == ERROR_NOT_FOUND) {
         return fail(why, ERROR_INVALID,
-                    "%s: %s is missing: how old the drill may be, such as \"7d\"", document->place,
-                    field_name("maxAge"));
+                    "%s: %s is missing: specify the maximum age of the drill, such as \"7d\"",
+                    document->place, field_name("maxAge"));
     }
     if (error == OK) {
         error = gate_duration(document, "maxWriteGap", &settings->max_write_gap_ms, why);

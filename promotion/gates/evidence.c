@@ -55,12 +55,13 @@ static enum error parse_signers(const struct gate_document *document, const char
     {
         out->signers[i] = json_string_value(name);
         if (!trust_has_signer(document->pipeline, out->signers[i])) {
-            return fail(why, ERROR_INVALID, "%s: the pipeline's keys have no \"%.64s\"", place,
-                        out->signers[i]);
+            return fail(why, ERROR_INVALID, "%s: \"%.64s\" is not one of the pipeline's keys",
+                        place, out->signers[i]);
         }
         if (!out->takes_scanners && trust_scanner(document->pipeline, out->signers[i]) != NULL) {
-            return fail(why, ERROR_INVALID, "%s: \"%.64s\" is a scanner, which signs no such thing",
-                        place, out->signers[i]);
+            return fail(why, ERROR_INVALID,
+                        "%s: \"%.64s\" is a scanner, which signs only scan results", place,
+                        out->signers[i]);
         }
     }
     return OK;
@@ -75,8 +76,8 @@ enum error evidence_rule_parse(const struct gate_document *document, const char 
 
     if (!trust_is_in(document->pipeline)) {
         return fail(why, ERROR_INVALID,
-                    "%s: the pipeline says nowhere whose signatures count: give it keys, such as "
-                    "{\"keys\": {\"ci\": {\"pem\": \"-----BEGIN PUBLIC KEY-----...\"}}}",
+                    "%s: the pipeline has no trusted keys: add keys, such as {\"keys\": {\"ci\": "
+                    "{\"pem\": \"-----BEGIN PUBLIC KEY-----...\"}}}",
                     document->place);
     }
     out->min = 1;
@@ -96,7 +97,7 @@ enum error evidence_rule_parse(const struct gate_document *document, const char 
     out->on_missing = (enum evidence_missing)choice;
     if (error == OK && !out->is_any_signer &&
         out->min > json_array_size(json_object_get(document->object, key))) {
-        return fail(why, ERROR_INVALID, "%s can never pass: min is more than there are %s",
+        return fail(why, ERROR_INVALID, "%s can never pass: min is greater than the number of %s",
                     document->place, key);
     }
     return error;

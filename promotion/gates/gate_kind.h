@@ -15,6 +15,9 @@
  * the same state changes must depend on catalog_level() (docs/decisions/0009-levels.md). Its texts
  * quote names whole; gate_finish() ends those that do not fit.
  *
+ * The texts of decide() are stored, so never reword them in place. To change what users see, add a
+ * row to promotion/remedy_wordings.c. The errors of parse() are not stored, and may be reworded.
+ *
  * To add a kind:
  *   1. write its file here; age.c is a short example. Set .level to one more than the newest folder
  *      of tests/released/: pipelines may use the kind once every member of the cluster knows it;

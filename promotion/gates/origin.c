@@ -33,8 +33,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     }
     if (error == OK && settings->wanted[FROM_ISSUER] == NULL) {
         return fail(why, ERROR_INVALID,
-                    "%s needs an issuer, as caisson issuer list shows it: other issuers may have "
-                    "repositories of the same name",
+                    "%s requires an issuer from caisson issuer list, because other issuers can "
+                    "have repositories with the same name",
                     document->place);
     }
     return error;

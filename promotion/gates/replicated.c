@@ -41,8 +41,8 @@ static enum error parse_verify(const struct gate_document *document,
     error = gate_duration(document, "verifiedWithin", &within_ms, why);
     if (error == OK && (way != 0 || within_ms == 0)) {
         return fail(why, ERROR_INVALID,
-                    "%s: %s is how old a proof may be, for \"verify\": \"rehash\"", document->place,
-                    field_name("verifiedWithin"));
+                    "%s: %s is the maximum age of a proof, and requires \"verify\": \"rehash\"",
+                    document->place, field_name("verifiedWithin"));
     }
     settings->within_ms = way == 0 ? within_ms : 0;
     return error == ERROR_NOT_FOUND ? OK : error;
@@ -55,7 +55,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
                                        &settings->nodes, why);
 
     if (error == OK && settings->nodes == 0) {
-        return fail(why, ERROR_INVALID, "%s: nodes is missing: on how many, such as 3",
+        return fail(why, ERROR_INVALID,
+                    "%s: nodes is missing: specify how many nodes must have a copy, such as 3",
                     document->place);
     }
     return error == OK ? parse_verify(document, settings, why) : error;

@@ -92,8 +92,7 @@ static enum error parse_formats(const struct gate_document *document, struct sbo
     {
         if (error == OK && strcmp(json_string_value(format), "spdx") != 0 &&
             strcmp(json_string_value(format), "cyclonedx") != 0) {
-            error = fail(why, ERROR_INVALID,
-                         "%s: formats: there are spdx and cyclonedx, not \"%.40s\"",
+            error = fail(why, ERROR_INVALID, "%s: formats: use spdx or cyclonedx, not \"%.40s\"",
                          document->place, json_string_value(format));
         }
     }
@@ -124,8 +123,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
                               why);
     }
     if (error == OK && !is_signed && !settings->rule.is_any_signer) {
-        return fail(why, ERROR_INVALID, "%s: signers are named, but signed is false",
-                    document->place);
+        return fail(why, ERROR_INVALID, "%s: signers is set, but signed is false", document->place);
     }
     settings->rule.takes_unsigned = !is_signed;
     settings->rule.is_veto = true;

@@ -261,7 +261,7 @@ static void review_denied(const struct review *review, const char *entry)
     add(review, json_sprintf("\"%s\" in deny can never match", shown),
         json_string("Name " DENY_REMEDY));
     json_object_set_new(json_array_get(review->list, json_array_size(review->list) - 1), "effect",
-                        json_string("may pass images that it is meant to refuse"));
+                        json_string("may pass images that it is meant to block"));
 }
 
 static void review_gate(const struct review *review)
@@ -270,10 +270,10 @@ static void review_gate(const struct review *review)
 
     if (settings->n_registry > 0 && settings->rule.on_missing != EVIDENCE_MISSING_FAILS) {
         add(review,
-            json_string("on_missing excuses no image, because the gate names a scanner of this "
-                        "registry"),
-            json_string("Replace on_missing with applies_to: [image], and let the scanner cover "
-                        "the stage before"));
+            json_string(
+                "on_missing has no effect, because the gate uses a scanner of this registry"),
+            json_string("Replace on_missing with applies_to: [image], and make sure that the "
+                        "scanner covers the source stage"));
     }
     for (size_t i = 0; i < settings->n_registry; i++) {
         review_scanner(review, settings->registry[i]);

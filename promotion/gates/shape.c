@@ -53,9 +53,10 @@ static enum error parse_platforms(const struct gate_document *document,
             document_list(object, document->place, "require", "names", &settings->platforms, why);
     }
     if (error == OK && settings->platforms == NULL) {
-        return fail(why, ERROR_INVALID,
-                    "%s: require is missing: a list such as [\"linux/amd64\", \"linux/arm64\"]",
-                    place);
+        return fail(
+            why, ERROR_INVALID,
+            "%s: require is missing: specify a list such as [\"linux/amd64\", \"linux/arm64\"]",
+            place);
     }
     return error != OK ? error : document_bool(object, place, "exact", &settings->is_exact, why);
 }
@@ -89,10 +90,10 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     if (error == OK && settings->media_types == NULL && settings->artifact_types == NULL &&
         settings->platforms == NULL && !settings->is_top_level_only &&
         !settings->refuses_foreign_layers && settings->max_layers == 0) {
-        return fail(why, ERROR_INVALID, "%s asks nothing: give %s, %s, platforms, %s, %s or %s",
-                    document->place, field_name("mediaTypes"), field_name("artifactTypes"),
-                    field_name("topLevelOnly"), field_name("noForeignLayers"),
-                    field_name("maxLayers"));
+        return fail(
+            why, ERROR_INVALID, "%s checks nothing: specify %s, %s, platforms, %s, %s or %s",
+            document->place, field_name("mediaTypes"), field_name("artifactTypes"),
+            field_name("topLevelOnly"), field_name("noForeignLayers"), field_name("maxLayers"));
     }
     return error;
 }

@@ -49,13 +49,13 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     settings->rule.is_of_root_alone = true;
     settings->annotations = json_object_get(document->object, "annotations");
     if (error == OK && settings->annotations != NULL && !json_is_object(settings->annotations)) {
-        return fail(why, ERROR_INVALID, "%s: annotations must be an object of texts",
+        return fail(why, ERROR_INVALID, "%s: annotations must be an object of strings",
                     document->place);
     }
     json_object_foreach((json_t *)(uintptr_t)settings->annotations, name, value)
     {
         if (error == OK && !json_is_string(value)) {
-            error = fail(why, ERROR_INVALID, "%s: the annotation \"%.64s\" must be text",
+            error = fail(why, ERROR_INVALID, "%s: the annotation \"%.64s\" must be a string",
                          document->place, name);
         }
     }

@@ -61,8 +61,8 @@ static enum error parse_growth(const struct gate_document *document, uint64_t *p
     }
     if (text[size - 1] != '%' || bytes_to_uint(bytes_of(text, size - 1), percent) != OK ||
         *percent > 100000) {
-        return fail(why, ERROR_INVALID, "%s: %s must be such as \"20%%\"", document->place,
-                    field_name("maxGrowthVsCurrent"));
+        return fail(why, ERROR_INVALID, "%s: %s must be a percentage such as \"20%%\"",
+                    document->place, field_name("maxGrowthVsCurrent"));
     }
     return OK;
 }
@@ -81,7 +81,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     }
     if (error == OK && settings->max_image == 0 && settings->max_layer == 0 &&
         settings->max_growth == UINT64_MAX) {
-        return fail(why, ERROR_INVALID, "%s limits nothing: give %s, %s or %s", document->place,
+        return fail(why, ERROR_INVALID, "%s sets no limit: specify %s, %s or %s", document->place,
                     field_name("maxImage"), field_name("maxLayer"),
                     field_name("maxGrowthVsCurrent"));
     }

@@ -39,8 +39,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     }
     error = gate_duration(document, "min", &settings->min_ms, why);
     if (error == ERROR_NOT_FOUND) {
-        return fail(why, ERROR_INVALID, "%s: min is missing: how long, such as \"24h\"",
-                    document->place);
+        return fail(why, ERROR_INVALID,
+                    "%s: min is missing: specify the soak time, such as \"24h\"", document->place);
     }
     return error;
 }

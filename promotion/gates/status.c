@@ -52,8 +52,8 @@ static enum error parse_reporters(const json_t *object, const char *place,
     }
     if (out->reporters != NULL || reporter == NULL) {
         return fail(why, ERROR_INVALID,
-                    "%s: say whose report counts, by reporter (a user) or reporters (a list): "
-                    "anybody who may log in can report",
+                    "%s: specify whose reports are accepted with reporter (a user) or reporters (a "
+                    "list), because any user who can log in can report a check",
                     place);
     }
     out->reporters = json_object_get(object, "reporter");

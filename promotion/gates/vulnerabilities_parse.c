@@ -105,12 +105,12 @@ static enum error parse_vex(const struct gate_document *document, struct gate *g
     json_array_foreach(error == OK ? out->vex : NULL, i, name)
     {
         if (!trust_has_signer(document->pipeline, json_string_value(name))) {
-            return fail(why, ERROR_INVALID, "%s: vex: the pipeline's keys have no \"%.64s\"",
+            return fail(why, ERROR_INVALID, "%s: vex: \"%.64s\" is not one of the pipeline's keys",
                         document->place, json_string_value(name));
         }
         if (trust_scanner(document->pipeline, json_string_value(name)) != NULL) {
             return fail(why, ERROR_INVALID,
-                        "%s: vex: \"%.64s\" is a scanner, which signs no such thing",
+                        "%s: vex: \"%.64s\" is a scanner, which signs only scan results",
                         document->place, json_string_value(name));
         }
     }
@@ -191,8 +191,8 @@ static enum error parse_registry(const struct gate_document *document,
     }
     if (error == OK && out->n_registry == 0) {
         return fail(why, ERROR_INVALID,
-                    "%s: deadline is the time to wait for a scanner of this registry, and none is "
-                    "among the gate's signers",
+                    "%s: deadline applies only to scanners of this registry, and the gate's "
+                    "signers include none",
                     document->place);
     }
     return error;
@@ -239,9 +239,10 @@ enum error vulnerabilities_parse(const struct gate_document *document, struct ga
                               why);
     }
     if (error == OK && n_limits == 0 && settings->deny == NULL) {
-        return fail(why, ERROR_INVALID,
-                    "%s limits nothing: give max, such as {\"critical\": 0, \"high\": 3}, or deny",
-                    document->place);
+        return fail(
+            why, ERROR_INVALID,
+            "%s sets no limit: specify max, such as {\"critical\": 0, \"high\": 3}, or deny",
+            document->place);
     }
     settings->rule.level = is_every_platform ? EVIDENCE_OF_PLATFORMS : EVIDENCE_OF_ROOT;
     return error;

@@ -60,7 +60,7 @@ static enum error parse_times(const struct gate_document *document, struct webho
     }
     if (error == OK && (out->timeout_ms > TIMEOUT_MAX || out->backoff_ms > TIMEOUT_MAX)) {
         error =
-            fail(why, ERROR_INVALID, "%s: timeout and backoff are at most 60s", document->place);
+            fail(why, ERROR_INVALID, "%s: timeout and backoff can be at most 60s", document->place);
     }
     return error != OK ? error
                        : document_number(document->object, document->place, "retries", 0, 10,
@@ -97,8 +97,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     }
     if (settings->secret == NULL || !pipeline_name_is_valid(bytes_of_string(settings->secret))) {
         return fail(why, ERROR_INVALID,
-                    "%s: secret must name a file in the directory webhook_secrets of the nodes, by "
-                    "lower-case letters, digits and dashes",
+                    "%s: secret must be the name of a file in the nodes' webhook_secrets "
+                    "directory, made of lower-case letters, digits and dashes",
                     document->place);
     }
     return parse_times(document, settings, why);

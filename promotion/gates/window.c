@@ -65,7 +65,7 @@ static enum error parse_offset(const struct gate_document *document, const char 
         minutes > 14 * 60) {
         return fail(why, ERROR_INVALID,
                     "%s: offset must be hours and minutes east of UTC, such as \"+01:00\"; for "
-                    "summer time give tz",
+                    "daylight saving time, use tz",
                     document->place);
     }
     out->standard = text[0] == '+' ? (int)minutes : -(int)minutes;
@@ -85,8 +85,7 @@ static enum error parse_zone(const struct gate_document *document, struct time_z
         error = document_string(document->object, document->place, "tzRule", &rule, why);
     }
     if (error == OK && ((offset != NULL && name != NULL) || (name == NULL) != (rule == NULL))) {
-        error = fail(why, ERROR_INVALID,
-                     "%s: give offset, or tz (a node adds the %s that belongs to it)",
+        error = fail(why, ERROR_INVALID, "%s: specify offset or tz (the node adds the matching %s)",
                      document->place, field_name("tzRule"));
     }
     if (error != OK || (offset == NULL && rule == NULL)) {
@@ -120,8 +119,8 @@ static enum error parse_days(const json_t *object, const char *place, unsigned *
             k++;
         }
         if (k == 7) {
-            return fail(why, ERROR_INVALID, "%s: days are mon, tue, wed, thu, fri, sat, sun",
-                        place);
+            return fail(why, ERROR_INVALID,
+                        "%s: the valid days are mon, tue, wed, thu, fri, sat, sun", place);
         }
         *out |= 1u << k;
     }
@@ -197,7 +196,7 @@ static enum error parse_spans(const struct gate_document *document, const char *
         return OK;
     }
     if (!json_is_array(list) || json_array_size(list) == 0 || json_array_size(list) > SPANS_MAX) {
-        return fail(why, ERROR_INVALID, "%s: %s must be a list of 1 to %d spans of time",
+        return fail(why, ERROR_INVALID, "%s: %s must be a list of 1 to %d time ranges",
                     document->place, key, SPANS_MAX);
     }
     for (; *n < json_array_size(list) && error == OK; (*n)++) {
@@ -222,7 +221,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         error = parse_spans(document, "deny", settings->deny, &settings->n_deny, why);
     }
     if (error == OK && settings->n_allow == 0 && settings->n_deny == 0) {
-        return fail(why, ERROR_INVALID, "%s is always open: give allow or deny", document->place);
+        return fail(why, ERROR_INVALID, "%s is always open: specify allow or deny",
+                    document->place);
     }
     return error;
 }

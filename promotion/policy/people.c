@@ -18,7 +18,8 @@ static enum error parse_names(const json_t *object, const char *place, const jso
     const json_t *users = json_object_get(object, "users");
 
     if (group != NULL && users != NULL) {
-        return fail(why, ERROR_INVALID, "%s has both group and users: give one of them", place);
+        return fail(why, ERROR_INVALID, "%s has both group and users: specify only one of them",
+                    place);
     }
     if (users != NULL) {
         out->users = users;
@@ -29,7 +30,7 @@ static enum error parse_names(const json_t *object, const char *place, const jso
         out->users = out->group != NULL ? json_object_get(groups, out->group) : NULL;
         if (out->users == NULL) {
             return fail(why, ERROR_INVALID,
-                        "%s: group \"%.64s\" is not defined: list its people under \"groups\" of "
+                        "%s: group \"%.64s\" is not defined: list its members under \"groups\" in "
                         "the pipeline",
                         place, out->group != NULL ? out->group : "?");
         }
@@ -90,8 +91,8 @@ enum error people_parse(const json_t *object, const char *place, const json_t *g
             out->level = LEVEL_CLIENTS;
             return OK;
         }
-        return fail(why, ERROR_INVALID, "%s wants %u approvals, but names only %zu people", place,
-                    out->min, json_array_size(out->users));
+        return fail(why, ERROR_INVALID, "%s requires %u approvals, but lists only %zu people",
+                    place, out->min, json_array_size(out->users));
     }
     return OK;
 }

@@ -123,7 +123,7 @@ bool policy_change_agree(const struct command_context *context, struct policy_ch
         place++;
     }
     if (place == CHANGE_PEOPLE_MAX) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "%d people agreed to this change already",
+        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "%d people have already approved this change",
                            CHANGE_PEOPLE_MAX);
         return false;
     }
@@ -199,15 +199,15 @@ enum error policy_changes_parse(const json_t *object, const json_t *groups, stru
     }
     if (error == OK && out->changes.users == NULL) {
         error = fail(why, ERROR_INVALID,
-                     "changes: say who has to agree: a group, or a list of users, and how many of "
-                     "them (min)");
+                     "changes: specify who must approve changes: a group or a list of users, and "
+                     "how many of them (min)");
     }
     if (error == OK) {
         error = pipeline_duration(out->level, object, "changes", "expire", &out->changes_ms, why);
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
     if (error == OK && out->changes_ms == 0) {
-        error = fail(why, ERROR_INVALID, "changes: expire must be more than nothing");
+        error = fail(why, ERROR_INVALID, "changes: expire must be greater than zero");
     }
     return error;
 }

@@ -167,7 +167,7 @@ bool roster_lacks(struct roster *roster, const struct people_rule *rule,
     }
     people_describe(rule, names, sizeof names);
     letters_mark_cut(names, sizeof names);
-    snprintf(why->text, sizeof why->text, "it wants %u of %s, and %zu can approve", rule->min,
-             names, n);
+    snprintf(why->text, sizeof why->text, "it requires %u of %s, but only %zu can approve",
+             rule->min, names, n);
     return true;
 }

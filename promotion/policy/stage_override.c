@@ -15,9 +15,10 @@ static enum error check_people(const struct people_rule *people, const char *pla
                                struct reason *why)
 {
     if (people->users == NULL) {
-        return fail(why, ERROR_INVALID,
-                    "%s: say who may: a group, or a list of users, of whom \"min\" have to agree",
-                    place);
+        return fail(
+            why, ERROR_INVALID,
+            "%s: specify who can override: a group or a list of users, of whom \"min\" must agree",
+            place);
     }
     if (people->min < 2) {
         return fail(why, ERROR_INVALID, "%s: min must be 2 or more: an override needs two people",
@@ -51,7 +52,7 @@ enum error stage_override_parse(const json_t *object, const json_t *groups, unsi
     }
     if (error == OK && (out->override_ms == 0 || out->override_ms > TTL_MAX_MS)) {
         error =
-            fail(why, ERROR_INVALID, "%s: ttl must be more than nothing and at most 24h", place);
+            fail(why, ERROR_INVALID, "%s: ttl must be greater than zero and at most 24h", place);
     }
     return error;
 }

@@ -68,7 +68,7 @@ static enum error parse_channels(const json_t *tags, const char *place, struct s
         const char *name = json_string_value(json_array_get(channels, i));
 
         if (!tag_is_valid(bytes_of_string(name))) {
-            error = fail(why, ERROR_INVALID, "%s: \"%.64s\" is no valid tag", list, name);
+            error = fail(why, ERROR_INVALID, "%s: \"%.64s\" is not a valid tag", list, name);
         }
     }
     out->channels = channels;
@@ -88,8 +88,8 @@ enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason
     error = document_check_members(tags, place, allowed, NULL, why);
     if (error == OK && !out->is_promotion_only) {
         error = fail(why, ERROR_INVALID,
-                     "%s: these rules are for what promotions set, and write is open: set write to "
-                     "promotion-only",
+                     "%s: these rules apply only to tags that promotions set, but write is open: "
+                     "set write to promotion-only",
                      place);
     }
     if (error == OK) {
@@ -103,8 +103,8 @@ enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason
                                 &out->keep_revisions, why);
     }
     if (error == OK && json_object_size(tags) == 0) {
-        error = fail(why, ERROR_INVALID, "%s: give version, channels, %s, or several", place,
-                     field_name("keepRevisions"));
+        error = fail(why, ERROR_INVALID, "%s: specify at least one of version, channels and %s",
+                     place, field_name("keepRevisions"));
     }
     return error;
 }

@@ -43,7 +43,7 @@ bool apply_load_open(const struct command_context *context, struct bytes id, str
         return false;
     }
     if (out->state != PROMOTION_OPEN) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "promotion %.*s is %s already", BYTES_ARG(id),
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "promotion %.*s is already %s", BYTES_ARG(id),
                            promotion_state_name(out->state));
         promotion_release(out);
         return false;
@@ -59,8 +59,8 @@ bool apply_load_plan(const struct command_context *context, struct bytes id,
     }
     if (!digest_equal(plan_hash, &out->plan_hash)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "the plan of promotion %.*s changed since you looked at it: look again, "
-                           "then decide",
+                           "the plan of promotion %.*s has changed since you reviewed it: review "
+                           "it again, then decide",
                            BYTES_ARG(id));
         promotion_release(out);
         return false;

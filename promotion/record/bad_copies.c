@@ -68,11 +68,11 @@ void apply_copies_bad(const struct command_context *context, struct unpacker *bo
         copies[i].is_missing = unpack_bool(body);
     }
     if (unpack_end(body) != OK || n > BAD_COPIES_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "copies.bad does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "copies.bad: malformed command");
         return;
     }
     if (catalog_member(context->txn, id, &member) != OK) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "only a member tells of its copies");
+        (void)outcome_fail(outcome, ERROR_DENIED, "only a node can report its own copies");
         return;
     }
     for (i = 0; i < n; i++) {

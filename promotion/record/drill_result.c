@@ -126,7 +126,7 @@ static enum error add_step(const json_t *step, struct drill_record *out, struct 
         i++;
     }
     if (i == DRILL_KINDS_MAX) {
-        return fail(why, ERROR_INVALID, "a drill has at most %d kinds", DRILL_KINDS_MAX);
+        return fail(why, ERROR_INVALID, "a drill can have at most %d kinds", DRILL_KINDS_MAX);
     }
     fact = &out->facts[i];
     if (i == out->n_facts) {
@@ -149,8 +149,9 @@ enum error drill_facts_read(const json_t *document, struct drill_record *out, st
     size_t i;
 
     if (!json_is_boolean(passed) || json_array_size(steps) == 0) {
-        return fail(why, ERROR_INVALID,
-                    "a drill's result needs \"passed\" and \"steps\", as `caisson drill` makes it");
+        return fail(
+            why, ERROR_INVALID,
+            "a drill result requires \"passed\" and \"steps\", as `caisson drill` writes them");
     }
     out->is_passed = json_is_true(passed);
     out->n_facts = 0;
@@ -237,7 +238,7 @@ void apply_drill_result(const struct command_context *context, struct unpacker *
     record.document = unpack_string(body, DRILL_DOCUMENT_MAX);
     record.signature = unpack_bin(body, SIGNATURE_SIZE);
     if (unpack_end(body) != OK || record.id.size != PROMOTION_ID_SIZE) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "drill.result does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "drill.result: malformed command");
         return;
     }
     error = json_parse(record.document, DRILL_DOCUMENT_MAX, &document, &why);
@@ -248,7 +249,7 @@ void apply_drill_result(const struct command_context *context, struct unpacker *
         error = check_signature(context->txn, &record, &why);
     }
     if (error == OK && drill_find(context->txn, record.id, &old) == OK) {
-        error = fail(&why, ERROR_EXISTS, "a drill with this id is kept already");
+        error = fail(&why, ERROR_EXISTS, "a drill with this id is already stored");
     }
     if (error == OK) {
         keep_record(context, &record);

@@ -244,11 +244,11 @@ void apply_proof_ask(const struct command_context *context, struct unpacker *bod
     proof.challenge = unpack_bin(body, PROOF_CHALLENGE_SIZE);
     if (unpack_end(body) != OK || proof.id.size != PROMOTION_ID_SIZE ||
         proof.challenge.size != PROOF_CHALLENGE_SIZE || proof.root.algorithm == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "proof.ask does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "proof.ask: malformed command");
         return;
     }
     if (proof_find(context->txn, proof.id, &old) == OK) {
-        (void)outcome_fail(outcome, ERROR_EXISTS, "a proof with this id was asked for already");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "a proof with this id was already requested");
         return;
     }
     error = closure_find(context->txn, proof.repository, &proof.root, &closure, &why);
@@ -312,8 +312,8 @@ static enum error statement_read(struct bytes document, const struct proof *proo
         !is_challenge(json_member_string(json, "challenge"), proof->challenge) ||
         !bits_read(json_member_string(json, "verified"), proof->n, bits)) {
         error = fail(why, ERROR_INVALID,
-                     "the statement does not answer what was asked: proof, node, closure, "
-                     "challenge and verified must be those of this proof");
+                     "the statement does not match the request: proof, node, closure, challenge "
+                     "and verified must be those of this proof");
     }
     json_decref(json);
     return error;
@@ -367,15 +367,16 @@ void apply_proof_answer(const struct command_context *context, struct unpacker *
                                        : STATEMENT_BEFORE);
     signature = unpack_bin(body, SIGNATURE_SIZE);
     if (unpack_end(body) != OK || proof_find(context->txn, id, &proof) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "proof.answer answers nothing that was asked");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "proof.answer does not match any requested proof");
         return;
     }
     if (!catalog_holder_is_live(context->txn, member)) {
-        error = fail(&why, ERROR_DENIED, "no member has this id");
+        error = fail(&why, ERROR_DENIED, "no node has this id");
     } else if (!signing_key_signed(context->txn, document, signature)) {
         error = fail(&why, ERROR_DENIED, "the statement is not signed with the cluster's key");
     } else if (proof_is_answered(context->txn, id, member)) {
-        error = fail(&why, ERROR_EXISTS, "this member has answered");
+        error = fail(&why, ERROR_EXISTS, "this node has already responded");
     } else {
         error = statement_read(document, &proof, member, bits, &why);
     }

@@ -130,17 +130,17 @@ enum error scan_query_read(struct bytes id, struct bytes package, struct scan_qu
     package = bytes_trim(package);
     if (id.size > 0 && !scan_id_is_plausible(id)) {
         return fail(why, ERROR_INVALID,
-                    "a search for a vulnerability takes no wildcards and no lists: give one whole "
-                    "id, such as CVE-2026-1111");
+                    "a vulnerability search does not accept wildcards or lists: specify one "
+                    "complete id, such as CVE-2026-1111");
     }
     if (bytes_find(package, '*') >= 0 || bytes_find(package, '?') >= 0) {
         return fail(why, ERROR_INVALID,
-                    "a search for a package takes no wildcards: give its whole name, such as "
-                    "log4j-core");
+                    "a package search does not accept wildcards: specify the complete name, such "
+                    "as log4j-core");
     }
     if (id.size + package.size == 0 || !copy(out->id, id) || !copy(out->package, package)) {
         return fail(why, ERROR_INVALID,
-                    "name what to look for: ?cve=CVE-2026-1111 or ?package=openssl");
+                    "specify what to search for: ?cve=CVE-2026-1111 or ?package=openssl");
     }
     letters_to_capitals(out->id);
     out->is_for_installed = false;

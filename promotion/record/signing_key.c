@@ -58,7 +58,7 @@ void apply_signing_key_put(const struct command_context *context, struct unpacke
     key.public_key = unpack_bin(body, SIGNATURE_KEY_SIZE);
     if (unpack_end(body) != OK || key.private_key.size != SIGNATURE_KEY_SIZE ||
         key.public_key.size != SIGNATURE_KEY_SIZE) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "signing-key.put does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "signing-key.put: malformed command");
         return;
     }
     if (signing_key_find(context->txn, &old) == OK) {

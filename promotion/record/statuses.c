@@ -133,10 +133,11 @@ static void save_status(const struct command_context *context, const struct dige
     table_key_add(&key, context->actor);
     if (table_get(context->txn, TABLE_STATUSES, table_key_view(&key), &before) != OK &&
         count_reports(context->txn, digest, context->actor) >= STATUSES_PER_REPORTER_MAX) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           BYTES_FMT " made %d reports about this digest already: use the "
-                                     "contexts that are there",
-                           BYTES_ARG(context->actor), STATUSES_PER_REPORTER_MAX);
+        (void)outcome_fail(
+            outcome, ERROR_TOO_LARGE,
+            BYTES_FMT
+            " has already reported %d checks for this digest: reuse one of the existing contexts",
+            BYTES_ARG(context->actor), STATUSES_PER_REPORTER_MAX);
         return;
     }
     buffer_init(&value, STATUS_URL_MAX + STATUS_TEXT_MAX + 64);
@@ -170,12 +171,13 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
     if (unpack_end(body) != OK || digest.algorithm == 0 || state < STATUS_PENDING ||
         state > STATUS_ERROR || !status_context_is_valid(status.context) ||
         ttl_ms > UINT64_MAX / 2) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "status.put does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "status.put: malformed command");
         return;
     }
     if (catalog_blob(context->txn, &digest, &blob) != OK) {
         (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN,
-                           "nothing with this digest was pushed: report about what is there");
+                           "no image with this digest was pushed: push the image before you report "
+                           "a check for it");
         return;
     }
     status.state = (enum status_state)state;

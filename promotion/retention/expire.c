@@ -85,7 +85,7 @@ void apply_manifest_expire(const struct command_context *context, struct unpacke
         }
     }
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "manifest.expire: not a sound command");
+        (void)outcome_fail(outcome, ERROR_INVALID, "manifest.expire: malformed command");
         return;
     }
     if (n_gone > 0) {

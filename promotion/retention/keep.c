@@ -115,16 +115,17 @@ static bool may_be_release(const struct retention_input *input, uint64_t pushed_
     const struct version_ranks *ranks = &input->bounds->versions;
 
     if (pattern_match("*#.#*", input->tag)) {
-        explain(why, "it is no version that the rule can rank, but may be a release");
+        explain(why, "it is not a version that the rule can rank, but it may be a release");
         return true;
     }
     if (!version_ranks_have_release(ranks) && rule->newest <= 1 &&
         rule->within_ms + rule->pulled_ms == 0) {
-        explain(why, "it is no version, but the rule goes by versions alone and finds no release");
+        explain(why, "it is not a version, but the rule only ranks versions and finds no release");
         return true;
     }
     if (!version_ranks_displace(ranks, input->tag, pushed_ms)) {
-        explain(why, "it is no version, but the rule finds no release, and keeps the newest %llu",
+        explain(why,
+                "it is not a version, but the rule finds no release, so it keeps the newest %llu",
                 (unsigned long long)rule->versions);
         return true;
     }
@@ -183,7 +184,7 @@ bool keep_wants(const struct retention_input *input, struct reason *why, uint64_
 
     end_at(until_ms, 0);
     if (rule->keeps_all) {
-        explain(why, "the rule keeps all that it is about");
+        explain(why, "the rule keeps everything that it matches");
         return true;
     }
     if ((rule->newest > 0 && is_new(input, rank, why)) ||
@@ -199,7 +200,9 @@ bool keep_wants(const struct retention_input *input, struct reason *why, uint64_
     used_ms = rule->pulled_ms > 0 ? last_use(input, pushed_ms) : 0;
     if (rule->pulled_ms > 0 && input->now_ms < used_ms + rule->pulled_ms) {
         duration_format(rule->pulled_ms, text);
-        explain(why, "it was pushed or pulled within %s, or pulls are not counted that long", text);
+        explain(why,
+                "it was pushed or pulled within %s, or pulls have not been recorded for that long",
+                text);
         end_at(until_ms, used_ms + rule->pulled_ms);
         return true;
     }

@@ -161,7 +161,7 @@ static enum protection_reason find_pin(const struct protection *protection,
         }
     }
     if (image_cursor_close(&cursor, NULL) != OK && reason == PROTECTION_NONE) {
-        explain(why, "it is too deeply nested or too large to look for leases on all its parts");
+        explain(why, "it is too deeply nested or too large to check all its parts for leases");
         return PROTECTION_HOLD;
     }
     return reason;
@@ -247,7 +247,8 @@ static enum protection_reason find_index_pin(struct protection *protection,
         return first_pin(protection, &found->index, why);
     }
     if (!protection->has_all_parts) {
-        explain(why, "an index names it, and too many have a lease to look at all");
+        explain(why,
+                "an index references it, and there are too many leased indexes to check them all");
         return PROTECTION_HOLD;
     }
     return PROTECTION_NONE;
@@ -274,13 +275,13 @@ static bool find_later_stage(const struct protection *protection, const struct d
             if (comes_after(stage, protection->stage) &&
                 repository_pattern_match(&stage->repos, repository, &capture) &&
                 catalog_manifest(protection->txn, repository, digest, &manifest) == OK) {
-                explain(why, "the stage %s has it, as " BYTES_FMT, stage->name,
+                explain(why, "it is in the stage %s as " BYTES_FMT, stage->name,
                         BYTES_ARG(repository));
                 return true;
             }
         }
         if (++n_seen == USERS_MAX) {
-            explain(why, "too many repositories have it to look at all");
+            explain(why, "it is in too many repositories to check them all");
             return true;
         }
     }
@@ -318,7 +319,7 @@ static bool find_channel(const struct protection *protection, const struct diges
                 OK &&
             digest_equal(&tag.digest, digest) &&
             catalog_level(protection->txn) >= LEVEL_GUARANTEES) {
-            explain(why, "the channel %s names it", channel);
+            explain(why, "the channel %s points to it", channel);
             return true;
         }
     }

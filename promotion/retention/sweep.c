@@ -341,7 +341,7 @@ void apply_tags_sweep(const struct command_context *context, struct unpacker *bo
 
     judging->context = context;
     if (!judging_unpack(body, judging)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "tags.sweep: not a sound command");
+        (void)outcome_fail(outcome, ERROR_INVALID, "tags.sweep: malformed command");
         free(judging);
         return;
     }

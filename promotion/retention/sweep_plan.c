@@ -392,17 +392,16 @@ static void say_no_rule(struct catalog_txn *txn, struct bytes repository, struct
 
     catalog_write_rule(txn, repository, &write);
     if (write.mode == WRITE_REMOTE) {
-        explain(&out->why,
-                "it belongs to a remote, where images go when there is no room for them");
+        explain(&out->why, "it belongs to a remote, which evicts images when it runs out of space");
     } else if (attachment_tag_is(tag)) {
-        explain(&out->why, "it stays as long as the image that it belongs to");
+        explain(&out->why, "it is kept as long as the image that it belongs to");
     } else if (write.mode == WRITE_PROMOTION_ONLY) {
         explain(&out->why,
-                "no rule is about it: in a promotion-only repository only those count that name "
-                "the stage " BYTES_FMT,
+                "no rule matches it: in a promotion-only repository, a rule applies only if it "
+                "specifies the stage " BYTES_FMT,
                 BYTES_ARG(write.stage));
     } else {
-        explain(&out->why, "no rule is about it");
+        explain(&out->why, "no rule matches it");
     }
 }
 
@@ -414,8 +413,8 @@ static void explain_rule(struct rule_run *run, struct bytes tag, const struct ta
     out->stays = wants(run, tag, record, &out->why, &out->until_ms);
     sweep_plan_release(run->plan);
     if (!out->stays) {
-        explain(&out->why, "%sthe rule keeps it no more, and nothing needs it",
-                keep_cannot_rank(run->rule, tag) ? "it is no version, " : "");
+        explain(&out->why, "%sthe rule no longer keeps it, and nothing else needs it",
+                keep_cannot_rank(run->rule, tag) ? "it is not a version, " : "");
     }
 }
 

@@ -51,7 +51,7 @@ static enum error shards_make(int fd, struct reason *why)
 
         snprintf(name, sizeof name, "%02x", i);
         if (mkdirat(fd, name, 0700) != 0 && errno != EEXIST) {
-            return fail_errno(why, errno, "make blob directory %s", name);
+            return fail_errno(why, errno, "create blob directory %s", name);
         }
     }
     FAILPOINT("shards.before_sync");
@@ -164,13 +164,13 @@ enum error blob_store_has_room(struct blob_store *store, uint64_t kept, uint64_t
     blob_store_space(store, &space);
     if (space.free_files < DURABLE_FILES_KEPT) {
         return fail(why, ERROR_FULL,
-                    "%" PRIu64 " files (inodes) of its disk are free and %d are kept free",
+                    "only %" PRIu64 " inodes are free on its disk, and %d must remain free",
                     space.free_files, DURABLE_FILES_KEPT);
     }
     if (space.free_bytes < kept || space.free_bytes - kept < more) {
         return fail(why, ERROR_FULL,
-                    "%" PRIu64 " bytes of its disk are free and %" PRIu64
-                    " are kept free (free_space_mark)",
+                    "only %" PRIu64 " bytes are free on its disk, and %" PRIu64
+                    " must remain free (free_space_mark)",
                     space.free_bytes, kept);
     }
     return OK;

@@ -52,7 +52,7 @@ static enum error read_list(int fd, size_t limit, struct buffer *out, struct rea
     size_t size = 0;
 
     if (fstat(fd, &status) != 0) {
-        return fail_errno(why, errno, "look at uploads/%s", LEFT_LIST);
+        return fail_errno(why, errno, "stat uploads/%s", LEFT_LIST);
     }
     if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size > limit) {
         return fail(why, ERROR_CORRUPT, "uploads/%s is not a list of uploads", LEFT_LIST);
@@ -71,8 +71,9 @@ enum error left_take(struct blob_store *store, size_t limit, struct buffer *out,
 
     buffer_init(out, limit);
     if (fd < 0) {
-        return errno == ENOENT ? fail(why, ERROR_NOT_FOUND, "no uploads were left")
-                               : fail_errno(why, errno, "open uploads/%s", LEFT_LIST);
+        return errno == ENOENT
+                   ? fail(why, ERROR_NOT_FOUND, "the last run left no unfinished uploads")
+                   : fail_errno(why, errno, "open uploads/%s", LEFT_LIST);
     }
     error = read_list(fd, limit, out, why);
     close(fd);
@@ -89,6 +90,6 @@ void left_drop(struct blob_store *store)
     struct reason why = {""};
 
     if (staging_sweep(store->uploads, "uploads", left_has_name, &why) != OK) {
-        LOG_WARN("files of uploads that were left stay until the next start: %s", why.text);
+        LOG_WARN("the files of unfinished uploads are kept until the next start: %s", why.text);
     }
 }

@@ -118,7 +118,7 @@ static enum error mark_raise(struct blob_store *store, const struct digest *dige
     if (fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW) != 0) {
         error = errno == ENOENT
                     ? fail(why, ERROR_NOT_FOUND, "blob %s is not on this node", path + 3)
-                    : fail_errno(why, errno, "look at blob %s", path + 3);
+                    : fail_errno(why, errno, "stat blob %s", path + 3);
     } else {
         *is_raised = mark_of(&info) < atomic_load(&store->heard_ms);
         if (*is_raised && utimensat(directory, path, times, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -176,7 +176,7 @@ enum error blob_collect(struct blob_store *store, const struct digest *digest, u
     if (fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW) != 0) {
         error = errno == ENOENT
                     ? fail(why, ERROR_NOT_FOUND, "blob %s is not on this node", path + 3)
-                    : fail_errno(why, errno, "look at blob %s", path + 3);
+                    : fail_errno(why, errno, "stat blob %s", path + 3);
     } else if (mark_of(&info) >= before_ms) {
         error = fail(why, ERROR_EXISTS, "blob %s was pushed again", path + 3);
     } else if (renameat(directory, path, store->trash, name) != 0) {

@@ -120,7 +120,8 @@ enum error blob_place(struct blob_store *store, const char *staging, const struc
     }
     staging_remove(store, staging);
     return error == ERROR_EXISTS
-               ? fail(why, ERROR_IO, "blob %s keeps changing under its commit", path + 3)
+               ? fail(why, ERROR_IO,
+                      "the file of blob %s keeps changing while it is being committed", path + 3)
                : staging_fault(error);
 }
 

@@ -250,7 +250,7 @@ static enum error check_load(struct blob_check *check, struct reason *why)
         if (error == OK && sums.size != check->size) {
             chunk_sums_release(&sums);
             error =
-                fail(why, ERROR_IO, "the open copy of a blob has another size than the good one");
+                fail(why, ERROR_IO, "the open copy of a blob differs in size from the intact copy");
         }
     }
     uv_mutex_lock(&check->lock);
@@ -313,8 +313,9 @@ static enum error chunk_check(struct blob_check *check, uint64_t number, uint8_t
     uv_mutex_lock(&check->lock);
     is_right = chunk_sums_has(&check->sums, (size_t)number, crc);
     uv_mutex_unlock(&check->lock);
-    return is_right ? OK
-                    : fail(why, ERROR_CORRUPT, "chunk %" PRIu64 " does not match its sum", number);
+    return is_right
+               ? OK
+               : fail(why, ERROR_CORRUPT, "chunk %" PRIu64 " does not match its checksum", number);
 }
 
 /* A chunk and its sum differ: the digest tells which of them is damaged. */

@@ -40,11 +40,11 @@ static enum error sums_write(struct blob_store *store, const struct digest *dige
     }
     error = durable_write_at(fd, content, 0, why);
     if (close(fd) != 0 && error == OK) {
-        error = fail_errno(why, errno, "close the file of sums");
+        error = fail_errno(why, errno, "close the checksum file");
     }
     blob_sums_path(digest, path);
     if (error == OK && renameat(store->uploads, name, blob_directory(store, digest), path) != 0) {
-        error = fail_errno(why, errno, "move the sums to %s", path);
+        error = fail_errno(why, errno, "move the checksum file to %s", path);
     }
     if (error != OK) {
         staging_remove(store, name);
@@ -63,7 +63,7 @@ void blob_sums_save(struct blob_store *store, const struct digest *digest,
     }
     chunk_sums_pack(sums, digest, &content);
     if (sums_write(store, digest, buffer_view(&content), &why) != OK) {
-        LOG_WARN("no chunk sums were kept: %s", why.text);
+        LOG_WARN("cannot store the chunk checksums: %s", why.text);
     }
     buffer_release(&content);
 }

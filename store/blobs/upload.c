@@ -165,7 +165,7 @@ static enum error truncate_work(struct upload *upload, struct reason *why)
         return OK;
     }
     if (ftruncate(upload->fd, (off_t)upload->offset) != 0) {
-        return fail_errno(why, errno, "take back the end of the upload");
+        return fail_errno(why, errno, "truncate the upload");
     }
     upload->size = upload->offset;
     if (upload->written_behind > upload->size) {
@@ -376,7 +376,7 @@ static enum error return_file(struct blob_store *store, const char *name, uint64
         return fail_errno(why, errno, "open uploads/%s", name);
     }
     if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size < size) {
-        return fail(why, ERROR_CORRUPT, "uploads/%s has lost its end", name);
+        return fail(why, ERROR_CORRUPT, "uploads/%s is truncated", name);
     }
     return ftruncate(*fd, (off_t)size) == 0 ? OK : fail_errno(why, errno, "cut uploads/%s", name);
 }
@@ -400,7 +400,7 @@ enum error upload_return(struct blob_store *store, const char *name, uint64_t si
 
     *out = NULL;
     if (!is_left_file(name)) {
-        return fail(why, ERROR_CORRUPT, "this is no upload that was left");
+        return fail(why, ERROR_CORRUPT, "this is not an unfinished upload of the last run");
     }
     hex = name + strlen(LEFT_PREFIX);
     error = return_file(store, name, size, &fd, why);

@@ -216,8 +216,9 @@ enum error catalog_peek(const char *directory, bool is_running, struct catalog_c
     *out = (struct catalog_counts){0};
     snprintf(marker, sizeof marker, "%s/" CATALOG_MARKER, directory);
     if (!find_file(directory, path) || (!is_running && access(marker, F_OK) != 0)) {
-        return fail(why, ERROR_UNAVAILABLE,
-                    "the node was not stopped cleanly, or never started: start it, then try again");
+        return fail(
+            why, ERROR_UNAVAILABLE,
+            "the node was not shut down cleanly, or was never started: start it, then try again");
     }
     code = mdb_env_create(&env);
     if (code == 0) {
@@ -232,7 +233,7 @@ enum error catalog_peek(const char *directory, bool is_running, struct catalog_c
     if (env != NULL) {
         mdb_env_close(env);
     }
-    return code == 0
-               ? OK
-               : fail(why, ERROR_IO, "cannot read the catalog %s: %s", path, mdb_strerror(code));
+    return code == 0 ? OK
+                     : fail(why, ERROR_IO, "cannot read the metadata database %s: %s", path,
+                            mdb_strerror(code));
 }

@@ -84,7 +84,8 @@ void catalog_load_state(struct catalog *catalog)
         catalog->state.time_ms = unpack_uint(&in);
         catalog->state.next_sequence = unpack_uint(&in);
         if (unpack_end(&in) != OK) {
-            fail_stop("the catalog in %s is damaged: record \"state\"", catalog->directory);
+            fail_stop("the metadata database in %s is damaged: record \"state\"",
+                      catalog->directory);
         }
     }
     table_file_abort(&txn);

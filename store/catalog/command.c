@@ -26,7 +26,7 @@ enum error outcome_fail(struct outcome *outcome, enum error error, const char *f
 bool body_check(const struct unpacker *body, struct outcome *outcome)
 {
     if (unpack_end(body) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the command does not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "cannot decode the command");
         return false;
     }
     return true;

@@ -88,7 +88,7 @@ bool history_lifetimes_put_read(struct unpacker *body, struct history_lifetimes 
         if (ms != 0 && ms != HISTORY_UNCHANGED &&
             (ms < HISTORY_LIFETIME_MIN_MS || ms > HISTORY_LIFETIME_MAX_MS)) {
             (void)outcome_fail(outcome, ERROR_INVALID,
-                               "%s: history is kept from 30d to 36500d, or forever",
+                               "%s: history can be kept for between 30d and 36500d, or forever",
                                history_part_names[i]);
             return false;
         }

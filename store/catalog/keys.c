@@ -47,7 +47,7 @@ void key_last_digest(struct bytes key, size_t prefix_size, struct digest *out)
     enum error error = digest_unpack(bytes_slice(key, prefix_size + 1, key.size), out);
 
     if (error != OK) {
-        fail_stop("the catalog is damaged: a key does not end in a digest");
+        fail_stop("the metadata database is damaged: a key does not end in a digest");
     }
 }
 
@@ -57,7 +57,7 @@ uint64_t key_number(struct bytes key, size_t offset)
     uint64_t number = 0;
 
     if (packed.size < sizeof number) {
-        fail_stop("the catalog is damaged: a key lacks its number");
+        fail_stop("the metadata database is damaged: a key lacks its number");
     }
     for (size_t i = 0; i < packed.size; i++) {
         number = number << 8 | packed.data[i];
@@ -78,7 +78,7 @@ struct bytes key_take_name(struct bytes *key)
     ptrdiff_t end = bytes_find(*key, '\0');
 
     if (end < 0) {
-        fail_stop("the catalog is damaged: a key lacks a part");
+        fail_stop("the metadata database is damaged: a key lacks a part");
     }
     return key_take(key, (size_t)end);
 }
@@ -89,7 +89,7 @@ void key_take_digest(struct bytes *key, struct digest *out)
     size_t size = key->size > 0 && key->data[0] == DIGEST_SHA256 ? 33 : 65;
 
     if (digest_unpack(key_take(key, size), out) != OK) {
-        fail_stop("the catalog is damaged: a key lacks its digest");
+        fail_stop("the metadata database is damaged: a key lacks its digest");
     }
 }
 

@@ -179,13 +179,13 @@ static enum error refuse_row(struct catalog_txn *txn, const struct command_row *
 
     if (range.lowest == 0) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "%s needs feature level %u, and " BYTES_FMT
-                    " has not announced its own yet: try again when it is up",
+                    "%s requires feature level %u, but " BYTES_FMT
+                    " has not announced its level yet: try again when that node is up",
                     row->name, level_of_row(row), BYTES_ARG(range.lowest_name));
     }
     return fail(why, ERROR_UNSUPPORTED,
-                "%s needs feature level %u, and " BYTES_FMT " runs version " BYTES_FMT
-                " (level %u): upgrade every member first",
+                "%s requires feature level %u, but " BYTES_FMT " runs version " BYTES_FMT
+                " (level %u): upgrade all nodes first",
                 row->name, level_of_row(row), BYTES_ARG(range.lowest_name),
                 BYTES_ARG(range.lowest_version), range.lowest);
 }
@@ -207,7 +207,7 @@ enum error catalog_may_propose(struct catalog *catalog, struct bytes command, st
     enum error error = command_kind_of(command, &kind);
 
     if (error != OK) {
-        return fail(why, error, "not a command");
+        return fail(why, error, "malformed command");
     }
     row = catalog_command_row(catalog, kind);
     if (row == NULL) {
@@ -239,8 +239,8 @@ enum error level_check(struct catalog *catalog, struct reason *why)
         return OK;
     }
     return fail(why, ERROR_UNSUPPORTED,
-                "the cluster has moved to feature level %u, this program knows level %u: a "
-                "downgrade is not possible any more. %s: install that version here",
+                "the cluster is at feature level %u, but this version supports only level %u, so a "
+                "downgrade is no longer possible. %s: install that version here",
                 level, catalog_own_level(catalog), versions);
 }
 
@@ -281,8 +281,8 @@ static void level_raise(const struct command_context *context)
     number_put(txn, TABLE_META, LEVEL_KEY, range.lowest);
     if (range.lowest > own) {
         level_describe(txn, versions);
-        fail_stop("the cluster moves to feature level %u, this program knows level %u. %s: install "
-                  "that version here",
+        fail_stop("the cluster is moving to feature level %u, but this version supports only level "
+                  "%u. %s: install that version here",
                   range.lowest, own, versions);
     }
 }
@@ -316,19 +316,20 @@ void apply_member_announce(const struct command_context *context, struct unpacke
         return;
     }
     if (level < LEVEL_FIRST || level > LEVEL_MAX || version.size == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a level is from %u on, with a version",
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a feature level must be at least %u, and requires a version",
                            LEVEL_FIRST);
         return;
     }
     if (catalog_member(context->txn, id, &member) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no member %016llx",
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no node %016llx",
                            (unsigned long long)id);
         return;
     }
     if (level < catalog_level(context->txn)) {
         (void)outcome_fail(outcome, ERROR_UNSUPPORTED,
-                           "the cluster is at feature level %u; a program of level %llu cannot "
-                           "take part",
+                           "the cluster is at feature level %u, so a node that supports only level "
+                           "%llu cannot join",
                            catalog_level(context->txn), (unsigned long long)level);
         return;
     }

@@ -196,13 +196,14 @@ enum error patterns_check(struct bytes patterns, unsigned max, const char *key, 
     unpack_start(&in, patterns);
     n = unpack_array(&in);
     if (n > max) {
-        return fail(why, ERROR_INVALID, "%s has at most %u patterns", key, max);
+        return fail(why, ERROR_INVALID, "%s can have at most %u patterns", key, max);
     }
     for (size_t i = 0; i < n; i++) {
         if (!is_pattern(unpack_string(&in, NAME_MAX_SIZE))) {
-            return fail(why, ERROR_INVALID, "%s: entry %zu is no pattern such as '%s'", key, i + 1,
-                        example);
+            return fail(why, ERROR_INVALID, "%s: entry %zu is not a valid pattern, such as '%s'",
+                        key, i + 1, example);
         }
     }
-    return unpack_end(&in) == OK ? OK : fail(why, ERROR_INVALID, "%s is no list of patterns", key);
+    return unpack_end(&in) == OK ? OK
+                                 : fail(why, ERROR_INVALID, "%s must be a list of patterns", key);
 }

@@ -186,7 +186,7 @@ static MDB_dbi dbi_of(const struct catalog_txn *txn, enum table table)
 
 static _Noreturn void table_failed(const struct catalog_txn *txn, enum table table, int code)
 {
-    fail_stop("table %s of the catalog in %s: %s", names[table], txn->file->directory,
+    fail_stop("table %s of the metadata database in %s: %s", names[table], txn->file->directory,
               mdb_strerror(code));
 }
 
@@ -472,7 +472,7 @@ uint64_t table_count(struct catalog_txn *txn, enum table table)
 void record_check(const struct unpacker *in, enum table table)
 {
     if (unpack_end(in) != OK) {
-        fail_stop("the catalog is damaged: a record of table %s does not decode",
+        fail_stop("the metadata database is damaged: cannot decode a record of table %s",
                   table_name(table));
     }
 }

@@ -154,7 +154,7 @@ enum error table_file_open(const char *directory, const char *name, struct table
         enum error error = error_from_mdb(code);
 
         table_file_close(file);
-        return fail(why, error, "cannot open the catalog %s/%s: %s", directory, name,
+        return fail(why, error, "cannot open the metadata database %s/%s: %s", directory, name,
                     mdb_strerror(code));
     }
     *out = file;
@@ -201,7 +201,7 @@ enum error table_file_sum(const char *directory, const char *name, uint32_t *sum
 
     *sum = 0;
     if (fd < 0) {
-        error = fail_errno(why, errno, "cannot open the catalog %s", path);
+        error = fail_errno(why, errno, "cannot open the metadata database %s", path);
     }
     do {
         error = error == OK ? durable_read_at(fd, piece, SUM_PIECE, offset, &n, why) : error;
@@ -221,8 +221,8 @@ enum error table_file_sync(struct table_file *file, struct reason *why)
     int code = mdb_env_sync(file->mdb, 1);
 
     if (code != 0) {
-        return fail(why, ERROR_IO, "cannot sync the catalog %s/%s: %s", file->directory, file->name,
-                    mdb_strerror(code));
+        return fail(why, ERROR_IO, "cannot sync the metadata database %s/%s: %s", file->directory,
+                    file->name, mdb_strerror(code));
     }
     return OK;
 }
@@ -246,8 +246,8 @@ void table_file_local(struct catalog_txn *txn, struct local_record *out)
         return;
     }
     if (code != 0 || value.mv_size != sizeof *out) {
-        fail_stop("the catalog's own record in %s cannot be read: %s", txn->file->directory,
-                  code != 0 ? mdb_strerror(code) : "wrong size");
+        fail_stop("cannot read the state record of the metadata database in %s: %s",
+                  txn->file->directory, code != 0 ? mdb_strerror(code) : "wrong size");
     }
     memcpy(out, value.mv_data, sizeof *out);
 }
@@ -260,8 +260,8 @@ static bool is_map_full(struct table_file *file, uint64_t end, uint64_t size)
         return false;
     }
     if (!file->is_map_full) {
-        LOG_ERROR("the catalog %s/%s has grown to the %llu GiB that it can have: no more commands "
-                  "are taken",
+        LOG_ERROR("the metadata database %s/%s has reached its size limit of %llu GiB, and accepts "
+                  "no more changes",
                   file->directory, file->name, (unsigned long long)(size >> 30));
     }
     file->is_map_full = true;
@@ -369,7 +369,7 @@ void table_file_begin(struct table_file *file, bool is_write, struct catalog_txn
     int code = is_write ? mdb_txn_begin(file->mdb, NULL, 0, &mdb) : begin_view(file, &mdb);
 
     if (code != 0) {
-        fail_stop("cannot begin a transaction on the catalog in %s: %s", file->directory,
+        fail_stop("cannot begin a transaction on the metadata database in %s: %s", file->directory,
                   mdb_strerror(code));
     }
     txn->file = file;
@@ -405,7 +405,7 @@ void table_file_commit(struct catalog_txn *txn, uint64_t applied_index)
         FAILPOINT("catalog.after_commit");
     }
     if (code != 0) {
-        fail_stop("cannot commit to the catalog in %s: %s", txn->file->directory,
+        fail_stop("cannot commit to the metadata database in %s: %s", txn->file->directory,
                   mdb_strerror(code));
     }
     txn->mdb = NULL;

@@ -480,7 +480,7 @@ static void test_trust__roots_are_cas_and_distinct(void **state)
         set_text(root, "pem", x509_pem(&pairs[i], 1));
         json_object_set_new(json_object_get(scene->fixture.document, "roots"), "again", root);
         assert_int_equal(trust_open(scene->fixture.document, 1, &trust, &why), ERROR_INVALID);
-        assert_non_null(strstr(why.text, i == 0 ? "is no CA" : "the same authority"));
+        assert_non_null(strstr(why.text, i == 0 ? "is not a CA" : "the same authority"));
     }
     x509_release(&alone);
 }

@@ -516,7 +516,7 @@ static void test_gates__a_newer_type_waits_for_every_member(void **state)
     newer.level++;
     assert_int_equal(policy_check(&txn, pipeline, &why), ERROR_INVALID);
     assert_non_null(strstr(why.text, "stage prod, gate either"));
-    assert_non_null(strstr(why.text, "upgrade every member first"));
+    assert_non_null(strstr(why.text, "upgrade all nodes first"));
     catalog_read_end(&txn);
     pipeline_release(pipeline);
 }

@@ -78,7 +78,7 @@ static void test_groups__decide_changes_and_overrides_only_after_an_upgrade(void
 
         shop_open_at(&fixture, LEVEL_CLIENTS - 1);
         assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), ERROR_INVALID);
-        assert_non_null(strstr(fixture.result.why.text, "groups of the cluster need a newer"));
+        assert_non_null(strstr(fixture.result.why.text, "cluster groups require a newer"));
         shop_announce(&fixture, 1, LEVEL_CLIENTS);
         shop_announce(&fixture, 2, LEVEL_CLIENTS);
         assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), OK);

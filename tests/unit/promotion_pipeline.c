@@ -66,7 +66,7 @@ static void test_pipeline__refuses_with_the_place(void **state)
         {DEV "," PROD ",\"gates\":[{\"id\":\"s\",\"type\":\"any\",\"gates\":["
              "{\"id\":\"a\",\"type\":\"soak\",\"min\":\"1h\"},"
              "{\"id\":\"b\",\"type\":\"soak\",\"min\":\"1h\",\"mode\":\"warn\"}]}]}",
-         "stage prod, gate s, gate b: a gate of an any-gate"},
+         "stage prod, gate s, gate b: a gate inside a gate of type any"},
         {DEV "," PROD ",\"gates\":[{\"id\":\"a\",\"type\":\"approvals\",\"rules\":[]}]}",
          "rules must be a list"},
         {DEV "," PROD ",\"gates\":[{\"id\":\"a\",\"type\":\"approvals\",\"rules\":[{\"min\":0}]}]}",
@@ -76,33 +76,32 @@ static void test_pipeline__refuses_with_the_place(void **state)
          "group \"g\" is not defined"},
         {DEV "," PROD ",\"gates\":[{\"id\":\"a\",\"type\":\"approvals\",\"rules\":[{\"users\":"
              "[\"a\"],\"min\":2}]}]}",
-         "wants 2 approvals, but names only 1"},
+         "requires 2 approvals, but lists only 1"},
         {DEV "," PROD ",\"gates\":[{\"id\":\"a\",\"type\":\"soak\",\"min\":\"1s\"},"
              "{\"id\":\"a\",\"type\":\"soak\",\"min\":\"1s\"}]}",
          "two gates with the id a"},
         {DEV "," DEV, "two stages with the name dev"},
         {DEV ",{\"name\":\"x\",\"repos\":\"dev/a\",\"write\":\"open\"}", "overlap"},
-        {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"promotion-only\"}",
-         "nothing leads to"},
+        {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"promotion-only\"}", "no source stage"},
         {DEV ",{\"name\":\"x\",\"repos\":\"x/**\",\"write\":\"open\",\"from\":\"dev\"}",
          "the same wildcard"},
         {"{\"name\":\"up\",\"repos\":\"hub/library/*\",\"write\":\"remote\"},"
          "{\"name\":\"x\",\"repos\":\"x/**\",\"write\":\"promotion-only\",\"from\":\"up\"}",
          "the same wildcard"},
         {DEV ",{\"name\":\"x\",\"repos\":\"hub/*\",\"write\":\"remote\",\"from\":\"dev\"}",
-         "it has no from and no gates"},
+         "it cannot have from or gates"},
         {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"closed\"}",
          "open, promotion-only or remote"},
         {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"open\",\"from\":\"nowhere\"}",
-         "from must name a stage of it: dev, x"},
+         "from must be one of the pipeline's stages: dev, x"},
         {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"open\",\"from\":\"dev\",\"gates\":"
              "[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"1s\"}]}",
-         "a push walks around them"},
+         "a push would bypass them"},
         {"{\"name\":\"a\",\"repos\":\"a/*\",\"write\":\"open\",\"from\":\"b\"},"
          "{\"name\":\"b\",\"repos\":\"b/*\",\"write\":\"open\",\"from\":\"a\"}",
-         "comes from itself"},
+         "is its own source"},
         {"{\"name\":\"a\",\"repos\":\"a/*/*\",\"write\":\"open\"}", "at most one"},
-        {"{\"name\":\"a\",\"repos\":\"A/*\",\"write\":\"open\"}", "is not understood"},
+        {"{\"name\":\"a\",\"repos\":\"A/*\",\"write\":\"open\"}", "is not valid"},
     };
     size_t i;
 

@@ -1,48 +1,177 @@
+#include "base/bytes.h"
+#include "base/json.h"
 #include "promotion/remedy.h"
+#include "promotion/remedy_wordings.h"
 #include "tests/lib/test.h"
+
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SOURCES_SIZE (4u << 20)
+
+/* rows: a stored text and the shown one, which is NULL if it is the same; the last row is empty. */
+static void assert_rows(const char *(*reword)(const char *, char *, size_t),
+                        const char *const rows[][2])
+{
+    char text[REMEDY_SIZE];
+
+    for (size_t i = 0; rows[i][0] != NULL; i++) {
+        assert_string_equal(reword(rows[i][0], text, sizeof text), rows[i][rows[i][1] != NULL]);
+    }
+}
 
 static void test_remedy__only_the_recommended_command_changes(void **state)
 {
     static const char *const rows[][2] = {
         {"ci has to run: caisson status-check D --context 'caisson status-check x'",
          "ci has to run: caisson check create D --context 'caisson status-check x'"},
-        {"check caisson status-check of D; ci has to run: caisson status-check D",
-         "check caisson status-check of D; ci has to run: caisson check create D"},
         {"caisson verify-copies --copies 2 web@D", "caisson image verify --copies 2 web@D"},
-        {"has to run: caisson drill handover", "has to run: caisson drill run handover"},
-        {"the drill x: see caisson drill --help", "the drill x: see caisson drill run --help"},
-        {"to run: caisson freeze lifts all", "to run: caisson freeze lifts all"},
+        {"an administrator has to run: caisson drill handover",
+         "an administrator has to run: caisson drill run handover"},
+        {"somebody who may lifts it: caisson freeze lift 7",
+         "ask an administrator to run: caisson hold delete 7"},
+        {"attach an SBOM; the promotion then goes on",
+         "attach an SBOM; the promotion then continues"},
+        {"ask an administrator to run: caisson freeze lifts all"},
+        {NULL},
     };
-    char text[REMEDY_SIZE];
 
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        assert_string_equal(remedy_respell(rows[i][0], text, sizeof text), rows[i][1]);
-    }
+    assert_rows(remedy_respell, rows);
+}
+
+static void test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes(void **state)
+{
+    static const char *const rows[][2] = {
+        {"overridden by ann, ben: none of them passes; nearest is signed: web sha256:12 "
+         "(linux/arm64): 1 of 2 signers that are wanted; sha256:34 does not count: nobody signed "
+         "it",
+         "overridden by ann, ben: none of its gates passes; the closest is signed: web sha256:12 "
+         "(linux/arm64): signed by 1 of 2 required signers; sha256:34 is not accepted: it is not "
+         "signed"},
+        {"a digest of it is quarantined by ann: x; nobody signed it",
+         "a part of the image is quarantined by ann: x; nobody signed it"},
+        {"frozen by ann: the SBOM is missing; nobody signed it"},
+        {"by rejected: nobody signed it"},
+        {"ticket: is in test for 1s, of 2s wanted"},
+        {""},
+        {NULL},
+    };
+    char small[8];
+
+    (void)state;
+    assert_rows(remedy_reword_detail, rows);
+    assert_string_equal(remedy_reword_detail("nobody signed it", small, sizeof small), "it is n");
 }
 
 static void test_remedy__an_error_keeps_what_it_quotes(void **state)
 {
     static const char *const rows[][2] = {
-        {"frozen (run caisson freeze lift x): wait for the end, or run caisson freeze lift 7",
-         "frozen (run caisson freeze lift x): wait for the end, or run caisson hold delete 7"},
-        {"there is nothing to go back to: see caisson env",
-         "there is nothing to go back to: see caisson stage history"},
-        {"it is read-only: see caisson env", "it is read-only: see caisson env"},
+        {"stage prod is frozen (x): wait for the end, or run caisson freeze lift 1; y): wait for "
+         "the end, or run caisson freeze lift 7",
+         "stage prod is frozen (x): wait for the end, or run caisson freeze lift 1; y): wait until "
+         "the freeze expires, or run caisson hold delete 7"},
+        {"repository web is read-only: ci is a robot: approvals come from people"},
+        {NULL},
     };
-    char text[REMEDY_SIZE];
 
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        assert_string_equal(remedy_respell_in_error(rows[i][0], text, sizeof text), rows[i][1]);
+    assert_rows(remedy_respell_in_error, rows);
+}
+
+static void test_remedy__a_view_keeps_its_stored_texts(void **state)
+{
+    json_t *view = json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "summary",
+                             "gate g: frozen by ann: x; put it right, or cancel this promotion",
+                             "gates", "id", "g", "detail", "frozen by ann: x", "fix",
+                             "put it right, or cancel this promotion");
+    const json_t *gate = json_array_get(json_object_get(view, "gates"), 0);
+
+    (void)state;
+    remedy_add_to_promotion(view);
+    assert_string_equal(json_member_string(view, "explanation"),
+                        "gate g: frozen by ann: x; fix the cause, or cancel this promotion");
+    assert_string_equal(json_member_string(gate, "fix"), "put it right, or cancel this promotion");
+    assert_null(json_object_get(gate, "explanation"));
+    json_decref(view);
+}
+
+/* Append a C file with adjacent string literals joined, and without backslashes. */
+static void append_source(const char *path, struct buffer *out)
+{
+    static char text[1 << 17];
+    FILE *file = fopen(path, "r");
+
+    assert_non_null(file);
+    text[fread(text, 1, sizeof text - 1, file)] = '\0';
+    fclose(file);
+    for (const char *at = text; *at != '\0'; at++) {
+        size_t gap = *at == '"' ? strspn(at + 1, " \n") : 0;
+
+        if (gap > 0 && at[1] == '\n' && at[1 + gap] == '"') {
+            at += 1 + gap;
+        } else if (*at != '\\') {
+            buffer_append(out, bytes_of(at, 1));
+        }
     }
+}
+
+/* Print the pieces between the placeholders of a pattern that the sources lack, and count them. */
+static size_t count_lost_pieces(const char *pattern, struct bytes sources)
+{
+    size_t n = 0;
+
+    for (const char *at = pattern; *at != '\0';) {
+        size_t size = strcspn(at, "%|");
+
+        if (memmem(sources.data, sources.size, at, size) == NULL) {
+            print_error("no source has \"%.*s\" of \"%s\"\n", (int)size, at, pattern);
+            n++;
+        }
+        at += size;
+        at += *at == '%' ? 2 : *at == '|';
+    }
+    return n;
+}
+
+/* A failure means that a row has a typo, or that a stored text was reworded in place. */
+static void test_remedy__each_stored_wording_is_in_the_sources(void **state)
+{
+    const struct wording *tables[] = {remedy_details, remedy_fixes, remedy_errors};
+    struct buffer sources;
+    size_t n_lost = 0;
+    glob_t files;
+
+    (void)state;
+    assert_int_equal(glob("promotion/*.c", 0, NULL, &files), 0);
+    assert_int_equal(glob("promotion/*/*.c", GLOB_APPEND, NULL, &files), 0);
+    assert_int_equal(glob("store/catalog/content/read_only.c", GLOB_APPEND, NULL, &files), 0);
+    buffer_init(&sources, SOURCES_SIZE);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        if (strstr(files.gl_pathv[i], "/remedy") == NULL) {
+            append_source(files.gl_pathv[i], &sources);
+        }
+    }
+    assert_int_equal(buffer_status(&sources), OK);
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        for (const struct wording *row = tables[i]; row->stored != NULL; row++) {
+            n_lost += count_lost_pieces(row->stored, buffer_view(&sources));
+        }
+    }
+    buffer_release(&sources);
+    globfree(&files);
+    assert_int_equal(n_lost, 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_remedy__only_the_recommended_command_changes),
+        cmocka_unit_test(test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes),
         cmocka_unit_test(test_remedy__an_error_keeps_what_it_quotes),
+        cmocka_unit_test(test_remedy__a_view_keeps_its_stored_texts),
+        cmocka_unit_test(test_remedy__each_stored_wording_is_in_the_sources),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -250,7 +250,7 @@ static void test_quota__what_no_manifest_names_does_not_count(void **state)
     put.references = &reference;
     put.n_references = 1;
     assert_int_equal(fixture_put(&fixture, &put), ERROR_DENIED);
-    assert_non_null(strstr(fixture.result.why.text, "with this it would hold 44"));
+    assert_non_null(strstr(fixture.result.why.text, "would raise the usage to 44"));
     command = fixture_command();
     id = fixture_id(&fixture);
     command_manifest_delete(&command, &id, text_of("ci"), text_of("dev/a"), &image);

@@ -196,7 +196,7 @@ static void test_rules__no_way_into_a_promotion_only_repository(void **state)
         make_write(&command, &id, which);
         assert_int_equal(fixture_apply(&fixture, &command), ERROR_PROMOTION_ONLY);
         assert_string_equal(fixture.result.why.text,
-                            "repository prod/shop/web takes only promotions of pipeline shop "
+                            "repository prod/shop/web accepts only promotions of pipeline shop "
                             "(stage prod): use 'caisson promote ... --to prod'");
     }
     catalog_read(fixture.catalog, &txn);

@@ -199,7 +199,8 @@ void promotion_call_answer(struct promotion_call *call, const struct promotion *
         exchange_set_index(call->exchange, promotion->commit_index);
     }
     if (code != NULL) {
-        text = json_string_value(json_object_get(document, "summary"));
+        text = json_member_string(document, "explanation");
+        text = text != NULL ? text : json_member_string(document, "summary");
         exchange_fail_as(call->exchange, status, code, document, "%s", text != NULL ? text : "");
     } else {
         FAILPOINT("promotion.before_answer");

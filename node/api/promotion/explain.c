@@ -16,6 +16,7 @@
 #include "node/scans/roster.h"
 #include "promotion/evaluate.h"
 #include "promotion/record/promotion.h"
+#include "promotion/remedy.h"
 #include "promotion/scans/scan_wanted.h"
 #include "promotion/view.h"
 #include "store/catalog/access/account_name.h"
@@ -162,6 +163,7 @@ static void add_places(struct api_call *call, json_t *gates)
             }
             if (slowest.scanner[0] != '\0') {
                 add_place(&slowest, gate);
+                remedy_add_to_gate(gate);
             }
         }
         promotion_release(&promotion);

@@ -157,17 +157,6 @@ static void hide_short(const struct hidden *hidden, json_t *gate)
     }
 }
 
-/* "fix" keeps the command that it was released with; "remedy" has today's, if that differs. */
-static void add_remedy(json_t *gate)
-{
-    const char *fix = json_member_string(gate, "fix");
-    char remedy[REMEDY_SIZE];
-
-    if (fix != NULL && strcmp(remedy_respell(fix, remedy, sizeof remedy), fix) != 0) {
-        json_object_set_new(gate, "remedy", json_string(remedy));
-    }
-}
-
 /* Only these members may name images; ids and types come from the pipeline. */
 static void hide_in_gates(const struct hidden *hidden, json_t *gates)
 {
@@ -180,7 +169,6 @@ static void hide_in_gates(const struct hidden *hidden, json_t *gates)
         hide_texts(hidden, json_object_get(gate, "detail"));
         hide_texts(hidden, json_object_get(gate, "fix"));
         hide_texts(hidden, json_object_get(gate, "fixes"));
-        add_remedy(gate); /* Last, so that it repeats nothing that is hidden. */
     }
 }
 
@@ -188,6 +176,7 @@ static void hide_in_summary(const struct hidden *hidden, json_t *document)
 {
     hide_in_gates(hidden, json_object_get(document, "gates"));
     hide_texts(hidden, json_object_get(document, "summary"));
+    remedy_add_to_promotion(document); /* Last, so that it repeats nothing that is hidden. */
 }
 
 /* --- documents -------------------------------------------------------------------------------- */

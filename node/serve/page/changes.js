@@ -137,7 +137,8 @@ export function isClosed(gate) {
 const CLOCKS = ['soak', 'age'];
 
 export function withoutClocks(gates) {
-    return gates.map((gate) => (gate.short && CLOCKS.includes(gate.type) ? {...gate, detail: gate.short} : gate));
+    return gates.map((gate) => (gate.short && CLOCKS.includes(gate.type)
+        ? {...gate, detail: gate.short, explanation: gate.short} : gate));
 }
 
 /* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
@@ -161,7 +162,8 @@ export function gateList(gates, approvals = []) {
     return sorted.length > 0 && h('ul', {class: 'list'}, sorted.map((gate) => h('li', {},
         resultMark(gate.result),
         h('div', {},
-            h('b', {}, gate.id), ' ', (gate.type === 'approvals' && gate.short) || withLinks(gate.detail),
+            h('b', {}, gate.id), ' ',
+            (gate.type === 'approvals' && gate.short) || withLinks(gate.explanation ?? gate.detail),
             gate.type === 'approvals' && approvals.map(decision),
             isClosed(gate) && wayOut(gate)))));
 }

@@ -18,13 +18,6 @@ export function say(text, kind = '') {
     notice.className = kind;
 }
 
-/* The summary of a promotion ends with the fix of the gate that stops it. People get that gate's remedy instead. */
-function withRemedy(summary, promotion) {
-    const gate = promotion?.gates?.find(({fix, remedy}) => remedy && summary.endsWith(fix));
-
-    return gate ? summary.slice(0, -gate.fix.length) + gate.remedy : summary;
-}
-
 /**
  * Capitalises a sentence of the server, unless it starts with the reader's name.
  * @param {string} text
@@ -52,7 +45,7 @@ export async function act(method, path, body) {
         const notes = [];
 
         answer = await call(method, path, body, notes) ?? {};
-        const done = answer.summary ? sentence(withRemedy(answer.summary, answer)) : 'Done.';
+        const done = answer.summary ? sentence(answer.explanation ?? answer.summary) : 'Done.';
 
         say([done, ...notes.map(({message}) => message.replace(/[^?]$/, '$&.'))].join(' '),
             notes.some(({warning}) => warning) ? 'wait' : 'good');
@@ -74,7 +67,7 @@ export async function act(method, path, body) {
  */
 export function whyNot(error) {
     return error instanceof Refusal
-        ? [withRemedy(error.message, error.detail), error.hint].filter(Boolean).map(sentence).join('. ')
+        ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
         : 'No answer. Check whether it was done before you try again.';
 }
 

@@ -63,10 +63,12 @@ static enum error refuse(struct bytes name, struct reason *why)
 
     (void)account_name_from_outside(name, here);
     return fail(why, ERROR_INVALID,
-                "a name has 1 to %d ASCII letters, digits and '._-@~', starts with a letter or "
-                "digit, and is not 'anonymous'%s%s",
+                "a name must have 1 to %d ASCII letters, digits and '._-@~', must start with a "
+                "letter or digit, and cannot be 'anonymous'%s%s",
                 ACCOUNT_NAME_PLAIN_MAX,
-                name.size > 0 ? "; a person of a directory or provider with this name is " : "",
+                name.size > 0
+                    ? "; if this user comes from a directory or an issuer, the account name is "
+                    : "",
                 here);
 }
 
@@ -90,7 +92,8 @@ enum error account_name_check_in(struct catalog_txn *txn, enum table table, stru
 
     if (found.size == 0 && table == TABLE_USERS && is_word(name, "caisson")) {
         return fail(why, ERROR_INVALID,
-                    "the audit trail calls the cluster itself 'caisson': choose another name");
+                    "the name 'caisson' is reserved for the cluster in the audit trail: choose "
+                    "another name");
     }
     if (found.size == 0) {
         return account_name_check_new(name, why);
@@ -99,8 +102,8 @@ enum error account_name_check_in(struct catalog_txn *txn, enum table table, stru
         return account_name_check(name, why); /* The rights of everybody are stored as a group. */
     }
     return fail(why, ERROR_EXISTS,
-                "there is " BYTES_FMT " already, and " BYTES_FMT
-                " differs only in upper and lower case: choose another name",
+                BYTES_FMT " already exists, and " BYTES_FMT
+                          " differs from it only in case: choose another name",
                 BYTES_ARG(found), BYTES_ARG(name));
 }
 

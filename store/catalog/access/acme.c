@@ -71,12 +71,11 @@ void apply_acme_put(const struct command_context *context, struct unpacker *body
     }
     if (part > ACME_CERTIFICATE || record.text.size == 0 || record.key.size == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "an account or a certificate has a text and a "
-                           "key");
+                           "an ACME account or certificate requires a text and a key");
         return;
     }
     if (part == ACME_ACCOUNT && catalog_acme(context->txn, ACME_ACCOUNT, &old) == OK) {
-        (void)outcome_fail(outcome, ERROR_EXISTS, "the cluster has an account already");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "the cluster already has an ACME account");
         return;
     }
     buffer_init(&value, ACME_TEXT_MAX + ACME_KEY_MAX + ACME_SOURCE_MAX + 64);

@@ -226,14 +226,15 @@ enum error auth_context_check(struct catalog_txn *txn, const struct auth_context
     const char *refusal = auth->user.size > 0 ? login_refusal(txn, auth, now_ms) : NULL;
 
     if (refusal != NULL) {
-        return fail(why, ERROR_UNAUTHORIZED, "%s before this request was done: log in again",
+        return fail(why, ERROR_UNAUTHORIZED, "%s before this request was completed: log in again",
                     refusal);
     }
     if (rights_remain(txn, auth->user, auth->rights)) {
         return OK;
     }
-    return fail(why, auth->user.size > 0 ? ERROR_DENIED : ERROR_UNAUTHORIZED,
-                "a right that this request needs was taken away before it was done");
+    return fail(
+        why, auth->user.size > 0 ? ERROR_DENIED : ERROR_UNAUTHORIZED,
+        "a permission that this request requires was revoked before the request was completed");
 }
 
 bool auth_context_rights_last(struct catalog_txn *txn, struct bytes actor, uint64_t then_ms,

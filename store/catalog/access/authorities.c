@@ -241,8 +241,8 @@ static bool oldest_can_go(struct catalog_txn *txn, struct outcome *outcome)
         if (needs_ca(txn, member.id, id)) {
             (void)outcome_fail(outcome, ERROR_BUSY,
                                BYTES_FMT
-                               " still has a certificate of the oldest former CA, and could "
-                               "not come back: start it, and ask again in a few seconds",
+                               " still has a certificate from the oldest former CA and would be "
+                               "unable to rejoin: start that node, and try again in a few seconds",
                                BYTES_ARG(member.name));
             return false;
         }
@@ -267,8 +267,9 @@ void apply_ca_replace(const struct command_context *context, struct unpacker *bo
         return;
     }
     if (next.ca_certificate.size == 0 || next.ca_key.size == 0 || bridge.size == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a CA has a certificate, a key and a certificate by the one before");
+        (void)outcome_fail(
+            outcome, ERROR_INVALID,
+            "a CA requires a certificate, a key and a certificate signed by the previous CA");
         return;
     }
     if (catalog_cluster(context->txn, &present) != OK) {
@@ -278,7 +279,8 @@ void apply_ca_replace(const struct command_context *context, struct unpacker *bo
     ca_identify(present.ca_certificate, present_id);
     if (!bytes_equal(before, bytes_of(present_id, sizeof present_id))) {
         (void)outcome_fail(outcome, ERROR_BUSY,
-                           "the CA was replaced meanwhile: check whether that is enough");
+                           "the CA was just replaced by another request: check whether you still "
+                           "need to rotate it");
         return;
     }
     if (!oldest_can_go(context->txn, outcome)) {
@@ -335,15 +337,15 @@ void apply_ca_forget(const struct command_context *context, struct unpacker *bod
     if (table_count(context->txn, TABLE_FORMER_CAS) == 0 ||
         catalog_cluster(context->txn, &present) != OK) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND,
-                           "there is no former CA: every member trusts the present one alone");
+                           "there is no former CA: all nodes trust only the current CA");
         return;
     }
     name_late(context->txn, present.ca_certificate, late, sizeof late);
     if (late[0] != '\0' && !is_forced) {
         (void)outcome_fail(
             outcome, ERROR_BUSY,
-            "these nodes still have a certificate of a former CA, and could not come "
-            "back: %s. Start those that are off, and ask again in a few seconds",
+            "these nodes still have a certificate from a former CA and would be unable to rejoin: "
+            "%s. Start the nodes that are down, and try again in a few seconds",
             late);
         return;
     }
@@ -379,11 +381,12 @@ void apply_member_certificates(const struct command_context *context, struct unp
         return;
     }
     if (!is_whole) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a CA is named by %d bytes", SHA256_SIZE);
+        (void)outcome_fail(outcome, ERROR_INVALID, "the id of a CA must have %d bytes",
+                           SHA256_SIZE);
         return;
     }
     if (catalog_member(context->txn, id, &member) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no member %016llx",
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no node %016llx",
                            (unsigned long long)id);
         return;
     }

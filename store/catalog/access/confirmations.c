@@ -150,17 +150,18 @@ void apply_external_confirm(const struct command_context *context, struct unpack
         return;
     }
     if (event >= CONFIRMATION_EVENTS) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "there is no such event of a confirmation");
+        (void)outcome_fail(outcome, ERROR_INVALID, "unknown type of confirmation event");
         return;
     }
     news.event = (enum confirmation_event)event;
     if (catalog_external_by_id(context->txn, news.provider, news.id, &person) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "this person has no account");
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "this user has no account");
         return;
     }
     (void)!catalog_confirmation(context->txn, &person, &record);
     if (news.revision != CONFIRMATION_ANY && news.revision != record.revision) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "this person was confirmed meanwhile");
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "this user was already confirmed by another request");
         return;
     }
     key = key_of_names(person.user, news.provider);

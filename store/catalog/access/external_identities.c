@@ -165,8 +165,8 @@ enum error external_name_check(struct catalog_txn *txn, struct bytes user, struc
         return OK;
     }
     return fail(why, ERROR_CONFLICT,
-                "the name " BYTES_FMT " belongs to somebody else here: if it is the same person, "
-                "an administrator links them with \"caisson user link\"",
+                "the name " BYTES_FMT " belongs to another account: if both are the same person, "
+                                      "an administrator can link them with \"caisson user link\"",
                 BYTES_ARG(user));
 }
 
@@ -245,7 +245,8 @@ bool external_groups_check(struct bytes groups, struct outcome *outcome)
         }
     }
     if (groups.size % EXTERNAL_GROUP_SIZE != 0 || i < groups.size) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a person's groups are in order, each once");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "the groups of a user must be sorted and unique");
         return false;
     }
     return true;
@@ -329,7 +330,8 @@ void apply_external_put(const struct command_context *context, struct unpacker *
         return;
     }
     if (person.id.size == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a person from outside has an id");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a user from a directory or an issuer requires an id");
     } else if (catalog_external_by_id(context->txn, person.provider, person.id, &old) == OK) {
         pack_string(&outcome->body, old.user);
         external_update(context, &person, &old);
@@ -437,7 +439,8 @@ void apply_external_link(const struct command_context *context, struct unpacker 
     if (catalog_external_by_id(context->txn, person.provider, person.id, &old) == OK &&
         !bytes_equal(old.user, person.user)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "this is " BYTES_FMT " already: remove that link or user first",
+                           "this identity is already linked to " BYTES_FMT
+                           ": remove that link or user first",
                            BYTES_ARG(old.user));
         return;
     }

@@ -242,15 +242,17 @@ static bool enter(struct catalog_txn *txn, struct bytes subject, struct bytes gr
 
     if (!exists(txn, subject)) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND,
-                           "there is no " BYTES_FMT " that could be a member", BYTES_ARG(subject));
+                           "cannot add " BYTES_FMT
+                           " to the group: no such user, robot or group exists",
+                           BYTES_ARG(subject));
         return false;
     }
     add_groups_of(txn, subject, &names);
     names_add(&names, group);
     if (names.n > GROUPS_OF_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           BYTES_FMT " is in %u groups, and cannot be in more", BYTES_ARG(subject),
-                           GROUPS_OF_MAX);
+                           BYTES_FMT " is already in %u groups, which is the limit",
+                           BYTES_ARG(subject), GROUPS_OF_MAX);
     } else {
         store_names(txn, TABLE_MEMBERSHIPS, subject, &names);
     }
@@ -325,14 +327,15 @@ static void nesting_check(struct catalog_txn *txn, struct bytes name, struct out
 {
     if (count_nested(txn) > GROUPS_NESTED_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "groups are members of groups %u times in this cluster, and cannot be "
-                           "more often: take some out of others, or name users instead",
+                           "the cluster has reached its limit of %u nested group memberships: "
+                           "remove some groups from other groups, or add users directly",
                            GROUPS_NESTED_MAX);
     } else if (chain_length(txn, name, true) + chain_length(txn, name, false) >
                GROUP_DEPTH_MAX + 1) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "groups may contain groups to a depth of %u, and never themselves",
-                           GROUP_DEPTH_MAX);
+        (void)outcome_fail(
+            outcome, ERROR_INVALID,
+            "groups can be nested at most %u levels deep, and a group cannot contain itself",
+            GROUP_DEPTH_MAX);
     }
 }
 
@@ -355,7 +358,8 @@ static bool members_check(const struct group_record *group, struct outcome *outc
     }
     if (left > 0 || unpack_end(&in) != OK || n > GROUP_MEMBERS_MAX) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a group has at most %u members, each named once", GROUP_MEMBERS_MAX);
+                           "a group can have at most %u members, without duplicates",
+                           GROUP_MEMBERS_MAX);
     } else if (n > 0 && bytes_equal_string(group->name, SUBJECT_ANONYMOUS)) {
         (void)outcome_fail(outcome, ERROR_INVALID, SUBJECT_ANONYMOUS " has no members");
     }
@@ -432,10 +436,9 @@ static bool only_pulls(struct bytes grants)
 static bool grants_check(const struct group_record *group, unsigned level, struct outcome *outcome)
 {
     if (!rights_are_valid(group->grants)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the group's grants do not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "cannot decode the grants of the group");
     } else if (bytes_equal_string(group->name, SUBJECT_ANONYMOUS) && !only_pulls(group->grants)) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "callers without a login can only be allowed to pull");
+        (void)outcome_fail(outcome, ERROR_INVALID, "anonymous users can only be granted pull");
     }
     return outcome->error == OK && rights_fit_level(group->grants, level, outcome);
 }

@@ -59,7 +59,7 @@ void apply_user_import(const struct command_context *context, struct unpacker *b
         return;
     }
     if (catalog_user(context->txn, user.name, &old) == OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "there is a user " BYTES_FMT " already",
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the user " BYTES_FMT " already exists",
                            BYTES_ARG(user.name));
         return;
     }

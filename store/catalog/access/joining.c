@@ -24,7 +24,7 @@ bool member_check(const struct member_record *member, struct outcome *outcome)
 {
     if (member->id == 0 || member->name.size == 0 || member->raft_address.size == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a member needs an id, a name and a raft address");
+                           "a node requires an id, a name and a Raft address");
         return false;
     }
     return true;
@@ -70,7 +70,7 @@ void member_join(const struct command_context *context, struct member_record *me
     if (catalog_member(context->txn, member->id, &old) == OK) {
         member->joined_index = old.joined_index;
     } else if (table_count(context->txn, TABLE_MEMBERS) - (namesake != 0) == MEMBERS_MAX) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "a cluster has at most %d members",
+        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "a cluster can have at most %d nodes",
                            MEMBERS_MAX);
         return;
     } else {
@@ -120,12 +120,12 @@ void apply_cluster_create(const struct command_context *context, struct unpacker
         return;
     }
     if (cluster.id.size != CLUSTER_ID_DIGITS) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a cluster's id has %d hex digits",
+        (void)outcome_fail(outcome, ERROR_INVALID, "a cluster id must have %d hexadecimal digits",
                            CLUSTER_ID_DIGITS);
         return;
     }
     if (catalog_cluster(context->txn, &present) == OK) {
-        (void)outcome_fail(outcome, ERROR_EXISTS, "the cluster was created before");
+        (void)outcome_fail(outcome, ERROR_EXISTS, "the cluster is already initialized");
         return;
     }
     cluster_store(context->txn, &cluster);
@@ -241,13 +241,14 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
     }
     if (sha256.size != JOIN_TOKEN_SHA256_SIZE || token.uses == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a join token has a SHA-256 and at least one use");
+                           "a join token requires a SHA-256 hash and at least one use");
         return;
     }
     tokens_expire(context, context->time_ms);
     if (table_count(context->txn, TABLE_JOIN_TOKENS) >= TOKENS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "there are %d join tokens already: wait until some expire", TOKENS_MAX);
+                           "the limit of %d join tokens is reached: wait until some expire",
+                           TOKENS_MAX);
         return;
     }
     join_token_store(context->txn, sha256, &token);
@@ -308,7 +309,7 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
         }
     }
     (void)outcome_fail(outcome, ERROR_DENIED,
-                       "the join token is unknown, used up or expired: make a new one with '%s'",
+                       "the join token is unknown, used up or expired: create a new one with '%s'",
                        catalog_level(context->txn) >= LEVEL_GUARANTEES
                            ? "caisson join-token create"
                            : "caisson cluster token create");
@@ -357,7 +358,7 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
     }
     if (catalog_member_is_retired(context->txn, member.id)) {
         (void)outcome_fail(outcome, ERROR_EXISTS,
-                           "member id %llu has left the cluster: join under a new one",
+                           "the node with id %llu was removed from the cluster: join with a new id",
                            (unsigned long long)member.id);
         return;
     }
@@ -401,16 +402,15 @@ void apply_member_remove(const struct command_context *context, struct unpacker 
         return;
     }
     if (catalog_member(context->txn, id, &member) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no member %llu",
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no node %llu",
                            (unsigned long long)id);
     } else if (table_count(context->txn, TABLE_MEMBERS) == 1) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "the last member cannot be removed");
+        (void)outcome_fail(outcome, ERROR_DENIED, "the last node cannot be removed");
     } else if (catalog_members_left(context->txn) > n_left) {
-        (void)outcome_fail(
-            outcome, ERROR_BUSY,
-            "another member left the cluster meanwhile: check again whether " BYTES_FMT
-            " can be removed too",
-            BYTES_ARG(member.name));
+        (void)outcome_fail(outcome, ERROR_BUSY,
+                           "another node has just left the cluster: check again whether it is safe "
+                           "to remove " BYTES_FMT,
+                           BYTES_ARG(member.name));
     } else {
         member_retire(context, id);
     }

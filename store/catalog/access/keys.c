@@ -192,10 +192,9 @@ static bool key_check(struct catalog_txn *txn, const struct login_key *key, stru
 
     if (key->hash.size != KEY_HASH_SIZE || !key_label_is_valid(label) || life_ms == 0 ||
         life_ms > KEY_LIFE_MAX || (key->limits.size > 0 && !rights_are_valid(key->limits))) {
-        (void)outcome_fail(
-            outcome, ERROR_INVALID,
-            "a key has a hash, a name of letters, digits, '.', '_' and '-', and ends "
-            "within 30 days");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a key requires a hash and a name of letters, digits, '.', '_' and '-', "
+                           "and must expire within 30 days");
     } else if (key->limits.size > 0 &&
                !rights_fit_level(key->limits, catalog_level(txn), outcome)) {
         return false;
@@ -204,10 +203,10 @@ static bool key_check(struct catalog_txn *txn, const struct login_key *key, stru
                            BYTES_ARG(key->owner));
     } else if (catalog_is_robot(txn, key->owner)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           BYTES_FMT " is a robot: `caisson robot rotate` makes its keys",
+                           BYTES_FMT " is a robot: create its keys with `caisson robot rotate`",
                            BYTES_ARG(key->owner));
     } else if (catalog_key(txn, key->hash, &other) == OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "this key exists already");
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "this key already exists");
     }
     return outcome->error == OK;
 }
@@ -260,7 +259,8 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
         key_store(context->txn, &key);
     } else {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           BYTES_FMT " has %u valid keys: end one first (caisson key %s)",
+                           BYTES_FMT
+                           " already has %u valid keys: revoke one first (caisson key %s)",
                            BYTES_ARG(key.owner), KEYS_MAX,
                            catalog_level(context->txn) >= LEVEL_GUARANTEES ? "delete" : "remove");
     }

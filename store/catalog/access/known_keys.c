@@ -71,17 +71,19 @@ void apply_known_key_put(const struct command_context *context, struct unpacker 
         return;
     }
     if (name.size == 0 || (key.size != 0 && key.size != KNOWN_KEY_SIZE)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a key has a name and %u bytes", KNOWN_KEY_SIZE);
+        (void)outcome_fail(outcome, ERROR_INVALID, "a key requires a name and must have %u bytes",
+                           KNOWN_KEY_SIZE);
         return;
     }
     exists = table_get(context->txn, TABLE_KNOWN_KEYS, name, &old) == OK;
     if (key.size == 0 && table_delete(context->txn, TABLE_KNOWN_KEYS, name) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "no key of a cluster " BYTES_FMT " is known",
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "no key is known for the cluster " BYTES_FMT,
                            BYTES_ARG(name));
     } else if (key.size > 0 && !exists &&
                table_count(context->txn, TABLE_KNOWN_KEYS) >= KNOWN_KEYS_MAX) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "%u keys are known, which is the most: remove one", KNOWN_KEYS_MAX);
+                           "the limit of %u known keys is reached: remove one first",
+                           KNOWN_KEYS_MAX);
     } else if (key.size > 0) {
         keep(context, name, key);
     }

@@ -138,7 +138,7 @@ static void add_mapping(const struct command_context *context, struct mapping *m
         return;
     }
     if (mapping->value.size == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "an outside group has a name");
+        (void)outcome_fail(outcome, ERROR_INVALID, "an external group requires a name");
         return;
     }
     mapping_id(mapping->provider, mapping->value, mapping->id);
@@ -186,6 +186,6 @@ void apply_group_map(const struct command_context *context, struct unpacker *bod
     }
     if (body_check(&in, outcome) && table_count(context->txn, TABLE_MAPPINGS) > MAPPINGS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "groups take members from at most %u outside groups", MAPPINGS_MAX);
+                           "at most %u external groups can be mapped to groups", MAPPINGS_MAX);
     }
 }

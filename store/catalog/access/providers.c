@@ -108,7 +108,7 @@ void command_provider_put(struct buffer *out, const struct command_id *id, struc
 static bool name_check(struct bytes name, struct outcome *outcome)
 {
     if (name.size > PROVIDER_NAME_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a name has at most %u bytes",
+        (void)outcome_fail(outcome, ERROR_INVALID, "a name can have at most %u bytes",
                            PROVIDER_NAME_MAX);
         return false;
     }
@@ -132,7 +132,7 @@ void apply_provider_put(const struct command_context *context, struct unpacker *
     provider.keys_ms = provider.keys.size > 0 ? context->time_ms : 0;
     if (catalog_provider(context->txn, provider.name, &old) == OK) {
         if (old.kind != provider.kind) {
-            (void)outcome_fail(outcome, ERROR_CONFLICT, "there is %s " BYTES_FMT " already",
+            (void)outcome_fail(outcome, ERROR_CONFLICT, "%s named " BYTES_FMT " already exists",
                                old.kind == PROVIDER_DIRECTORY ? "a directory" : "an issuer",
                                BYTES_ARG(provider.name));
             return;
@@ -143,7 +143,7 @@ void apply_provider_put(const struct command_context *context, struct unpacker *
         }
     } else if (table_count(context->txn, TABLE_PROVIDERS) >= PROVIDERS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "a cluster has at most %u directories and issuers", PROVIDERS_MAX);
+                           "a cluster can have at most %u directories and issuers", PROVIDERS_MAX);
         return;
     }
     provider_store(context->txn, &provider);
@@ -166,7 +166,7 @@ static bool mappings_let_go(struct catalog_txn *txn, struct bytes provider, stru
 
     MAPPING_FOR_EACH (mapping, txn, provider) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "the group " BYTES_FMT " takes members from " BYTES_FMT
+                           "the group " BYTES_FMT " gets members from " BYTES_FMT
                            ": change the group first",
                            BYTES_ARG(mapping.group), BYTES_ARG(mapping.provider));
         return false;
@@ -247,7 +247,8 @@ void apply_provider_state(const struct command_context *context, struct unpacker
     name = unpack_string(body, PROVIDER_NAME_MAX);
     state = unpack_uint(body);
     if (state > PROVIDER_LOST) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a source has no state %llu",
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "%llu is not a valid state of a directory or issuer",
                            (unsigned long long)state);
         return;
     }

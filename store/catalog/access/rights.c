@@ -206,8 +206,8 @@ bool rights_fit_level(struct bytes grants, unsigned level, struct outcome *outco
     GRANT_FOR_EACH (grant, grants) {
         if ((grant.bits & ACTION_LEASE) != 0 && level < LEVEL_GUARANTEES) {
             (void)outcome_fail(outcome, ERROR_INVALID,
-                               "a member of the cluster runs an older version, which does not know "
-                               "the action lease: upgrade it first");
+                               "a node runs an older version that does not support the action "
+                               "lease: upgrade that node first");
             return false;
         }
     }
@@ -247,7 +247,7 @@ bool rights_take(struct bytes *grants, struct bytes before, const char *noun, st
     }
     *grants = buffer_view(out);
     if (out->size > GRANTS_SIZE_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "these are too many %s", noun);
+        (void)outcome_fail(outcome, ERROR_INVALID, "there are too many %s", noun);
         return false;
     }
     return true;

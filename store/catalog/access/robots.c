@@ -130,7 +130,7 @@ static bool has_person(struct catalog_txn *txn, const struct user_fields *robot,
     if (robot->person.size == 0 || catalog_user(txn, robot->person, &person) != OK ||
         bytes_equal(robot->person, robot->name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a robot needs a person behind it: name an existing user");
+                           "a robot requires a responsible person: specify an existing user");
         return false;
     }
     return user_person_check(txn, robot, outcome);
@@ -162,13 +162,14 @@ static bool key_check(struct catalog_txn *txn, const struct robot_key *key, uint
 
     if (key->hash.size != ROBOT_KEY_HASH_SIZE || key->name.size == 0 ||
         life_ms > ROBOT_KEY_LIFE_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a key has a hash of %d bytes, a name, and ends within ten years",
-                           ROBOT_KEY_HASH_SIZE);
+        (void)outcome_fail(
+            outcome, ERROR_INVALID,
+            "a key requires a name and a hash of %d bytes, and must expire within ten years",
+            ROBOT_KEY_HASH_SIZE);
         return false;
     }
     if (catalog_robot_key(txn, key->hash, &other) == OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "this key exists already");
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "this key already exists");
         return false;
     }
     return true;
@@ -209,7 +210,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
         return;
     }
     if (catalog_user(context->txn, robot.name, &old) == OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "there is a %s " BYTES_FMT " already",
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the %s " BYTES_FMT " already exists",
                            catalog_is_robot(context->txn, robot.name) ? "robot" : "user",
                            BYTES_ARG(robot.name));
         return;
@@ -340,7 +341,7 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     n = drop_oldest(context, keys, n);
     if (n == ROBOT_KEYS_MAX) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           BYTES_FMT " has %d valid keys: wait until one ends",
+                           BYTES_FMT " already has %d valid keys: wait until one expires",
                            BYTES_ARG(key.owner), ROBOT_KEYS_MAX);
         return;
     }

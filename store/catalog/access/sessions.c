@@ -59,7 +59,7 @@ void apply_session_end(const struct command_context *context, struct unpacker *b
         return;
     }
     if (session.size != SESSION_ID_SIZE) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a session has an id of %u bytes",
+        (void)outcome_fail(outcome, ERROR_INVALID, "a session id must have %u bytes",
                            SESSION_ID_SIZE);
         return;
     }

@@ -80,7 +80,8 @@ void apply_token_key_put(const struct command_context *context, struct unpacker 
         return;
     }
     if (private_key.size != TOKEN_KEY_SIZE || public_key.size != TOKEN_KEY_SIZE) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a token key has %d bytes", TOKEN_KEY_SIZE);
+        (void)outcome_fail(outcome, ERROR_INVALID, "a token key must have %d bytes",
+                           TOKEN_KEY_SIZE);
         return;
     }
     if (old.newest_ms != 0 && context->time_ms - old.newest_ms < TOKEN_KEY_MS) {

@@ -71,8 +71,8 @@ bool trust_lets_go(struct catalog_txn *txn, struct bytes issuer, struct outcome 
     TRUST_RULE_FOR_EACH (rule, txn) {
         if (bytes_equal(rule.issuer, issuer)) {
             (void)outcome_fail(outcome, ERROR_CONFLICT,
-                               "the trust rule " BYTES_FMT " takes tokens of " BYTES_FMT
-                               ": remove it first",
+                               "the trust rule " BYTES_FMT " accepts tokens from " BYTES_FMT
+                               ": remove the rule first",
                                BYTES_ARG(rule.name), BYTES_ARG(rule.issuer));
             return false;
         }
@@ -116,7 +116,7 @@ static bool rule_check(struct catalog_txn *txn, const struct trust_rule *rule,
     }
     if (rule->claims.size == 0 || rule->life_ms == 0 || rule->life_ms > TRUST_LIFE_MAX) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a trust rule has claims, and its keys end within 6 hours");
+                           "a trust rule requires claims, and its keys must expire within 6 hours");
         return false;
     }
     if (catalog_trust_rule(txn, rule->name, &old) == OK) {
@@ -124,13 +124,13 @@ static bool rule_check(struct catalog_txn *txn, const struct trust_rule *rule,
     }
     if (catalog_user(txn, rule->name, &user) == OK) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "there is a user " BYTES_FMT " already: a trust rule needs a name of "
-                           "its own",
+                           "the user " BYTES_FMT
+                           " already exists: choose another name for the trust rule",
                            BYTES_ARG(rule->name));
         return false;
     }
     if (table_count(txn, TABLE_TRUST) >= TRUST_RULES_MAX) {
-        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "a cluster has at most %u trust rules",
+        (void)outcome_fail(outcome, ERROR_TOO_LARGE, "a cluster can have at most %u trust rules",
                            TRUST_RULES_MAX);
         return false;
     }

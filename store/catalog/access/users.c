@@ -232,7 +232,7 @@ bool subject_name_check(struct bytes name, struct outcome *outcome)
 {
     if (!account_name_is_valid(name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "not a name: 1 to %d printable bytes without ':', '/' and space",
+                           "invalid name: use 1 to %d printable bytes without ':', '/' or spaces",
                            ACCOUNT_NAME_MAX);
         return false;
     }
@@ -251,13 +251,13 @@ bool user_fields_check(const struct user_fields *user, unsigned level, struct ou
         return false;
     }
     if (!rights_are_valid(user->bindings)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the user's bindings do not decode");
+        (void)outcome_fail(outcome, ERROR_INVALID, "cannot decode the grants of the user");
         return false;
     }
     if (level < LEVEL_CLIENTS && rights_are_new(user->bindings)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a member of the cluster runs an older version, which knows the actions "
-                           "pull, push, approve and admin only: upgrade it first");
+                           "a node runs an older version that supports only the actions pull, "
+                           "push, approve and admin: upgrade that node first");
         return false;
     }
     return true;
@@ -327,7 +327,8 @@ static bool another_admin_stays(const struct command_context *context,
 {
     if (!has_other_admin(context, user)) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           BYTES_FMT " is the last admin: make another user admin first",
+                           BYTES_FMT
+                           " is the last administrator: grant admin to another user first",
                            BYTES_ARG(user->name));
     }
     return outcome->error == OK;
@@ -359,14 +360,15 @@ bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
     owner = owner_of(txn, user->person);
     if (owner.size > 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           BYTES_FMT " is an account of " BYTES_FMT ": name that person",
+                           "the account " BYTES_FMT " belongs to " BYTES_FMT
+                           ": specify that person instead",
                            BYTES_ARG(user->person), BYTES_ARG(owner));
         return false;
     }
     if (accounts_exist(txn, user->name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "other accounts are those of person " BYTES_FMT
-                           ": give them their new person first",
+                           "other accounts belong to the person " BYTES_FMT
+                           ": assign them to another person first",
                            BYTES_ARG(user->name));
         return false;
     }

@@ -48,7 +48,7 @@ void apply_transfer_note(const struct command_context *context, struct unpacker 
         (void)json_array_append_new(items, json_stringn((const char *)item.data, item.size));
     }
     if (!body_check(body, outcome) || kind >= TRANSFER_KINDS || json_array_size(items) != n) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "transfer.note: not a sound command");
+        (void)outcome_fail(outcome, ERROR_INVALID, "transfer.note: malformed command");
         json_decref(items);
         return;
     }

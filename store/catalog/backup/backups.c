@@ -167,8 +167,8 @@ void apply_backup_put(const struct command_context *context, struct unpacker *bo
     }
     if (!backup_name_is_valid(name) || for_ms > BACKUP_FOR_MAX) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a backup has a name of letters, digits, '-', '_' and '.', and holds up "
-                           "the collection for an hour at most, unless that is repeated");
+                           "a backup requires a name of letters, digits, '-', '_' and '.', and can "
+                           "pause garbage collection for at most an hour at a time");
         return;
     }
     forget_over(context->txn, context->time_ms); /* Abandoned ones. */
@@ -182,7 +182,7 @@ void apply_backup_put(const struct command_context *context, struct unpacker *bo
     if (catalog_backup(context->txn, name, context->time_ms, &old) != OK &&
         table_count(context->txn, TABLE_BACKUPS) >= BACKUPS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
-                           "%u backups are already running: wait until one ends", BACKUPS_MAX);
+                           "%u backups are already running: wait until one finishes", BACKUPS_MAX);
         return;
     }
     backup_store(context, name, for_ms);

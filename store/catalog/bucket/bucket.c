@@ -51,14 +51,14 @@ static enum error encryption_check(const struct bucket_record *bucket, struct re
 
     if (!uses_kms && bucket->encryption.size > 0 &&
         !bytes_equal_string(bucket->encryption, "AES256")) {
-        return fail(why, ERROR_INVALID, "encryption is AES256, aws:kms or aws:kms:dsse");
+        return fail(why, ERROR_INVALID, "encryption must be AES256, aws:kms or aws:kms:dsse");
     }
     if (!uses_kms && bucket->kms_key.size > 0) {
-        return fail(why, ERROR_INVALID, "kms_key needs the encryption aws:kms or aws:kms:dsse");
+        return fail(why, ERROR_INVALID, "kms_key requires the encryption aws:kms or aws:kms:dsse");
     }
     if (!is_made_of(bucket->kms_key, BUCKET_KMS_KEY_MAX, "-_.:/")) {
         return fail(why, ERROR_INVALID,
-                    "kms_key is the id, alias or ARN of a key, of at most %u characters",
+                    "kms_key must be the id, alias or ARN of a key, with at most %u characters",
                     BUCKET_KMS_KEY_MAX);
     }
     return OK;
@@ -71,36 +71,37 @@ enum error bucket_record_check(const struct bucket_record *bucket, struct reason
     if (bucket->name.size == 0 || bucket->name.data[0] == '.' ||
         !is_made_of(bucket->name, BUCKET_NAME_MAX, "-_.")) {
         return fail(why, ERROR_INVALID,
-                    "the name of a bucket has 1 to %u letters, digits, '-', '_' and '.'",
+                    "the bucket name must have 1 to %u letters, digits, '-', '_' and '.'",
                     BUCKET_NAME_MAX);
     }
     if (!is_prefix(bucket->prefix) || !is_prefix(bucket->adopt_prefix)) {
         return fail(why, ERROR_INVALID,
-                    "%s has at most %u letters, digits, '-', '_' and '.', in parts that have one "
-                    "'/' between them and do not begin with '.'",
+                    "%s can have at most %u letters, digits, '-', '_' and '.'; separate its parts "
+                    "with a single '/', and do not start a part with '.'",
                     is_prefix(bucket->prefix) ? "adopt_prefix" : "the prefix", BUCKET_PREFIX_MAX);
     }
     if (bucket->endpoint.size == 0 ||
         !is_made_of(bucket->endpoint, BUCKET_ENDPOINT_MAX, url_signs) ||
         !is_made_of(bucket->public_endpoint, BUCKET_ENDPOINT_MAX, url_signs)) {
-        return fail(why, ERROR_INVALID,
-                    "an endpoint is a URL of at most %u characters, without a login or a query",
-                    BUCKET_ENDPOINT_MAX);
+        return fail(
+            why, ERROR_INVALID,
+            "the endpoint must be a URL of at most %u characters, without credentials or a query",
+            BUCKET_ENDPOINT_MAX);
     }
     if (bucket->region.size == 0 || !is_made_of(bucket->region, BUCKET_WORD_MAX, "-_.") ||
         !is_made_of(bucket->storage_class, BUCKET_WORD_MAX, "-_.")) {
-        return fail(why, ERROR_INVALID,
-                    "region and storage_class are words of 1 to %u letters, digits, '-', '_' and "
-                    "'.'",
-                    BUCKET_WORD_MAX);
+        return fail(
+            why, ERROR_INVALID,
+            "region and storage_class must each have 1 to %u letters, digits, '-', '_' and '.'",
+            BUCKET_WORD_MAX);
     }
     if (!is_made_of(bucket->redirect_networks, BUCKET_NETWORKS_MAX, ".:/, ")) {
         return fail(why, ERROR_INVALID,
-                    "redirect_networks is a list of networks, of at most %u characters",
+                    "redirect_networks must be a list of networks, with at most %u characters",
                     BUCKET_NETWORKS_MAX);
     }
     if (bucket->keep_deleted_ms > KEEP_DELETED_MAX_MS) {
-        return fail(why, ERROR_INVALID, "keep_deleted is at most ten years");
+        return fail(why, ERROR_INVALID, "keep_deleted can be at most ten years");
     }
     return encryption_check(bucket, why);
 }
@@ -112,7 +113,7 @@ enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_recor
     return bucket->encryption.size == 0 || catalog_level(txn) >= LEVEL_VERIFIED
                ? OK
                : fail(why, ERROR_INVALID,
-                      "encryption needs feature level %u: upgrade every member first",
+                      "encryption requires feature level %u: upgrade all nodes first",
                       LEVEL_VERIFIED);
 }
 
@@ -187,16 +188,17 @@ static enum error change_check(struct catalog_txn *txn, const struct bucket_reco
 {
     if (old->deletes_adopted && !new->deletes_adopted) {
         return fail(why, ERROR_DENIED,
-                    "delete_adopted stays once it is set: a late deletion could hit what is "
-                    "adopted afterwards");
+                    "delete_adopted cannot be turned off once it is set, because a delayed "
+                    "deletion could remove objects that are adopted later");
     }
     if (old->has_adopted && !bytes_equal(old->adopt_prefix, new->adopt_prefix)) {
-        return fail(why, ERROR_DENIED, "adopt_prefix cannot change: layers were adopted there");
+        return fail(why, ERROR_DENIED,
+                    "adopt_prefix cannot be changed, because layers were adopted from it");
     }
     if (is_elsewhere(old, new) && !old->is_read_only && has_objects(txn)) {
         return fail(why, ERROR_DENIED,
-                    "the bucket has objects: before its place changes, run `caisson bucket update "
-                    "--read-only yes`, and copy them");
+                    "the bucket contains objects: before you change its location, run `caisson "
+                    "bucket update --read-only yes` and copy the objects");
     }
     return OK;
 }
@@ -234,8 +236,8 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
         new.has_adopted = old.has_adopted;
     } else if (has_objects(txn)) {
         (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
-                           "the cluster is still forgetting the objects of the bucket that was "
-                           "deleted: try again in a moment");
+                           "the cluster is still removing its records of the deleted bucket: try "
+                           "again in a moment");
     }
     if (outcome->error == OK) {
         bucket_record_put(txn, &new, takes_over || !catalog_has_bucket(txn));
@@ -261,14 +263,15 @@ static enum error unneeded_check(struct catalog_txn *txn, struct reason *why)
 
     if (catalog_settings_name_bucket(txn)) {
         return fail(why, ERROR_DENIED,
-                    "settings still keep content in the bucket: change them with `caisson "
-                    "replication update --store disk`");
+                    "replication settings still store content in the bucket: change them with "
+                    "`caisson replication update --store disk`");
     }
     catalog_count_objects(txn, &count);
     if (count.needed.blobs > 0) {
-        return fail(why, ERROR_DENIED,
-                    "%llu blobs are not back on the disks yet: see `caisson cluster status`",
-                    (unsigned long long)count.needed.blobs);
+        return fail(
+            why, ERROR_DENIED,
+            "%llu blobs have not been copied back to the disks yet: see `caisson cluster status`",
+            (unsigned long long)count.needed.blobs);
     }
     return OK;
 }

@@ -230,7 +230,7 @@ void apply_bucket_begin(const struct command_context *context, struct unpacker *
 {
     names_apply(context, body, outcome, take_begin);
     if (outcome->error == OK && !catalog_writes_bucket(context->txn)) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "the cluster has no bucket that it may write to");
+        (void)outcome_fail(outcome, ERROR_DENIED, "the cluster has no writable bucket");
     }
 }
 
@@ -407,14 +407,15 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
         return;
     }
     if (!catalog_bucket(txn, &bucket) || bucket.deletes_adopted) {
-        (void)outcome_fail(outcome, ERROR_DENIED,
-                           "adopting needs a bucket on which delete_adopted was never set");
+        (void)outcome_fail(
+            outcome, ERROR_DENIED,
+            "objects can be adopted only if delete_adopted was never set for the bucket");
         return;
     }
     if (bucket.is_read_only) { /* Its keys are being copied, perhaps without this one. */
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "nothing is adopted while the bucket is read-only: see `caisson bucket "
-                           "update --read-only no`");
+                           "objects cannot be adopted while the bucket is read-only: run `caisson "
+                           "bucket update --read-only no` first");
         return;
     }
     if (digest.algorithm == 0 || size > ADOPTED_SIZE_MAX) {

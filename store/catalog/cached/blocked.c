@@ -173,7 +173,7 @@ void apply_remote_drop(const struct command_context *context, struct unpacker *b
     if (drop.is_allowed) {
         key = key_of_name_digest(drop.remote, &drop.digest);
         if (table_delete(context->txn, TABLE_BLOCKED, table_key_view(&key)) != OK) {
-            (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the digest is not barred");
+            (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the digest is not blocked");
         }
         pack_bool(&outcome->body, false);
         return;
@@ -181,7 +181,7 @@ void apply_remote_drop(const struct command_context *context, struct unpacker *b
     if (!catalog_remote_blocks(context->txn, drop.remote, &drop.digest, NULL)) {
         if (table_count(context->txn, TABLE_BLOCKED) >= BLOCKED_MAX) {
             (void)outcome_fail(outcome, ERROR_DENIED,
-                               "%u digests are barred, which is the most: allow some again",
+                               "the limit of %u blocked digests is reached: unblock some first",
                                BLOCKED_MAX);
             return;
         }

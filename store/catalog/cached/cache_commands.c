@@ -40,15 +40,14 @@ static bool cache_begin(const struct command_context *context, struct bytes glob
                         struct outcome *outcome)
 {
     if (table_count(context->txn, TABLE_CACHES) >= CACHES_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "there are %u caches, which is the most",
-                           CACHES_MAX);
+        (void)outcome_fail(outcome, ERROR_DENIED, "the limit of %u caches is reached", CACHES_MAX);
         return false;
     }
     number_put(context->txn, TABLE_CACHES, glob, context->time_ms);
     if (!caches_enqueue(context->txn, glob)) {
         (void)outcome_fail(
             outcome, ERROR_DENIED,
-            "the repositories of " BYTES_FMT
+            "the repositories that match " BYTES_FMT
             " have more than %u images: delete some first, or use a new name for the cache",
             BYTES_ARG(glob), CACHE_BEGIN_MAX);
         return false;
@@ -73,7 +72,7 @@ void apply_cache_put(const struct command_context *context, struct unpacker *bod
     if (glob.size == 0 || bytes_find(glob, '\0') >= 0 || max_bytes == 0 ||
         max_bytes == QUOTA_NONE) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a cache needs a pattern of repositories and a size");
+                           "a cache requires a repository pattern and a size");
         return;
     }
     if (!catalog_has_cache(context->txn, glob) && !cache_begin(context, glob, outcome)) {

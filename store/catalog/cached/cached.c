@@ -52,7 +52,8 @@ static bool act_as_remote(const struct command_context *context, struct bytes re
         return false;
     }
     if (!remote_of_repository(context->txn, repository, &out->remote) || out->remote.is_ending) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "no remote owns the repository " BYTES_FMT,
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND,
+                           "the repository " BYTES_FMT " does not belong to a remote",
                            BYTES_ARG(repository));
         return false;
     }
@@ -79,7 +80,7 @@ static bool is_allowed(const struct acting *acting, const struct digest *digest,
     }
     if (catalog_remote_blocks(acting->context.txn, acting->remote.name, digest, NULL)) {
         digest_format(digest, text);
-        (void)outcome_fail(outcome, ERROR_DENIED, "%s is barred from the remote " BYTES_FMT, text,
+        (void)outcome_fail(outcome, ERROR_DENIED, "%s is blocked for the remote " BYTES_FMT, text,
                            BYTES_ARG(acting->remote.name));
         return false;
     }
@@ -136,12 +137,12 @@ static bool may_change(const struct acting *acting, struct bytes tag, const stru
         digest_equal(&old.digest, digest)) {
         return true;
     }
-    (void)outcome_fail(outcome, ERROR_CONFLICT,
-                       "the remote " BYTES_FMT " is frozen: its tags do not move until that is "
-                       "lifted (caisson remote %s)",
-                       BYTES_ARG(acting->remote.name),
-                       catalog_level(acting->context.txn) >= LEVEL_GUARANTEES ? "unfreeze"
-                                                                              : "freeze --lift");
+    (void)outcome_fail(
+        outcome, ERROR_CONFLICT,
+        "the remote " BYTES_FMT
+        " is frozen, so its tags are not updated until you lift the freeze (caisson remote %s)",
+        BYTES_ARG(acting->remote.name),
+        catalog_level(acting->context.txn) >= LEVEL_GUARANTEES ? "unfreeze" : "freeze --lift");
     return false;
 }
 
@@ -156,7 +157,7 @@ static bool tag_point(const struct acting *acting, struct bytes tag, const struc
     }
     if (catalog_manifest(acting->context.txn, acting->repository, digest, &manifest) != OK) {
         (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN,
-                           "the manifest of " BYTES_FMT ":" BYTES_FMT " is not here",
+                           "the manifest of " BYTES_FMT ":" BYTES_FMT " is not cached",
                            BYTES_ARG(acting->repository), BYTES_ARG(tag));
         return false;
     }
@@ -285,9 +286,10 @@ static bool blob_is_here(const struct acting *acting, const struct cached_claim 
     }
     if (cached->claim.n_holders == 0 &&
         !catalog_remote_has(txn, acting->remote.name, &cached->digest)) {
-        (void)outcome_fail(outcome, ERROR_BLOB_UNKNOWN,
-                           "no node has the blob, and no repository of the remote " BYTES_FMT,
-                           BYTES_ARG(acting->remote.name));
+        (void)outcome_fail(
+            outcome, ERROR_BLOB_UNKNOWN,
+            "no node has the blob, and it is not in any repository of the remote " BYTES_FMT,
+            BYTES_ARG(acting->remote.name));
         return false;
     }
     return claim_check(txn, &cached->digest, cached->claim.as_of_ms, outcome) &&
@@ -360,7 +362,7 @@ static void tags_take_in(const struct acting *acting, struct unpacker *in, struc
         tag = unpack_string(in, TAG_MAX_SIZE);
         unpack_digest(in, &digest);
         if (unpack_status(in) == OK && !tag_is_valid(tag)) {
-            (void)outcome_fail(outcome, ERROR_INVALID, "not a tag");
+            (void)outcome_fail(outcome, ERROR_INVALID, "invalid tag");
         } else if (unpack_status(in) == OK) {
             (void)tag_point(acting, tag, &digest, outcome);
         }
@@ -423,7 +425,7 @@ static void tag_lose(const struct acting *acting, struct bytes tag, uint64_t gon
     enum error error = catalog_tag(txn, acting->repository, tag, &old);
 
     if (error != OK) {
-        (void)outcome_fail(outcome, error, "the tag " BYTES_FMT " is not here", BYTES_ARG(tag));
+        (void)outcome_fail(outcome, error, "the tag " BYTES_FMT " is not cached", BYTES_ARG(tag));
     } else if (gone_ms == 0) {
         if (may_change(acting, tag, &none, outcome)) {
             error = tag_clear(&acting->context, acting->repository, tag);
@@ -450,7 +452,7 @@ void apply_remote_tag(const struct command_context *context, struct unpacker *bo
         return;
     }
     if (!tag_is_valid(news.tag)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "not a tag");
+        (void)outcome_fail(outcome, ERROR_INVALID, "invalid tag");
     } else if (news.digest.algorithm != 0) {
         (void)tag_point(&acting, news.tag, &news.digest, outcome);
     } else {

@@ -456,7 +456,7 @@ void evict_after_refusal(const struct command_context *context, struct outcome *
         make_room(context, glob, &wanted, wanted.bytes, &is_short)) {
         quota_check(context, evict_for_quota, &settled); /* Stores the usage. */
         (void)outcome_fail(outcome, ERROR_CANCELED,
-                           "older images are making room under the quota of " BYTES_FMT
+                           "older images are being evicted to free space in the quota of " BYTES_FMT
                            ": try again",
                            BYTES_ARG(glob));
     }

@@ -33,9 +33,9 @@ static enum error check_unnamed(struct catalog_txn *txn, uint64_t size, struct b
     }
     catalog_collection_setting(txn, &setting);
     return fail(why, ERROR_DENIED,
-                "the repositories of " BYTES_FMT
-                " hold %llu bytes, most of which no manifest names. It is removed automatically, "
-                "and there is room again within %llu minutes",
+                "the repositories that match " BYTES_FMT
+                " hold %llu bytes, most of which no manifest references. That content is removed "
+                "automatically, which frees space within %llu minutes",
                 BYTES_ARG(glob), (unsigned long long)quota->used.bytes,
                 (unsigned long long)(setting.lease_ms / 40000 + 1));
 }

@@ -45,8 +45,9 @@ static bool name_check(struct bytes name, struct outcome *outcome)
         return true;
     }
     (void)outcome_fail(outcome, ERROR_INVALID,
-                       "a remote's name is the first part of its repositories: lower-case letters, "
-                       "digits, and '.', '_' or '-' between them, at most %u bytes, and not v2",
+                       "invalid name for a remote: it becomes the first part of repository names, "
+                       "so use lower-case letters and digits with '.', '_' or '-' between them, at "
+                       "most %u bytes, and not v2",
                        REMOTE_NAME_MAX);
     return false;
 }
@@ -69,11 +70,11 @@ static bool name_is_free(struct catalog_txn *txn, struct bytes name, struct outc
         buffer_print(&list, "%s" BYTES_FMT, n++ > 0 ? ", " : "", BYTES_ARG(repository));
     }
     if (n > 0) {
-        (void)outcome_fail(
-            outcome, ERROR_CONFLICT,
-            "a remote " BYTES_FMT
-            " would own existing repositories: %.300s. Choose another name, or delete them first",
-            BYTES_ARG(name), buffer_string(&list));
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "a remote named " BYTES_FMT
+                           " would take over existing repositories: %.300s. Choose another name, "
+                           "or delete them first",
+                           BYTES_ARG(name), buffer_string(&list));
     }
     buffer_release(&list);
     return n == 0;
@@ -97,7 +98,7 @@ static bool hosts_are_free(struct catalog_txn *txn, struct bytes name,
 
             if (remote_settings_serve(&theirs, bytes_of_string(host))) {
                 (void)outcome_fail(outcome, ERROR_CONFLICT,
-                                   "the remote " BYTES_FMT " serves %.200s already",
+                                   "the remote " BYTES_FMT " already serves %.200s",
                                    BYTES_ARG(other.name), host);
             }
         }
@@ -119,7 +120,8 @@ static bool may_begin(struct catalog_txn *txn, struct bytes name, struct outcome
         return false;
     }
     if (table_count(txn, TABLE_REMOTES) >= REMOTES_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u remotes", REMOTES_MAX);
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster can have at most %u remotes",
+                           REMOTES_MAX);
         return false;
     }
     return name_is_free(txn, name, outcome);
@@ -140,7 +142,7 @@ static void put(const struct command_context *context, struct remote_record *rem
     if (old.is_ending) {
         (void)outcome_fail(outcome, ERROR_BUSY,
                            "the remote " BYTES_FMT
-                           " is being deleted: delete it again, then add it again",
+                           " is still being deleted: repeat the deletion, then create it again",
                            BYTES_ARG(remote->name));
     } else if ((!is_new || may_begin(context->txn, remote->name, outcome)) &&
                hosts_are_free(context->txn, remote->name, &settings, outcome)) {
@@ -255,8 +257,8 @@ static bool is_free(struct catalog_txn *txn, struct bytes name, struct outcome *
     is_member = virtual_with_member(txn, name, &owner);
     if (is_member) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           BYTES_FMT " is a member of the virtual repository %s: take it out there "
-                                     "first",
+                           BYTES_FMT
+                           " is a member of the virtual repository %s: remove it from there first",
                            BYTES_ARG(name), buffer_string(&owner));
     }
     buffer_release(&owner);
@@ -272,7 +274,7 @@ static bool has_no_mirror(struct catalog_txn *txn, struct bytes name, struct out
     if (mirror_of_remote(txn, name, &mirror)) {
         (void)outcome_fail(
             outcome, ERROR_CONFLICT,
-            "the mirror %s gets its images from " BYTES_FMT ": `caisson mirror %s %s` first",
+            "the mirror %s gets its images from " BYTES_FMT ": run `caisson mirror %s %s` first",
             buffer_string(&mirror), BYTES_ARG(name),
             catalog_level(txn) >= LEVEL_GUARANTEES ? "delete" : "remove", buffer_string(&mirror));
     }

@@ -98,7 +98,8 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
     return seen == 0 || catalog_settings_index(txn) <= seen
                ? OK
                : fail(why, ERROR_CONFLICT,
-                      "somebody else has changed settings meanwhile: nothing was done, try again");
+                      "another request changed settings at the same time, so nothing was applied: "
+                      "try again");
 }
 
 void settings_see_change(const struct command_context *context, enum command_kind kind)
@@ -230,13 +231,14 @@ void apply_settings_bundle(const struct command_context *context, struct unpacke
     seen = unpack_uint(body);
     n = unpack_array(body);
     if (unpack_status(body) != OK || n > BUNDLE_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a bundle has at most %u changes", BUNDLE_MAX);
+        (void)outcome_fail(outcome, ERROR_INVALID, "a bundle can have at most %u changes",
+                           BUNDLE_MAX);
         return;
     }
     if (seen != catalog_settings_index(context->txn)) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "somebody else has changed settings meanwhile: look at the differences "
-                           "again");
+        (void)outcome_fail(
+            outcome, ERROR_CONFLICT,
+            "another request changed settings in the meantime: review the differences again");
         return;
     }
     pack_array(&outcome->body, n);

@@ -134,23 +134,24 @@ static bool check_visit(void *data, const struct overlap *overlap)
     checking->has_overlaps = true;
     if (rule->stage.size == 0) { /* No overlap with receipts is old. */
         (void)outcome_fail(checking->outcome, ERROR_CONFLICT,
-                           "the %s " BYTES_FMT " and receipts of pipeline " BYTES_FMT
-                           " would share the name " BYTES_FMT ": choose another for one of them",
+                           "the %s " BYTES_FMT " and the receipts of pipeline " BYTES_FMT
+                           " would share the name " BYTES_FMT ": rename one of them",
                            overlap->kind, BYTES_ARG(overlap->name), BYTES_ARG(rule->pipeline),
                            BYTES_ARG(rule->pattern));
     } else if (!undo_get_original(&txn->catalog->undo, txn, overlap->table, overlap->name,
                                   &value)) {
         (void)outcome_fail(checking->outcome, ERROR_CONFLICT,
-                           "the %s " BYTES_FMT " would answer for names of stage " BYTES_FMT
+                           "the %s " BYTES_FMT " would overlap stage " BYTES_FMT
                            " of pipeline " BYTES_FMT " (" BYTES_FMT
-                           "), which takes only promotions: choose another name",
+                           "), which is promotion-only: choose another name",
                            overlap->kind, BYTES_ARG(overlap->name), BYTES_ARG(rule->stage),
                            BYTES_ARG(rule->pipeline), BYTES_ARG(rule->pattern));
     } else if (!rule_is_old(txn, rule)) {
         (void)outcome_fail(checking->outcome, ERROR_CONFLICT,
-                           "stage " BYTES_FMT " of pipeline " BYTES_FMT " takes only promotions, "
-                           "but the %s " BYTES_FMT " answers for names in " BYTES_FMT
-                           ": choose other repos, or first run `%s " BYTES_FMT "`",
+                           "stage " BYTES_FMT " of pipeline " BYTES_FMT
+                           " is promotion-only, but the %s " BYTES_FMT
+                           " overlaps its repositories " BYTES_FMT
+                           ": choose other repositories, or first run `%s " BYTES_FMT "`",
                            BYTES_ARG(rule->stage), BYTES_ARG(rule->pipeline), overlap->kind,
                            BYTES_ARG(overlap->name), BYTES_ARG(rule->pattern), overlap->remedy,
                            BYTES_ARG(overlap->name));

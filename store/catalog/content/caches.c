@@ -68,8 +68,8 @@ bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_
         return true;
     }
     (void)outcome_fail(outcome, ERROR_BUSY,
-                       BYTES_FMT " is a cache, which needs a size: change that, or remove the "
-                                 "cache (caisson cache %s)",
+                       BYTES_FMT " is a cache, which requires a size limit: set another size, or "
+                                 "remove the cache (caisson cache %s)",
                        BYTES_ARG(glob),
                        catalog_level(txn) >= LEVEL_GUARANTEES ? "delete" : "remove");
     return false;

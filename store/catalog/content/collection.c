@@ -192,7 +192,8 @@ void apply_collect(const struct command_context *context, struct unpacker *body,
         return;
     }
     if (max > COLLECT_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "at most %u leases at a time", COLLECT_MAX);
+        (void)outcome_fail(outcome, ERROR_INVALID, "at most %u leases are allowed at a time",
+                           COLLECT_MAX);
         return;
     }
     by_ms = by_ms < context->time_ms ? by_ms : context->time_ms;
@@ -337,7 +338,8 @@ void apply_collection_put(const struct command_context *context, struct unpacker
         return;
     }
     if (lease_ms < LEASE_MIN_MS || lease_ms > LEASE_MAX_MS) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a lease lasts from a second to ten years");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a lease must last between one second and ten years");
         return;
     }
     buffer_init(&value, 32);

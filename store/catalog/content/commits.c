@@ -116,9 +116,9 @@ void apply_image_commit(const struct command_context *context, struct unpacker *
     unpack_digest(body, &digest);
     commit = unpack_string(body, COMMIT_SIZE_MAX);
     if (unpack_end(body) != OK || digest.algorithm == 0 || !commit_is_valid(commit)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "not the commit of an image");
+        (void)outcome_fail(outcome, ERROR_INVALID, "invalid source commit for an image");
     } else if (catalog_blob(context->txn, &digest, &blob) != OK) {
-        (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN, "the image is gone");
+        (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN, "the image was deleted");
     } else if (catalog_commit_of(context->txn, &digest, &known) != OK) {
         commit_put(context->txn, &digest, commit);
     }

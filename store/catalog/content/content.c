@@ -48,7 +48,7 @@ bool content_name_unpack(struct unpacker *in, struct content_name *out)
 bool repository_check(struct bytes repository, struct outcome *outcome)
 {
     if (!repository_name_is_valid(repository)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "not a repository name");
+        (void)outcome_fail(outcome, ERROR_INVALID, "invalid repository name");
         return false;
     }
     return true;
@@ -90,8 +90,9 @@ bool repository_check_open(struct catalog_txn *txn, struct bytes repository,
     }
     if (rule.mode == WRITE_REMOTE) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "repository " BYTES_FMT " takes only what its remote brings from "
-                           "another registry: push to a repository of your own",
+                           "repository " BYTES_FMT
+                           " belongs to a remote, which caches another registry and accepts no "
+                           "pushes: push to another repository",
                            BYTES_ARG(repository));
         return false;
     }
@@ -100,7 +101,7 @@ bool repository_check_open(struct catalog_txn *txn, struct bytes repository,
         return false;
     }
     (void)outcome_fail(outcome, ERROR_PROMOTION_ONLY,
-                       "repository " BYTES_FMT " takes only promotions of pipeline " BYTES_FMT
+                       "repository " BYTES_FMT " accepts only promotions of pipeline " BYTES_FMT
                        " (stage " BYTES_FMT "): use 'caisson promote ... --to " BYTES_FMT "'",
                        BYTES_ARG(repository), BYTES_ARG(rule.pipeline), BYTES_ARG(rule.stage),
                        BYTES_ARG(rule.stage));

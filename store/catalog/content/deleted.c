@@ -309,8 +309,9 @@ static bool restore_reference(const struct restoring *restoring, const struct re
         return true;
     }
     digest_format(&reference->digest, text);
-    (void)outcome_fail(restoring->outcome, ERROR_MANIFEST_BLOB_UNKNOWN,
-                       "the image cannot come back: %s, which it needs, was collected", text);
+    (void)outcome_fail(
+        restoring->outcome, ERROR_MANIFEST_BLOB_UNKNOWN,
+        "cannot restore the image: it requires %s, which garbage collection has removed", text);
     return false;
 }
 
@@ -358,8 +359,8 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
     if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_VERIFIED) ||
         table_get(context->txn, TABLE_DELETED, table_key_view(&key), &value) != OK) {
         (void)outcome_fail(restoring->outcome, ERROR_MANIFEST_UNKNOWN,
-                           "repository " BYTES_FMT " has had no such image, or its content was "
-                           "collected",
+                           "repository " BYTES_FMT
+                           " never had this image, or garbage collection has removed its content",
                            BYTES_ARG(restoring->repository));
         return false;
     }
@@ -438,8 +439,8 @@ static bool tag_is_free(const struct command_context *context, struct bytes repo
         return true;
     }
     (void)outcome_fail(outcome, ERROR_CONFLICT,
-                       "tag " BYTES_FMT " names another image: delete it first, or bring the old "
-                       "one back by its digest",
+                       "tag " BYTES_FMT " now points to another image: delete the tag first, or "
+                                        "restore the old image by its digest",
                        BYTES_ARG(tag));
     return false;
 }
@@ -478,7 +479,7 @@ static uint64_t undelete_one(const struct restoring *restoring, struct bytes tag
 
     if (digest->algorithm == 0 || (tag.size > 0 && !tag_is_valid(tag))) {
         (void)outcome_fail(restoring->outcome, ERROR_INVALID,
-                           "manifest.undelete: not a sound command");
+                           "manifest.undelete: malformed command");
         return 0;
     }
     if (tag.size > 0 &&

@@ -89,7 +89,7 @@ static void group_unpack(struct bytes key, struct bytes value, struct holder_gro
     struct unpacker in;
 
     if (n_holders > HOLDERS_MAX || key.size != GROUP_HEAD + 8 * n_holders) {
-        fail_stop("the catalog is damaged: a group of holders does not decode");
+        fail_stop("the metadata database is damaged: cannot decode a group of holders");
     }
     out->key = key;
     out->slot = (unsigned)key.data[0] << 8 | key.data[1];

@@ -270,7 +270,7 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     }
     (void)outcome_fail(
         outcome, ERROR_UNAVAILABLE,
-        "%zu of the nodes have the content, and a push needs %u copies: push it again", n,
+        "the content is on %zu of the nodes, but a push requires %u copies: push it again", n,
         setting.write_quorum);
     return false;
 }
@@ -479,7 +479,7 @@ bool blob_next(struct table_cursor *cursor, struct digest *digest, struct blob_r
         return false;
     }
     if (digest_unpack(cursor->key, digest) != OK) {
-        fail_stop("the catalog is damaged: a key does not end in a digest");
+        fail_stop("the metadata database is damaged: a key does not end in a digest");
     }
     blob_record_unpack(cursor->value, out);
     return true;

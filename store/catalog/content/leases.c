@@ -290,6 +290,6 @@ bool claim_check(struct catalog_txn *txn, const struct digest *digest, uint64_t 
         return true;
     }
     (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
-                       "the content was collected while it was pushed again: push it again");
+                       "garbage collection removed the content during the push: push it again");
     return false;
 }

@@ -424,7 +424,7 @@ bool catalog_force_put(const struct command_context *context, struct bytes repos
 
     if (references_check(made->facts.references) != OK ||
         (is_there ? blob.size != made->facts.size : made->n_holders == 0)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the facts of a manifest are not sound");
+        (void)outcome_fail(outcome, ERROR_INVALID, "the metadata of the manifest is malformed");
         return false;
     }
     if (!claim_check(context->txn, &made->digest, made->as_of_ms, outcome)) {

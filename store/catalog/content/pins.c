@@ -232,10 +232,11 @@ bool pins_check(const struct command_context *context, struct bytes repository,
             char text[DIGEST_TEXT_MAX];
 
             digest_format(&pin.digest, text);
-            (void)outcome_fail(outcome, ERROR_DENIED,
-                               BYTES_FMT " has a lease on the manifest %.19s: end that first "
-                                         "(caisson lease delete)",
-                               BYTES_ARG(pin.holder), text);
+            (void)outcome_fail(
+                outcome, ERROR_DENIED,
+                BYTES_FMT
+                " has a lease on the manifest %.19s: delete the lease first (caisson lease delete)",
+                BYTES_ARG(pin.holder), text);
             return false;
         }
     }
@@ -397,7 +398,7 @@ void apply_pin_put(const struct command_context *context, struct unpacker *body,
         (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no such manifest",
                            BYTES_ARG(pin.repository));
     } else if (pin.until_ms != 0 && pin.until_ms <= context->time_ms) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the lease would be over already");
+        (void)outcome_fail(outcome, ERROR_INVALID, "the lease would already be expired");
     } else if (!only_extends || ends_of(&pin) > catalog_pin_end(context->txn, &pin)) {
         pin.time_ms = context->time_ms;
         pin.actor = context->actor;

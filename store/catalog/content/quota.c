@@ -278,9 +278,10 @@ enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const 
                               uint64_t bytes, struct reason *why)
 {
     return fail(why, ERROR_DENIED,
-                "the quota of " BYTES_FMT " is %llu bytes, and with this it would hold %llu: "
-                "delete manifests that are not needed (a tag alone frees nothing while untagged "
-                "manifests are kept), or ask an administrator for more (caisson quota %s)",
+                "the quota of " BYTES_FMT
+                " is %llu bytes, and this request would raise the usage to %llu: delete manifests "
+                "that you do not need (deleting only a tag frees nothing while untagged manifests "
+                "are kept), or ask an administrator to raise the quota (caisson quota %s)",
                 BYTES_ARG(glob), (unsigned long long)quota->max_bytes, (unsigned long long)bytes,
                 verb_to_raise(txn));
 }
@@ -289,8 +290,9 @@ static enum error refuse_tags(struct catalog_txn *txn, struct bytes glob, const 
                               struct reason *why)
 {
     return fail(why, ERROR_DENIED,
-                "the quota of " BYTES_FMT " is %llu tags, and they are used up: delete tags that "
-                "are not needed, or ask an administrator for more (caisson quota %s)",
+                "the quota of " BYTES_FMT
+                " is %llu tags, and it is used up: delete tags that you do not need, or ask an "
+                "administrator to raise the quota (caisson quota %s)",
                 BYTES_ARG(glob), (unsigned long long)quota->max_tags, verb_to_raise(txn));
 }
 
@@ -409,8 +411,7 @@ bool quota_set(const struct command_context *context, struct bytes glob, struct 
 {
     if (catalog_quota(context->txn, glob, &(struct quota){0}) != OK &&
         table_count(context->txn, TABLE_QUOTAS) >= QUOTAS_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "there are %d quotas, which is the most",
-                           QUOTAS_MAX);
+        (void)outcome_fail(outcome, ERROR_DENIED, "the limit of %d quotas is reached", QUOTAS_MAX);
         return false;
     }
     catalog_usage_of(context->txn, glob, &quota->used);
@@ -432,7 +433,7 @@ void apply_quota_put(const struct command_context *context, struct unpacker *bod
         return;
     }
     if (glob.size == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a quota needs a pattern of repositories");
+        (void)outcome_fail(outcome, ERROR_INVALID, "a quota requires a repository pattern");
     } else if (cache_check_quota(context->txn, glob, quota.max_bytes, outcome)) {
         (void)quota_set(context, glob, &quota, outcome);
     }
@@ -450,7 +451,7 @@ void apply_quota_delete(const struct command_context *context, struct unpacker *
         return;
     }
     if (catalog_quota(context->txn, glob, &quota) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no quota of " BYTES_FMT,
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no quota for " BYTES_FMT,
                            BYTES_ARG(glob));
     } else if (cache_check_quota(context->txn, glob, QUOTA_NONE, outcome)) {
         (void)table_delete(context->txn, TABLE_QUOTAS, glob);

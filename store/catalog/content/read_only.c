@@ -158,14 +158,15 @@ void apply_read_only_put(const struct command_context *context, struct unpacker 
     }
     if (glob.size == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "name a pattern; the one for all repositories is " READ_ONLY_ALL);
+                           "specify a pattern; the pattern for all repositories is " READ_ONLY_ALL);
         return;
     }
     key = key_of_name(glob);
     if (table_get(context->txn, TABLE_READ_ONLY, table_key_view(&key), &old) != OK &&
         table_count(context->txn, TABLE_READ_ONLY) >= READ_ONLY_MAX) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "%u patterns are read-only already: take a wider one", READ_ONLY_MAX);
+                           "the limit of %u read-only patterns is reached: use a wider pattern",
+                           READ_ONLY_MAX);
         return;
     }
     buffer_init(&value, READ_ONLY_TEXT_MAX + ACTOR_MAX + 64);

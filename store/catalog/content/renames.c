@@ -343,7 +343,7 @@ static bool holds_are(struct catalog_txn *txn, const struct digest *expected,
         catalog_holds_mark(txn, &present);
         if (!digest_equal(&present, expected)) {
             (void)outcome_fail(outcome, ERROR_BUSY,
-                               "a freeze or a quarantine began or ended at this moment: try again");
+                               "a freeze or quarantine was just created or lifted: try again");
         }
     }
     return outcome->error == OK;
@@ -381,16 +381,17 @@ static bool names_are_valid(const struct command_context *context, struct bytes 
                            BYTES_ARG(from));
     } else if (catalog_repository_exists(txn, to) == OK) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "there is a repository " BYTES_FMT " already: choose another name",
+                           "the repository " BYTES_FMT " already exists: choose another name",
                            BYTES_ARG(to));
     } else if (catalog_alias(txn, to, &alias) == OK && !bytes_equal(alias.repository, from)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           BYTES_FMT " still leads to " BYTES_FMT ", whose users would get other "
-                                     "images: end that first (caisson alias delete)",
+                           BYTES_FMT " is still an alias of " BYTES_FMT
+                                     ", and its users would get different images: delete the alias "
+                                     "first (caisson alias delete)",
                            BYTES_ARG(to), BYTES_ARG(alias.repository));
     } else if (catalog_is_cache(txn, from) != catalog_is_cache(txn, to)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "one of the names is a cache's, whose content is not kept for ever: "
+                           "one of the names belongs to a cache, whose content can be evicted: "
                            "push the images that you need instead");
     }
     return outcome->error == OK;
@@ -403,14 +404,14 @@ static bool may_move(const struct command_context *context, struct bytes reposit
     /* Either would miss records that move meanwhile. */
     if (catalog_order_is_due(context->txn) || catalog_history_is_due(context->txn)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
-                           "the cluster is putting its tags in order after an upgrade or another "
-                           "renaming: try again in a minute");
+                           "the cluster is reindexing its tags after an upgrade or another rename: "
+                           "try again in a minute");
         return false;
     }
     if (has_open_promotion(context, repository)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
-                           "an open promotion has images of " BYTES_FMT
-                           ": wait for its end, or cancel it",
+                           "an open promotion includes images of " BYTES_FMT
+                           ": wait until it finishes, or cancel it",
                            BYTES_ARG(repository));
     } else if (!is_small(context->txn, repository)) {
         (void)outcome_fail(outcome, ERROR_DENIED,
@@ -454,7 +455,7 @@ void apply_repository_rename(const struct command_context *context, struct unpac
         return;
     }
     if (alias_ms > ALIAS_MAX_MS) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "an alias stays for ten years at most");
+        (void)outcome_fail(outcome, ERROR_INVALID, "an alias can be kept for at most ten years");
         return;
     }
     if (!names_are_valid(context, from, to, outcome) || !may_move(context, from, outcome) ||
@@ -463,7 +464,7 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     }
     aliases_follow(context, from, to);
     if (alias_ms > 0 && table_count(context->txn, TABLE_ALIASES) >= ALIASES_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "there are %u aliases, which is the most",
+        (void)outcome_fail(outcome, ERROR_DENIED, "the limit of %u aliases is reached",
                            ALIASES_MAX);
         return;
     }

@@ -50,8 +50,8 @@ bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repos
         return false;
     }
     (void)fail(why, ERROR_DENIED,
-               "repository " BYTES_FMT " has receipts of pipeline " BYTES_FMT
-               ", which only the cluster writes",
+               "repository " BYTES_FMT " stores the receipts of pipeline " BYTES_FMT
+               ", and only the cluster can write to it",
                BYTES_ARG(repository), BYTES_ARG(rule->pipeline));
     return true;
 }

@@ -170,7 +170,7 @@ static bool store_check(struct catalog_txn *txn, struct bytes glob, uint64_t sto
         setting_unpack(value, &before);
     }
     if (store > STORE_BUCKET) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "store is disk, both or bucket");
+        (void)outcome_fail(outcome, ERROR_INVALID, "store must be disk, both or bucket");
         return false;
     }
     if (store != STORE_DISK && store != before.store && !catalog_has_bucket(txn)) {
@@ -188,13 +188,14 @@ static bool setting_check(struct catalog_txn *txn, uint64_t copies, uint64_t quo
 
     if (copies > COPIES_MAX || quorum == 0 || quorum > copies) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "copies is from 1 to %u, and write_quorum from 1 to copies", COPIES_MAX);
+                           "copies must be between 1 and %u, and write_quorum between 1 and copies",
+                           COPIES_MAX);
         return false;
     }
     if (quorum > WRITE_QUORUM_DEFAULT && quorum > members) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a write_quorum of %llu needs as many members, and the cluster has "
-                           "%llu: add nodes first",
+                           "a write_quorum of %llu requires at least that many nodes, but the "
+                           "cluster has %llu: add nodes first",
                            (unsigned long long)quorum, (unsigned long long)members);
         return false;
     }

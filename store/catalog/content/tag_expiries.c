@@ -133,7 +133,7 @@ static bool expire_unpack(struct unpacker *in, struct expire_body *out, struct o
     out->repository = unpack_string(in, NAME_MAX_SIZE);
     out->n = unpack_array(in);
     if (out->n > TAG_EXPIRE_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "tag.expire takes at most %u tags",
+        (void)outcome_fail(outcome, ERROR_INVALID, "tag.expire accepts at most %u tags",
                            TAG_EXPIRE_MAX);
         return false;
     }
@@ -146,7 +146,7 @@ static bool expire_unpack(struct unpacker *in, struct expire_body *out, struct o
         return false;
     }
     if (out->in_ms > LIFETIME_MAX_MS) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a tag ends within ten years, or not at all");
+        (void)outcome_fail(outcome, ERROR_INVALID, "a tag must expire within ten years, or never");
         return false;
     }
     return true;

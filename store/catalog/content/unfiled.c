@@ -33,7 +33,7 @@ bool catalog_unfiled_read(struct catalog_txn *txn, const struct digest *digest, 
         return false;
     }
     if (!has_digest(content, digest)) {
-        fail_stop("the catalog is damaged: small content does not have its digest");
+        fail_stop("the metadata database is damaged: small content does not match its digest");
     }
     buffer_append(out, content);
     return true;

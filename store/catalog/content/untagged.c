@@ -224,7 +224,7 @@ bool untagged_lifetime_put_read(struct unpacker *body, struct bytes *glob, uint6
         bytes_find(*glob, '\0') >= 0) {
         (void)outcome_fail(
             outcome, ERROR_INVALID,
-            "untagged manifests are kept from a second to ten years, or for ever (0)");
+            "untagged manifests can be kept for between one second and ten years, or forever (0)");
         return false;
     }
     return true;

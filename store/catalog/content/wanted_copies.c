@@ -433,7 +433,8 @@ void apply_blob_copies(const struct command_context *context, struct unpacker *b
         return; /* Another node's proposal has finished the recount. */
     }
     if (value.size > 0 && digest_unpack(value, &cursor) != OK) {
-        fail_stop("the catalog is damaged: how far the copies were counted does not decode");
+        fail_stop(
+            "the metadata database is damaged: cannot decode the progress of counting copies");
     }
     if (objects_forget(txn)) {
         return;

@@ -232,8 +232,8 @@ void apply_webhook_resend(const struct command_context *context, struct unpacker
                            last);
     } else if (after < gone) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "the events up to %" PRIu64 " have left the log: name that one, or a "
-                           "later one",
+                           "the events up to %" PRIu64
+                           " are no longer in the event log: specify that event or a later one",
                            gone);
     } else {
         resend(context, name, after);

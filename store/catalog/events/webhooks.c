@@ -194,8 +194,9 @@ static enum error check_name(const char *what, struct bytes name, struct reason 
     return name.size <= WEBHOOK_NAME_MAX && pipeline_name_is_valid(name)
                ? OK
                : fail(why, ERROR_INVALID,
-                      "%s has lower-case letters, digits, '-' and '_', at most %u bytes", what,
-                      WEBHOOK_NAME_MAX);
+                      "%s must consist of lower-case letters, digits, '-' and '_', with at most %u "
+                      "bytes",
+                      what, WEBHOOK_NAME_MAX);
 }
 
 /* No sentence repeats the URL, which may be a secret. */
@@ -205,10 +206,11 @@ static enum error check_url(const struct webhook_record *record, struct reason *
     bool is_valid;
 
     if ((record->url.size > 0) == (record->url_secret.size > 0)) {
-        return fail(why, ERROR_INVALID, "a webhook has either url or url_secret");
+        return fail(why, ERROR_INVALID,
+                    "a webhook requires either url or url_secret, but not both");
     }
     if (record->url.size == 0) {
-        return check_name("url_secret names a file in the nodes' webhook_secrets: it",
+        return check_name("url_secret, the name of a file in the nodes' webhook_secrets directory,",
                           record->url_secret, why);
     }
     buffer_init(&origin, WEBHOOK_URL_MAX);
@@ -216,8 +218,8 @@ static enum error check_url(const struct webhook_record *record, struct reason *
     buffer_release(&origin);
     return is_valid ? OK
                     : fail(why, ERROR_INVALID,
-                           "url is an address such as https://hooks.example/caisson, in ASCII, "
-                           "without blanks, and of at most %u bytes",
+                           "url must be an address such as https://hooks.example/caisson, in "
+                           "ASCII, without spaces, and with at most %u bytes",
                            WEBHOOK_URL_MAX);
 }
 
@@ -252,18 +254,18 @@ static enum error check_secret(const struct webhook_record *record, struct reaso
     struct bytes header = record->secret_header;
 
     if (header.size > 0 && record->secret.size == 0) {
-        return fail(why, ERROR_INVALID, "secret_header needs a secret to send");
+        return fail(why, ERROR_INVALID, "secret_header requires a secret");
     }
     if (header.size > 0 && (header.size > WEBHOOK_NAME_MAX ||
                             !is_made_of(header, WORD_CHARACTERS) || header_is_taken(header))) {
         return fail(why, ERROR_INVALID,
-                    "secret_header is the name of a header that has no other use, such as "
+                    "secret_header must be a header name that has no other use, such as "
                     "X-Webhook-Secret or Authorization");
     }
     return record->secret.size == 0
                ? OK
-               : check_name("secret names a file in the nodes' webhook_secrets: it", record->secret,
-                            why);
+               : check_name("secret, the name of a file in the nodes' webhook_secrets directory,",
+                            record->secret, why);
 }
 
 enum error webhook_check(const struct webhook_record *record, struct reason *why)
@@ -282,8 +284,8 @@ enum error webhook_check(const struct webhook_record *record, struct reason *why
     }
     if (error == OK && record->registry.size > 0 && !is_host_and_port(record->registry)) {
         error = fail(why, ERROR_INVALID,
-                     "registry is the name that clients pull from, such as registry.example or "
-                     "registry.example:5000, without https://");
+                     "registry must be the host that clients pull from, such as registry.example "
+                     "or registry.example:5000, without https://");
     }
     return error != OK ? error : check_secret(record, why);
 }
@@ -318,7 +320,7 @@ void apply_webhook_put(const struct command_context *context, struct unpacker *b
         record.revision = old.revision < context->index ? context->index : old.revision + 1;
         webhook_store(context->txn, &record);
     } else if (table_count(context->txn, TABLE_WEBHOOKS) >= WEBHOOKS_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u webhooks",
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster can have at most %u webhooks",
                            WEBHOOKS_MAX);
     } else {
         webhook_store(context->txn, &record);

@@ -132,16 +132,17 @@ static bool open_clean(struct catalog *catalog, const struct marker *marker)
     char hash[65];
 
     if (table_file_sum(catalog->directory, marker->name, &sum, &why) != OK) {
-        LOG_WARN("%s; the catalog is rebuilt from the log", why.text);
+        LOG_WARN("%s; rebuilding the metadata database from the Raft log", why.text);
         return false;
     }
     if (sum != marker->sum) {
-        LOG_WARN("the catalog %s/%s was damaged since the last stop; it is rebuilt from the log",
+        LOG_WARN("the metadata database %s/%s was damaged after the last shutdown; rebuilding it "
+                 "from the Raft log",
                  catalog->directory, marker->name);
         return false;
     }
     if (table_file_open(catalog->directory, marker->name, &file, &why) != OK) {
-        LOG_WARN("%s; it is rebuilt from the log", why.text);
+        LOG_WARN("%s; rebuilding it from the Raft log", why.text);
         return false;
     }
     table_file_begin(file, false, &txn);
@@ -149,7 +150,8 @@ static bool open_clean(struct catalog *catalog, const struct marker *marker)
     table_file_abort(&txn);
     state_hash_format(local.hash, hash);
     if (local.applied_index != marker->applied_index || strcmp(hash, marker->hash) != 0) {
-        LOG_WARN("the catalog %s/%s has changed since the last stop; it is rebuilt from the log",
+        LOG_WARN("the metadata database %s/%s was modified after the last shutdown; rebuilding it "
+                 "from the Raft log",
                  catalog->directory, marker->name);
         table_file_close(file);
         return false;
@@ -259,7 +261,7 @@ void catalog_close(struct catalog *catalog)
     struct reason why;
 
     if (mark_clean(catalog, &why) != OK) {
-        LOG_WARN("%s; the catalog will be rebuilt from the log", why.text);
+        LOG_WARN("%s; the metadata database will be rebuilt from the Raft log", why.text);
     }
     CHECK(catalog->current->references == 1 && catalog->applying.mdb == NULL);
     table_file_close(catalog->current);
@@ -285,8 +287,8 @@ static enum error envelope_read(struct bytes command, struct envelope *out)
     n = unpack_array(&in); /* Their number depends on the version. */
     version = unpack_uint(&in);
     if (unpack_status(&in) == OK && version != COMMAND_VERSION) {
-        fail_stop("command version %llu in the log is not this program's (%d): install the version "
-                  "of the other nodes here",
+        fail_stop("the Raft log has command version %llu, but this program supports version %d: "
+                  "install the version that the other nodes run",
                   (unsigned long long)version, COMMAND_VERSION);
     }
     kind = unpack_uint(&in);
@@ -364,7 +366,8 @@ static bool auth_context_allows(struct command_context *context, struct bytes pa
     }
     outcome->error = auth_context_unpack(packed, &auth) == OK
                          ? auth_context_check(context->txn, &auth, context->time_ms, &outcome->why)
-                         : fail(&outcome->why, ERROR_INVALID, "the warrant does not decode");
+                         : fail(&outcome->why, ERROR_INVALID,
+                                "cannot decode the authentication context of the command");
     if (outcome->error == OK) {
         context->rights = auth.rights;
         outcome->error = name_resolutions_check(context->txn, auth.names, &outcome->why);
@@ -446,7 +449,7 @@ static void apply_command(struct catalog_txn *txn, const struct catalog_entry *e
     buffer_init(&outcome.body, RESULT_MAX - RESULT_FRAME);
     if (envelope_read(command, &envelope) != OK) {
         /* Without an id it cannot be stored: each repetition gets this error again. */
-        (void)outcome_fail(&outcome, ERROR_INVALID, "not a command");
+        (void)outcome_fail(&outcome, ERROR_INVALID, "malformed command");
         result_write(&outcome, entry->index, result);
     } else if (table_get(txn, TABLE_COMMANDS, envelope.id, &stored) == OK) {
         buffer_append(result, stored);
@@ -550,11 +553,12 @@ json_t *catalog_try(struct catalog *catalog, struct bytes command, uint64_t time
 
     buffer_init(&outcome.body, RESULT_MAX - RESULT_FRAME);
     if (envelope_read(command, &envelope) != OK) {
-        (void)outcome_fail(&outcome, ERROR_INVALID, "not a command");
+        (void)outcome_fail(&outcome, ERROR_INVALID, "malformed command");
     } else if (catalog->applying.mdb != NULL) {
         (void)outcome_fail(&outcome, ERROR_UNAVAILABLE, "this node is catching up: try again");
     } else if (!catalog_has_room(catalog)) { /* LMDB may write pages before the commit. */
-        (void)outcome_fail(&outcome, ERROR_FULL, "this node's disk is full: ask another node");
+        (void)outcome_fail(&outcome, ERROR_FULL,
+                           "this node's disk is full: send the request to another node");
     } else {
         difference = try_and_abort(catalog, &envelope, time_ms, inspect, &outcome);
     }

@@ -66,7 +66,7 @@ struct stream {
 
 static enum error damaged(const struct stream *stream, const char *what)
 {
-    return fail(stream->why, ERROR_CORRUPT, "the catalog's snapshot is damaged: %s", what);
+    return fail(stream->why, ERROR_CORRUPT, "the metadata snapshot is damaged: %s", what);
 }
 
 /* --- frames ---------------------------------------------------------------------------------- */
@@ -82,7 +82,8 @@ static enum error take_head(struct stream *stream, struct unpacker *in)
     }
     if (format != SNAPSHOT_FORMAT) {
         return fail(stream->why, ERROR_UNSUPPORTED,
-                    "the catalog's snapshot has format %llu, this program knows %d: upgrade it",
+                    "the metadata snapshot has format %llu, but this version supports format %d: "
+                    "upgrade this node",
                     (unsigned long long)format, SNAPSHOT_FORMAT);
     }
     stream->is_headed = true;
@@ -146,10 +147,10 @@ static enum error take_end(struct stream *stream, struct unpacker *in)
         return damaged(stream, "the state hash");
     }
     if (stream->unknown[0] != '\0') {
-        return fail(
-            stream->why, ERROR_UNSUPPORTED,
-            "the catalog's snapshot has a table \"%s\" that this program does not know: upgrade it",
-            stream->unknown);
+        return fail(stream->why, ERROR_UNSUPPORTED,
+                    "the metadata snapshot has a table \"%s\" that this version does not support: "
+                    "upgrade this node",
+                    stream->unknown);
     }
     stream->is_ended = true;
     return OK;
@@ -217,7 +218,7 @@ static enum error block_read(struct stream *stream, struct block *block)
                                           block->capacity - block->size, &n);
 
         if (error != OK) {
-            return fail(stream->why, error, "cannot read the catalog's snapshot: %s",
+            return fail(stream->why, error, "cannot read the metadata snapshot: %s",
                         error_text(error));
         }
         CHECK(n <= block->capacity - block->size);
@@ -360,7 +361,7 @@ static enum error fill(struct stream *stream, struct catalog_txn *txn, uint64_t 
         return damaged(stream, "a record");
     }
     if (stream->index > index) {
-        return damaged(stream, "it is newer than its name says");
+        return damaged(stream, "it is newer than its file name indicates");
     }
     memcpy(txn->hash, stream->hash, sizeof txn->hash);
     return OK;

@@ -127,7 +127,7 @@ enum error catalog_view_write(struct catalog_view *view,
     }
     buffer_release(&writer.frame);
     return writer.error == OK ? OK
-                              : fail(why, writer.error, "cannot write the catalog's snapshot: %s",
+                              : fail(why, writer.error, "cannot write the metadata snapshot: %s",
                                      error_text(writer.error));
 }
 

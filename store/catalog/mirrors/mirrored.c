@@ -29,7 +29,7 @@
 /* A list of names, each followed by a NUL. */
 #define NAMES_MAX ((size_t)1 << 30)
 #define NO_TAGS   "\x90" /* Packed: an empty list. */
-#define TOO_MANY  "the patterns name too many repositories: make several mirrors"
+#define TOO_MANY  "the patterns match too many repositories: split them across several mirrors"
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -443,7 +443,8 @@ static bool take_repositories(const struct command_context *context, struct byte
 
         if (unpack_status(&in) != OK || !repository_name_is_valid(repository) ||
             !is_named(settings, repository)) {
-            (void)outcome_fail(outcome, ERROR_INVALID, "the mirror does not name \"" BYTES_FMT "\"",
+            (void)outcome_fail(outcome, ERROR_INVALID,
+                               "the mirror does not include \"" BYTES_FMT "\"",
                                BYTES_ARG(repository));
             return false;
         }
@@ -517,7 +518,7 @@ void apply_mirror_synced(const struct command_context *context, struct unpacker 
         return;
     }
     if (!check_tags(tags)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the tags are not a list of at most %u",
+        (void)outcome_fail(outcome, ERROR_INVALID, "the tags must be a list of at most %u entries",
                            MIRROR_TAGS_MAX);
         return;
     }

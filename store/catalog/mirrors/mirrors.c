@@ -94,8 +94,8 @@ static bool name_is_valid(struct bytes name, struct outcome *outcome)
         return true;
     }
     (void)outcome_fail(outcome, ERROR_INVALID,
-                       "a mirror's name has lower-case letters, digits, and '.', '_' or '-' "
-                       "between them, at most %u bytes",
+                       "the name of a mirror must consist of lower-case letters and digits with "
+                       "'.', '_' or '-' between them, and have at most %u bytes",
                        MIRROR_NAME_MAX);
     return false;
 }
@@ -155,7 +155,8 @@ static void put(const struct command_context *context, struct bytes name, struct
     struct buffer value;
 
     if (settings->from.size > 0 && catalog_level(context->txn) < LEVEL_GUARANTEES) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "tags: from needs a newer version on all nodes");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "tags: from requires a newer version on all nodes");
         return;
     }
     if (!remote_is_ready(context->txn, settings, outcome)) {
@@ -163,7 +164,8 @@ static void put(const struct command_context *context, struct bytes name, struct
     }
     if (catalog_mirror(context->txn, name, &old) != OK &&
         table_count(context->txn, TABLE_MIRRORS) >= MIRRORS_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u mirrors", MIRRORS_MAX);
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster can have at most %u mirrors",
+                           MIRRORS_MAX);
         return;
     }
     buffer_init(&value, MIRROR_SETTINGS_SIZE_MAX + 64);

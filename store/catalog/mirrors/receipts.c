@@ -247,7 +247,7 @@ void apply_mirror_receipt(const struct command_context *context, struct unpacker
         return;
     }
     if (!id_is_valid(receipt.id)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "that is not the id of a promotion");
+        (void)outcome_fail(outcome, ERROR_INVALID, "invalid promotion id");
         return;
     }
     if (catalog_receipt(context->txn, receipt.id, &old) == OK ||
@@ -256,7 +256,7 @@ void apply_mirror_receipt(const struct command_context *context, struct unpacker
     }
     if (!name_images(context->txn, images, receipt.id, true)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "the images are not a list of at most %u digests", RECEIPT_DIGESTS_MAX);
+                           "the images must be a list of at most %u digests", RECEIPT_DIGESTS_MAX);
         return;
     }
     store(context, &receipt, images);

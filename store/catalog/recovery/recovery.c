@@ -84,13 +84,13 @@ static void apply_cluster_recover(const struct command_context *context, struct 
         return;
     }
     if (catalog_cluster(context->txn, &present) != OK) {
-        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the log has no cluster's beginning");
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND,
+                           "the Raft log does not contain the entry that initialized the cluster");
     } else if (catalog_member_is_retired(context->txn, recovery.first.id)) {
-        (void)outcome_fail(
-            outcome, ERROR_DENIED,
-            BYTES_FMT
-            " was removed from the cluster, or replaced: its state is old. Recover another node",
-            BYTES_ARG(recovery.first.name));
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           BYTES_FMT " was removed from the cluster or replaced, so its state is "
+                                     "outdated. Recover another node",
+                           BYTES_ARG(recovery.first.name));
     } else {
         recover(context, &recovery, outcome);
     }

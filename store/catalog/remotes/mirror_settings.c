@@ -71,8 +71,8 @@ static enum error take_from(const json_t *tags, struct mirror_settings *out, str
         return OK;
     }
     return fail(why, ERROR_INVALID,
-                "tags: from is a version in quotes, such as \"1.27\". A variant belongs in "
-                "match: [\"*-alpine\"]");
+                "tags: from must be a version in quotes, such as \"1.27\". To select a variant, "
+                "use match: [\"*-alpine\"]");
 }
 
 static enum error take_tags(const json_t *object, struct mirror_settings *out, struct reason *why)
@@ -86,7 +86,8 @@ static enum error take_tags(const json_t *object, struct mirror_settings *out, s
     }
     if (!json_is_object(tags)) {
         return fail(why, ERROR_INVALID,
-                    PLACE ": tags is an object such as {\"match\": [\"v1.*\"], \"newest\": 5}");
+                    PLACE
+                    ": tags must be an object such as {\"match\": [\"v1.*\"], \"newest\": 5}");
     }
     error = remote_check_members(tags, "tags", tag_members, why);
     if (error == OK) {
@@ -110,7 +111,8 @@ static enum error take_platforms(const json_t *object, struct mirror_settings *o
     for (size_t i = 0; i < out->platforms.n && error == OK; i++) {
         if (!platform_is_valid(out->platforms.items[i])) {
             error = fail(why, ERROR_INVALID,
-                         PLACE ": \"%.60s\" is no platform such as linux/amd64 or linux/arm/v7",
+                         PLACE
+                         ": \"%.60s\" is not a valid platform, such as linux/amd64 or linux/arm/v7",
                          out->platforms.items[i]);
         }
     }
@@ -129,7 +131,7 @@ static enum error take_numbers(const json_t *object, struct mirror_settings *out
         error = document_int(object, PLACE, "budget", 1, BUDGET_MAX, &budget, why);
     }
     if (error == OK && follow != NULL && !json_is_boolean(follow)) {
-        error = fail(why, ERROR_INVALID, PLACE ": follow is true or false");
+        error = fail(why, ERROR_INVALID, PLACE ": follow must be true or false");
     }
     out->is_followed = json_is_true(follow);
     out->every_ms = (uint64_t)every_ms;
@@ -170,8 +172,9 @@ enum error mirror_settings_read(struct bytes json, struct mirror_settings *out, 
         out->json = NULL;
         return ERROR_INVALID;
     }
-    error = json_is_object(out->json) ? take_all(out->json, out, why)
-                                      : fail(why, ERROR_INVALID, PLACE "'s settings are an object");
+    error = json_is_object(out->json)
+                ? take_all(out->json, out, why)
+                : fail(why, ERROR_INVALID, PLACE "'s settings must be an object");
     if (error != OK) {
         mirror_settings_release(out);
     }

@@ -89,7 +89,7 @@ static enum error take_text(const json_t *object, const char *key, const char **
     }
     if (!json_is_string(value) || !is_plain(json_string_value(value), json_string_length(value))) {
         return fail(why, ERROR_INVALID,
-                    PLACE ": %s is a text without spaces, at most %u bytes long", key,
+                    PLACE ": %s must be a string without spaces, at most %u bytes long", key,
                     REMOTE_TEXT_MAX);
     }
     *out = json_string_value(value);
@@ -106,16 +106,17 @@ enum error remote_take_names(const json_t *object, const char *place, const char
         return OK;
     }
     if (!json_is_array(list) || json_array_size(list) > REMOTE_NAMES_MAX) {
-        return fail(why, ERROR_INVALID, "%s: %s is a list of at most %u texts", place, key,
+        return fail(why, ERROR_INVALID, "%s: %s must be a list of at most %u strings", place, key,
                     REMOTE_NAMES_MAX);
     }
     for (i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
 
         if (!json_is_string(item) || !is_plain(json_string_value(item), json_string_length(item))) {
-            return fail(why, ERROR_INVALID,
-                        "%s: %s has texts without spaces, each at most %u bytes long", place, key,
-                        REMOTE_TEXT_MAX);
+            return fail(
+                why, ERROR_INVALID,
+                "%s: the entries of %s must be strings without spaces, each at most %u bytes long",
+                place, key, REMOTE_TEXT_MAX);
         }
         out->items[out->n++] = json_string_value(item);
     }
@@ -127,7 +128,7 @@ static enum error take_bool(const json_t *object, const char *key, bool *out, st
     const json_t *value = json_object_get(object, key);
 
     if (value != NULL && !json_is_boolean(value)) {
-        return fail(why, ERROR_INVALID, PLACE ": %s is true or false", key);
+        return fail(why, ERROR_INVALID, PLACE ": %s must be true or false", key);
     }
     *out = value != NULL ? json_is_true(value) : *out;
     return OK;
@@ -155,7 +156,7 @@ static enum error take_keep(const json_t *object, struct remote_settings *out, s
         return OK;
     }
     if (!json_is_object(keep)) {
-        return fail(why, ERROR_INVALID, PLACE ": keep is an object");
+        return fail(why, ERROR_INVALID, PLACE ": keep must be an object");
     }
     error = remote_check_members(keep, "keep", keep_members, why);
     if (error == OK) {
@@ -180,15 +181,17 @@ static enum error check_upstream(const char *upstream, struct reason *why)
 
     if (scheme == 0 || url.size == scheme || url.data[scheme] == '/' || url.data[scheme] == ':') {
         return fail(why, ERROR_INVALID,
-                    PLACE ": upstream is a URL such as https://registry-1.docker.io");
+                    PLACE ": upstream must be a URL such as https://registry-1.docker.io");
     }
     if (strpbrk(upstream, "@?#") != NULL) {
-        return fail(why, ERROR_INVALID,
-                    PLACE ": upstream has no login, query or fragment; credentials are in a file "
-                          "that the setting \"credentials\" names");
+        return fail(
+            why, ERROR_INVALID,
+            PLACE
+            ": upstream must not contain a login, query or fragment; credentials are in a file "
+            "that the setting \"credentials\" names");
     }
     if (url.data[url.size - 1] == '/') {
-        return fail(why, ERROR_INVALID, PLACE ": upstream ends without a '/'");
+        return fail(why, ERROR_INVALID, PLACE ": upstream must not end with a '/'");
     }
     return OK;
 }
@@ -199,7 +202,7 @@ static enum error check_credentials(const char *name, struct reason *why)
     return strchr(name, '/') == NULL && name[0] != '.'
                ? OK
                : fail(why, ERROR_INVALID,
-                      PLACE ": credentials is the name of a file in the directory "
+                      PLACE ": credentials must be the name of a file in the directory "
                             "remote_credentials, not a path");
 }
 
@@ -273,7 +276,7 @@ enum error remote_settings_read(struct bytes json, struct remote_settings *out, 
     if (json_is_object(out->json)) {
         error = take_all(out->json, out, why);
     } else {
-        error = fail(why, ERROR_INVALID, PLACE "'s settings are an object");
+        error = fail(why, ERROR_INVALID, PLACE "'s settings must be an object");
     }
     if (error != OK) {
         remote_settings_release(out);

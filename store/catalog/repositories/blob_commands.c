@@ -150,8 +150,7 @@ void apply_blob_mount(const struct command_context *context, struct unpacker *bo
     if (catalog_blob(context->txn, &digest, &blob) != OK ||
         (from.size > 0 && catalog_link(context->txn, from, &digest) != OK)) {
         (void)outcome_fail(outcome, ERROR_BLOB_UNKNOWN,
-                           "nothing to mount: the source has no such "
-                           "blob");
+                           "cannot mount the blob: it is not in the source repository");
         return;
     }
     /* The source may want fewer copies, and holders may have left since the push. */
@@ -195,7 +194,8 @@ void apply_blob_unlink(const struct command_context *context, struct unpacker *b
     }
     if (reference_count(context->txn, repository, &digest) > 0) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "a manifest in " BYTES_FMT " refers to the blob: delete that first",
+                           "a manifest in " BYTES_FMT
+                           " references the blob: delete the manifest first",
                            BYTES_ARG(repository));
         return;
     }

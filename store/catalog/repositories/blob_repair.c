@@ -111,8 +111,8 @@ void apply_blob_forget(const struct command_context *context, struct unpacker *b
         (void)outcome_fail(outcome, ERROR_BLOB_UNKNOWN, "the registry has no such content");
     } else if (catalog_first_user(txn, &digest, BYTES_NONE).size > 0) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "a repository has this content; to accept its loss, delete the images "
-                           "that `caisson gc why` names");
+                           "a repository still uses this content; to accept its loss, delete the "
+                           "images that `caisson gc why` lists");
     } else if (!catalog_blob_is_lost(txn, &blob)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
                            "this content is not known to be lost, so there is no loss to accept");

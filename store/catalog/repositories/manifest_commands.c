@@ -141,18 +141,19 @@ static bool put_is_valid(const struct put_body *put, struct outcome *outcome)
     if (put->digest.algorithm == 0 || put->condition > CONDITION_MATCH ||
         (put->condition == CONDITION_MATCH && put->expected.algorithm == 0) ||
         references_check(put->facts.references) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "manifest.put: not a sound command");
+        (void)outcome_fail(outcome, ERROR_INVALID, "manifest.put: malformed command");
         return false;
     }
     if (put->condition != CONDITION_NONE && put->n_tags != 1) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "If-Match and If-None-Match need exactly one tag, there are %zu",
-                           put->n_tags);
+        (void)outcome_fail(
+            outcome, ERROR_INVALID,
+            "If-Match and If-None-Match require exactly one tag, but the request has %zu",
+            put->n_tags);
         return false;
     }
     for (i = 0; i < put->n_tags; i++) {
         if (!tag_is_valid(unpack_string(&tags, TAG_MAX_SIZE))) {
-            (void)outcome_fail(outcome, ERROR_INVALID, "not a tag");
+            (void)outcome_fail(outcome, ERROR_INVALID, "invalid tag");
             return false;
         }
     }
@@ -172,8 +173,8 @@ static bool tag_is_as_expected(struct catalog_txn *txn, struct bytes repository,
     }
     if (exists) {
         digest_format(&tag.digest, text);
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "tag " BYTES_FMT " is at %s", BYTES_ARG(name),
-                           text);
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "tag " BYTES_FMT " points to %s",
+                           BYTES_ARG(name), text);
     } else {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "there is no tag " BYTES_FMT, BYTES_ARG(name));
     }
@@ -386,7 +387,8 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
     if (catalog_level(context->txn) >= LEVEL_CLIENTS &&
         catalog_is_referred(context->txn, repository, &digest)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
-                           "an index in " BYTES_FMT " refers to the manifest: delete that first",
+                           "an index in " BYTES_FMT
+                           " references the manifest: delete the index first",
                            BYTES_ARG(repository));
         return;
     }

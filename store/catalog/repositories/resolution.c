@@ -186,8 +186,9 @@ static bool crosses_parts(struct bytes glob)
 enum error name_pattern_refuse_virtual(struct bytes glob, struct bytes name, struct reason *why)
 {
     return fail(why, ERROR_INVALID,
-                BYTES_FMT " matches no repository, since " BYTES_FMT " is a virtual one: use "
-                          "the names of its members (`caisson virtual list`)",
+                BYTES_FMT
+                " matches no repository, because " BYTES_FMT
+                " is a virtual repository: use the names of its members (`caisson virtual list`)",
                 BYTES_ARG(glob), BYTES_ARG(name));
 }
 
@@ -210,8 +211,8 @@ enum error name_pattern_check(struct catalog_txn *txn, struct bytes glob, struct
     }
     return whole.alias_until_ms != 0
                ? fail(why, ERROR_INVALID,
-                      BYTES_FMT " is the old name of a repository: use its new one (`caisson "
-                                "alias list`)",
+                      BYTES_FMT
+                      " is the old name of a repository: use the new name (`caisson alias list`)",
                       BYTES_ARG(glob))
                : fail(why, ERROR_INVALID, BYTES_FMT " is a short name: write %s", BYTES_ARG(glob),
                       whole.repository);
@@ -260,13 +261,15 @@ enum error name_resolutions_check(struct catalog_txn *txn, struct bytes list, st
         is_write = unpack_bool(&in);
         repository = unpack_string(&in, NAME_MAX_SIZE);
         if (unpack_status(&in) != OK || !repository_name_is_valid(used)) {
-            return fail(why, ERROR_INVALID, "the names of the warrant do not decode");
+            return fail(why, ERROR_INVALID,
+                        "cannot decode the repository names in the authentication context");
         }
         if (!name_resolve(txn, used, is_write, &now) ||
             !bytes_equal_string(repository, now.repository) || now.virtual_state == VIRTUAL_TAKEN ||
             now.virtual_state == VIRTUAL_CLOSED) {
             return fail(why, ERROR_UNAVAILABLE,
-                        "the name " BYTES_FMT " went to another repository a moment ago: try again",
+                        "the name " BYTES_FMT
+                        " has just been reassigned to another repository: try again",
                         BYTES_ARG(used));
         }
     }

@@ -299,27 +299,29 @@ static enum error check_form(const struct retention_rule *rule, struct reason *w
 
     if (!name_is_valid(rule->name)) {
         return fail(why, ERROR_INVALID,
-                    "a rule's name has at most %u lower-case letters, digits and '-'",
+                    "the name of a rule must have at most %u lower-case letters, digits and '-'",
                     RETENTION_RULE_NAME_MAX);
     }
     if (!texts_are_valid(rule->repositories, &n_repositories) || n_repositories == 0 ||
         !texts_are_valid(rule->tags, &n_tags) || n_tags == 0 ||
         !texts_are_valid(rule->stages, &n) ||
         (rule->kinds.size > 0 && !texts_are_valid(rule->kinds, &n))) {
-        return fail(why, ERROR_INVALID,
-                    "a rule has 1 to %u patterns of repositories, and as many of tags",
-                    KEEP_PATTERNS_MAX);
+        return fail(
+            why, ERROR_INVALID,
+            "a rule requires 1 to %u repository patterns, and can have as many tag patterns",
+            KEEP_PATTERNS_MAX);
     }
     if (rule->newest > KEEP_COUNT_MAX || rule->versions > KEEP_COUNT_MAX ||
         rule->within_ms > LIFETIME_MAX_MS || rule->pulled_ms > LIFETIME_MAX_MS ||
         rule->undo_ms > LIFETIME_MAX_MS) {
-        return fail(why, ERROR_INVALID,
-                    "a rule keeps at most %u tags by number, and has times of at most ten years",
-                    KEEP_COUNT_MAX);
+        return fail(
+            why, ERROR_INVALID,
+            "a rule can keep at most %u tags by count, and its durations can be at most ten years",
+            KEEP_COUNT_MAX);
     }
     if (!rule->keeps_all &&
         rule->newest + rule->versions + rule->within_ms + rule->pulled_ms == 0) {
-        return fail(why, ERROR_INVALID, "the rule would remove everything: say what it keeps");
+        return fail(why, ERROR_INVALID, "the rule would remove everything: specify what it keeps");
     }
     return OK;
 }
@@ -331,11 +333,12 @@ static enum error check_cluster(struct catalog_txn *txn, const struct retention_
 
     if (has_additions(rule) && catalog_level(txn) < LEVEL_GUARANTEES) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "a rule can name kinds and count images once all members are upgraded");
+                    "a rule can select kinds and count images only after all nodes are upgraded");
     }
     if (table_get(txn, TABLE_RETENTION_RULES, rule->name, &present) != OK &&
         table_count(txn, TABLE_RETENTION_RULES) >= RETENTION_RULES_MAX) {
-        return fail(why, ERROR_DENIED, "there are %u retention rules already", RETENTION_RULES_MAX);
+        return fail(why, ERROR_DENIED, "the limit of %u retention rules is reached",
+                    RETENTION_RULES_MAX);
     }
     return OK;
 }
@@ -363,7 +366,7 @@ bool retention_rule_put_read(struct unpacker *body, struct retention_rule *out,
     }
     outcome->error = n == (has_additions(out) ? 12u : 10u)
                          ? check_form(out, &outcome->why)
-                         : fail(&outcome->why, ERROR_INVALID, "keep-rule.put: not a sound command");
+                         : fail(&outcome->why, ERROR_INVALID, "keep-rule.put: malformed command");
     return outcome->error == OK;
 }
 

@@ -52,7 +52,7 @@ static bool sender_check(struct catalog_txn *txn, struct unpacker *in, struct by
     if (catalog_scanner(txn, *name, &scanner) != OK || scanner.tool == SCANNER_NO_TOOL ||
         scanner.tool != tool || !bytes_equal(scanner.key, key)) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "the scanner " BYTES_FMT " was deleted, or has another tool or key now",
+                           "the scanner " BYTES_FMT " was deleted, or its tool or key was changed",
                            BYTES_ARG(*name));
         return false;
     }
@@ -206,7 +206,7 @@ static bool take_blob(const struct command_context *context, struct unpacker *bo
     }
     if (digest->algorithm == 0 || slot >= PLACEMENT_SLOTS ||
         (catalog_blob(txn, digest, &blob) == OK && blob.size != size)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the facts of a package list are not sound");
+        (void)outcome_fail(outcome, ERROR_INVALID, "the metadata of the package list is malformed");
         return false;
     }
     if (!claim_check(txn, digest, claim.as_of_ms, outcome) ||
@@ -258,11 +258,12 @@ static void replace_result(const struct command_context *context, struct scan_re
     if (has_newer_result(context->txn, &old, row->result.database_ms) &&
         !scan_is_lost(context->txn, &old.result)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           "the image has a result from a newer database already");
+                           "the image already has a result from a newer database");
     } else if (list->algorithm != 0 && !digest_equal(list, &old.result.package_list) &&
                !digest_equal(list, &old.offered_list)) {
-        (void)outcome_fail(outcome, ERROR_BLOB_UNKNOWN,
-                           "the result names a package list that was not handed in for the image");
+        (void)outcome_fail(
+            outcome, ERROR_BLOB_UNKNOWN,
+            "the result references a package list that was not submitted for the image");
     } else {
         scan_row_write(context->txn, row);
     }
@@ -313,7 +314,8 @@ static void take_migrated(const struct command_context *context, struct unpacker
     }
     if (!row.has_result || row.result.findings.algorithm != 0 || !digest_equal(&details, &seen) ||
         !digest_equal(&names, &moved.names)) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "the image has another result by now");
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "the image has received another result in the meantime");
         return;
     }
     row.result.details = moved.details;
@@ -339,7 +341,8 @@ static void take_excerpt(const struct command_context *context, struct unpacker 
         return;
     }
     if (findings.algorithm == 0 || !digest_equal(&findings, &row.result.findings)) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "the image has another result by now");
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "the image has received another result in the meantime");
         return;
     }
     scan_excerpts_renew(&row.result, &excerpt, context->time_ms, &excerpts);
@@ -407,12 +410,12 @@ void apply_scan_record(const struct command_context *context, struct unpacker *b
     part = unpack_uint(body);
     if (unpack_status(body) != OK || part > last ||
         (part > PART_FAILURE && digest.algorithm == 0)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "not the record of a scan");
+        (void)outcome_fail(outcome, ERROR_INVALID, "malformed scan record");
     } else if (part == PART_MIGRATED) {
         take_migrated(context, body, &digest, scanner, outcome);
     } else if (!is_possible_for(context->txn, scanner, &digest)) {
         (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN,
-                           "no repository that " BYTES_FMT " scans has this image",
+                           "the image is not in any repository that " BYTES_FMT " scans",
                            BYTES_ARG(scanner));
     } else if (part == PART_LIST) {
         take_list(context, body, &digest, scanner, outcome);

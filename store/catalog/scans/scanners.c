@@ -217,8 +217,8 @@ static enum error check_without_tool(const struct scanner_record *record, struct
                    unpack_array(&in) == 0
                ? OK
                : fail(why, ERROR_INVALID,
-                      "key, repositories, database and database_max_age are for a scanner with a "
-                      "tool: trivy or grype");
+                      "key, repositories, database and database_max_age require a tool: trivy or "
+                      "grype");
 }
 
 static enum error check_repositories(struct bytes patterns, struct reason *why)
@@ -227,7 +227,7 @@ static enum error check_repositories(struct bytes patterns, struct reason *why)
 
     unpack_start(&in, patterns);
     return unpack_array(&in) == 0
-               ? fail(why, ERROR_INVALID, "repositories needs a pattern, such as '**'")
+               ? fail(why, ERROR_INVALID, "repositories requires a pattern, such as '**'")
                : patterns_check(patterns, SCANNER_PATTERNS_MAX, "repositories", "prod/**", why);
 }
 
@@ -243,20 +243,20 @@ enum error scanner_check(const struct scanner_record *record, struct reason *why
 {
     if (!account_name_is_valid(record->name)) {
         return fail(why, ERROR_INVALID,
-                    "not a name: 1 to %d printable bytes without ':', '/' and space",
+                    "invalid name: use 1 to %d printable bytes without ':', '/' or spaces",
                     ACCOUNT_NAME_MAX);
     }
     if (record->java_database.size > 0 &&
         (record->tool != SCANNER_TRIVY || !is_image_name(record->java_database))) {
         return fail(why, ERROR_INVALID,
-                    "java_database is only for the tool trivy, and is REPOSITORY:TAG in this "
+                    "java_database requires the tool trivy, and must be a REPOSITORY:TAG in this "
                     "registry, such as ghcr/aquasecurity/trivy-java-db:1");
     }
     if (record->tool == SCANNER_NO_TOOL) {
         return check_without_tool(record, why);
     }
     if (record->tool >= SCANNER_TOOL_N) {
-        return fail(why, ERROR_INVALID, "the tool is trivy or grype");
+        return fail(why, ERROR_INVALID, "the tool must be trivy or grype");
     }
     if (!is_image_name(record->database)) {
         return fail(why, ERROR_INVALID,
@@ -270,7 +270,8 @@ enum error scanner_check(const struct scanner_record *record, struct reason *why
     }
     if (record->database_max_age_ms < DATABASE_AGE_MIN_MS ||
         record->database_max_age_ms > DATABASE_AGE_MAX_MS) {
-        return fail(why, ERROR_INVALID, "database_max_age is from a second to ten years");
+        return fail(why, ERROR_INVALID,
+                    "database_max_age must be between one second and ten years");
     }
     return check_repositories(record->repositories, why);
 }
@@ -319,13 +320,14 @@ static void scanner_replace(const struct command_context *context, struct scanne
     bool is_new = catalog_scanner(txn, record->name, &old) != OK;
 
     if (is_new && table_count(txn, TABLE_SCANNERS) >= SCANNERS_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u scanners",
+        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster can have at most %u scanners",
                            SCANNERS_MAX);
         return;
     }
     if (old.tool == SCANNER_NO_TOOL && record->tool != SCANNER_NO_TOOL &&
         count_with_tool(txn) >= SCANNERS_WITH_TOOL_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u scanners with a tool",
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a cluster can have at most %u scanners with a tool",
                            SCANNERS_WITH_TOOL_MAX);
         return;
     }
@@ -333,8 +335,8 @@ static void scanner_replace(const struct command_context *context, struct scanne
     if (old.tool != SCANNER_NO_TOOL && old.tool != record->tool &&
         !scans_end_of_scanner(txn, record->name)) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "a scanner with more than %u results keeps its tool: delete it, then "
-                           "create it again",
+                           "cannot change the tool of a scanner that has more than %u results: "
+                           "delete the scanner, then create it again",
                            SCAN_ENDS_MAX);
         return;
     }

@@ -234,7 +234,7 @@ void apply_statistics_add(const struct command_context *context, struct unpacker
         figure.subject = unpack_string(body, STATISTIC_SUBJECT_MAX);
         figure.value = unpack_uint(body);
         if (unpack_status(body) != OK || statistic >= STATISTIC_N) {
-            (void)outcome_fail(outcome, ERROR_INVALID, "statistics.add does not decode");
+            (void)outcome_fail(outcome, ERROR_INVALID, "statistics.add: malformed command");
             return;
         }
         figure.statistic = (enum statistic)statistic;

@@ -368,9 +368,9 @@ static enum error refuse_taken(struct catalog_txn *txn, const struct way *way,
 
     return fail(why, ERROR_NAME_TAKEN,
                 BYTES_FMT
-                "/" BYTES_FMT " is taken: it comes from " BYTES_FMT ", and a push to " BYTES_FMT
-                " would replace that. Choose another name, or let an administrator give "
-                "this one to " BYTES_FMT ": caisson virtual %s " BYTES_FMT " --%s " BYTES_FMT
+                "/" BYTES_FMT " is taken: it is served from " BYTES_FMT ", and a push to " BYTES_FMT
+                " would replace it. Choose another name, or ask an administrator to assign this "
+                "name to " BYTES_FMT ": caisson virtual %s " BYTES_FMT " --%s " BYTES_FMT
                 "='" BYTES_FMT "'",
                 BYTES_ARG(record->name), BYTES_ARG(way->name), BYTES_ARG(theirs), BYTES_ARG(member),
                 BYTES_ARG(member), is_old ? "put" : "update", BYTES_ARG(record->name),
@@ -390,8 +390,8 @@ enum error owners_admit(struct catalog_txn *txn, struct bytes repository, struct
     }
     if (virtual_of_repository(txn, repository, &record, &name)) {
         return fail(why, ERROR_DENIED,
-                    BYTES_FMT " is a virtual repository, in which nothing is stored: push to one "
-                              "of its members",
+                    BYTES_FMT
+                    " is a virtual repository, which stores no content: push to one of its members",
                     BYTES_ARG(record.name));
     }
     for (ways_start(&ways, txn, repository); ways_next(&ways, &way);) {
@@ -461,7 +461,7 @@ void apply_virtual_owner(const struct command_context *context, struct unpacker 
         return;
     }
     if (!repository_name_is_valid(name)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "not a repository name");
+        (void)outcome_fail(outcome, ERROR_INVALID, "invalid repository name");
         return;
     }
     if (catalog_virtual(context->txn, virtual_name, &record) != OK) {

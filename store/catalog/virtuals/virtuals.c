@@ -171,14 +171,15 @@ static bool claims_are_valid(const struct virtual_member *member, struct outcome
         struct bytes claim = unpack_string(&in, NAME_MAX_SIZE);
 
         if (!claim_is_valid(claim)) {
-            (void)outcome_fail(outcome, ERROR_INVALID,
-                               "the claim '" BYTES_FMT "' is no pattern of repository names, "
-                               "without the member's own: 'acme/**'",
-                               BYTES_ARG(claim));
+            (void)outcome_fail(
+                outcome, ERROR_INVALID,
+                "the claim '" BYTES_FMT
+                "' is not a valid repository pattern: leave out the member's name, as in 'acme/**'",
+                BYTES_ARG(claim));
         }
     }
     if (outcome->error == OK && unpack_end(&in) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the claims are no list of patterns");
+        (void)outcome_fail(outcome, ERROR_INVALID, "the claims must be a list of patterns");
     }
     return outcome->error == OK;
 }
@@ -191,15 +192,16 @@ static bool member_is_valid(struct catalog_txn *txn, const struct virtual_record
 
     if (!is_first_part(member->name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a member is a remote, or the first part of repository names: apps for "
-                           "apps/acme/web");
+                           "a member must be a remote or the first part of repository names, such "
+                           "as apps for apps/acme/web");
     } else if (virtual_find_member(record, member->name) != i) {
-        (void)outcome_fail(outcome, ERROR_INVALID, BYTES_FMT " is a member twice",
+        (void)outcome_fail(outcome, ERROR_INVALID, "the member " BYTES_FMT " is listed twice",
                            BYTES_ARG(member->name));
     } else if (bytes_equal(member->name, record->name) ||
                catalog_virtual(txn, member->name, &other) == OK) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "the member " BYTES_FMT " is a virtual repository: name its members",
+                           "the member " BYTES_FMT
+                           " is a virtual repository: list its members instead",
                            BYTES_ARG(member->name));
     }
     return outcome->error == OK && claims_are_valid(member, outcome);
@@ -212,7 +214,8 @@ static bool members_are_valid(struct catalog_txn *txn, const struct virtual_reco
     size_t size = 0;
 
     if (record->n_members == 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a virtual repository has at least one member");
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a virtual repository requires at least one member");
     }
     for (size_t i = 0; i < record->n_members && outcome->error == OK; i++) {
         (void)member_is_valid(txn, record, i, outcome);
@@ -227,12 +230,11 @@ static bool members_are_valid(struct catalog_txn *txn, const struct virtual_reco
         return outcome->error == OK;
     }
     if (virtual_find_member(record, record->push) == record->n_members) {
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           BYTES_FMT ", which is to get the pushes, is no member",
+        (void)outcome_fail(outcome, ERROR_INVALID, "the push target " BYTES_FMT " is not a member",
                            BYTES_ARG(record->push));
     } else if (catalog_remote(txn, record->push, &remote) == OK) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           BYTES_FMT " is a remote, which takes no pushes: choose another member",
+                           BYTES_FMT " is a remote, which accepts no pushes: choose another member",
                            BYTES_ARG(record->push));
     }
     return outcome->error == OK;
@@ -254,15 +256,15 @@ static bool name_is_free(struct catalog_txn *txn, struct bytes name, struct outc
 
     buffer_init(&other, VIRTUAL_NAME_MAX);
     if (table_count(txn, TABLE_VIRTUALS) >= VIRTUALS_MAX) {
-        (void)outcome_fail(outcome, ERROR_DENIED, "a cluster has at most %u virtual repositories",
-                           VIRTUALS_MAX);
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a cluster can have at most %u virtual repositories", VIRTUALS_MAX);
     } else if (catalog_remote(txn, name, &remote) == OK) {
-        (void)outcome_fail(outcome, ERROR_CONFLICT, "there is a remote " BYTES_FMT,
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "a remote named " BYTES_FMT " already exists",
                            BYTES_ARG(name));
     } else if (virtual_with_member(txn, name, &other)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
-                           BYTES_FMT " is a member of the virtual repository %s, and cannot be one "
-                                     "itself",
+                           BYTES_FMT " is a member of the virtual repository %s, so it cannot be a "
+                                     "virtual repository itself",
                            BYTES_ARG(name), buffer_string(&other));
     } else if (has_repositories(txn, name)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
@@ -273,7 +275,7 @@ static bool name_is_free(struct catalog_txn *txn, struct bytes name, struct outc
     } else if (owners_are_left(txn, name)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
                            "the virtual repository " BYTES_FMT
-                           " is being deleted: delete it again, then add it again",
+                           " is still being deleted: repeat the deletion, then create it again",
                            BYTES_ARG(name));
     }
     buffer_release(&other);
@@ -306,8 +308,8 @@ void apply_virtual_put(const struct command_context *context, struct unpacker *b
     record.push = unpack_string(body, NAME_MAX_SIZE);
     is_whole = members_unpack(body, &record);
     if (!is_whole) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a virtual repository has at most %u members",
-                           VIRTUAL_MEMBERS_MAX);
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "a virtual repository can have at most %u members", VIRTUAL_MEMBERS_MAX);
         return;
     }
     if (!body_check(body, outcome)) {
@@ -315,9 +317,9 @@ void apply_virtual_put(const struct command_context *context, struct unpacker *b
     }
     if (!is_first_part(record.name) || bytes_equal_string(record.name, "v2")) {
         (void)outcome_fail(outcome, ERROR_INVALID,
-                           "a virtual repository's name is the first part of names: lower-case "
-                           "letters, digits, and '.', '_' or '-' between them, at most %u bytes, "
-                           "and not v2",
+                           "invalid name for a virtual repository: it becomes the first part of "
+                           "repository names, so use lower-case letters and digits with '.', '_' "
+                           "or '-' between them, at most %u bytes, and not v2",
                            VIRTUAL_NAME_MAX);
     } else if ((catalog_virtual(context->txn, record.name, &old) == OK ||
                 name_is_free(context->txn, record.name, outcome)) &&
