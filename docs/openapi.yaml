@@ -5939,6 +5939,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
         is_fetching: {type: boolean, description: 'Only while it waits for nothing but layers from the bucket, and this node knows of no outage or full disk'}
         receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}

@@ -286,7 +286,7 @@ static void test_tags__attachments_are_no_tags_to_set(void **state)
     assert_int_equal(shop_tag(fixture, "prod/shop/web", tag, &before), OK);
     result = promote(fixture, "B", "two", tag, false);
     assert_int_equal(result.error, ERROR_INVALID);
-    assert_non_null(strstr(result.text, "attached"));
+    assert_non_null(strstr(result.text, "attachments"));
     assert_int_equal(promote(fixture, "C", tag, tag, false).error, ERROR_INVALID);
     assert_int_equal(shop_tag(fixture, "prod/shop/web", tag, &after), OK);
     assert_true(digest_equal(&before, &after));

@@ -113,7 +113,7 @@ static void test_remote__one_host_leads_to_one_remote(void **state)
                                 "{\"upstream\": \"https://other.test\", \"serves\": "
                                 "[\"quay.io\", \"index.docker.io\"]}"),
                      ERROR_CONFLICT);
-    assert_non_null(strstr(fixture.result.why.text, "remote hub serves index.docker.io"));
+    assert_non_null(strstr(fixture.result.why.text, "remote hub already serves index.docker.io"));
     assert_int_equal(put_remote(&fixture, "hub", HUB_SETTINGS), OK); /* Its own. */
     fixture_end(&fixture);
 }
