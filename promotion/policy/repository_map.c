@@ -41,7 +41,7 @@ enum error repository_pattern_parse(struct bytes text, struct repository_pattern
     if (text.size > NAME_MAX_SIZE || bytes_find(out->suffix, '*') >= 0 || !rest_is_a_name(out)) {
         return fail(why, ERROR_INVALID,
                     "%s \"" BYTES_FMT "\" is not valid: specify a repository name with at most one "
-                                      "* or ** in it, such as \"dev/shop/*\"",
+                    "* or ** in it, such as \"dev/shop/*\"",
                     field_name("repos"), text.size > 80 ? 80 : (int)text.size,
                     (const char *)text.data);
     }

@@ -1,3 +1,4 @@
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "promotion/remedy.h"
@@ -103,7 +104,7 @@ static void append_source(const char *path, struct buffer *out)
     static char text[1 << 17];
     FILE *file = fopen(path, "r");
 
-    assert_non_null(file);
+    CHECK(file != NULL);
     text[fread(text, 1, sizeof text - 1, file)] = '\0';
     fclose(file);
     for (const char *at = text; *at != '\0'; at++) {

@@ -166,7 +166,7 @@ enum error external_name_check(struct catalog_txn *txn, struct bytes user, struc
     }
     return fail(why, ERROR_CONFLICT,
                 "the name " BYTES_FMT " belongs to another account: if both are the same person, "
-                                      "an administrator can link them with \"caisson user link\"",
+                "an administrator can link them with \"caisson user link\"",
                 BYTES_ARG(user));
 }
 

@@ -440,7 +440,7 @@ static bool tag_is_free(const struct command_context *context, struct bytes repo
     }
     (void)outcome_fail(outcome, ERROR_CONFLICT,
                        "tag " BYTES_FMT " now points to another image: delete the tag first, or "
-                                        "restore the old image by its digest",
+                       "restore the old image by its digest",
                        BYTES_ARG(tag));
     return false;
 }
