@@ -493,7 +493,7 @@ static void explain_wrong_stage(const struct pipeline *pipeline, const struct st
         struct bytes source = promotion->items[i].source;
 
         if (!repository_pattern_match(&from->repos, source, &capture)) {
-            (void)fail(why, ERROR_NOT_FOUND,
+            (void)fail(why, ERROR_INVALID,
                        "cannot promote %.*s to stage %s of pipeline %s, which accepts images only "
                        "from stage %s (%.*s): the image must be in %s first",
                        BYTES_ARG(source), target->name, pipeline->name, from->name,
@@ -527,7 +527,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     }
     if (error == OK) {
         error = map_items(stage, out, why);
-        if (error == ERROR_NOT_FOUND) {
+        if (error != OK && request->kind != KIND_ROLLBACK) {
             explain_wrong_stage(pipeline, stage, out, why);
         }
     }
