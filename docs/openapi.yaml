@@ -5940,6 +5940,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
         is_fetching: {type: boolean, description: 'Only while it waits for nothing but layers from the bucket, and this node knows of no outage or full disk'}
         receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}
@@ -5961,6 +5962,7 @@ components:
         type: {type: string}
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
+        explanation: {type: string, description: The detail in the current wording; absent if that is the same}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: 'The current value, a number or a text; absent if the gate does not count'}
         want: {description: 'The required value, likewise'}
@@ -5970,7 +5972,7 @@ components:
           items: {type: string}
         code: {type: string}
         fix: {type: string}
-        remedy: {type: string, description: The fix with today's spelling of its command; absent if that is the same}
+        remedy: {type: string, description: The fix in the current wording; absent if that is the same}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion
