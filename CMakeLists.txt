@@ -31,7 +31,7 @@ add_library_of(raft caisson_base raft)
 add_library_of(store caisson_base PkgConfig::LMDB)
 add_library_of(promotion caisson_store PkgConfig::JANSSON)
 add_library_of(node caisson_promotion caisson_raft llhttp PkgConfig::CURL PkgConfig::YAML PkgConfig::MD4C
-    PkgConfig::EXPAT)
+    PkgConfig::EXPAT PkgConfig::ZLIB)
 add_library_of(cli caisson_node PkgConfig::ZLIB PkgConfig::ZSTD)
 
 # A third of the program, in which tests spend no time: optimising it for sanitizers would cost more than it saves.

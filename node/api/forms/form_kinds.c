@@ -104,7 +104,8 @@ static const struct form_field remote_keep[] = {
 static const struct form_field remote[] = {
     NAME,
     {"upstream", FORM_TEXT, "The URL of the registry"},
-    {"preset", FORM_TEXT, "A known registry, such as docker-hub"},
+    {"preset", FORM_TEXT, "A known registry, such as docker-hub",
+     .words = "docker-hub ghcr quay mcr ecr-public k8s gitlab ecr acr gar caisson generic"},
     {"serves", FORM_TEXTS, "The hosts that it is a mirror for"},
     {"credentials", FORM_TEXT, "A file in the nodes' remote_credentials"},
     {"auth_hosts", FORM_TEXTS, "Other hosts that may get the credentials", NO_ITEMS},

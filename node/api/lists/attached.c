@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "node/api/read.h"
+#include "node/api/signature_check.h"
 #include "node/http/exchange.h"
 #include "promotion/evidence/document.h"
 #include "promotion/evidence/evidence.h"
@@ -24,6 +25,7 @@ struct search {
     struct catalog_txn *txn;
     struct bytes repository, platform;
     struct digest trust;
+    bool can_check; /* The pipeline has a key or a root for signatures. */
     uint64_t now_ms;
     size_t n_subjects;
     struct attached *out;
@@ -45,7 +47,7 @@ static json_t *about_json(const struct image_manifest *subject)
 }
 
 static json_t *manifest_json(const struct image_manifest *subject, const struct findings *findings,
-                             const struct digest *digest)
+                             const struct digest *digest, bool can_check)
 {
     json_t *manifest = about_json(subject), *signed_layers = json_array();
 
@@ -66,6 +68,9 @@ static json_t *manifest_json(const struct image_manifest *subject, const struct 
     for (size_t i = 0; i < findings->n_refusals; i++) {
         if (digest_equal(&findings->refusals[i].evidence, digest)) {
             json_object_set_new(manifest, "refusal", json_of_text(findings->refusals[i].text));
+            if (signature_is_unchecked(can_check, findings->refusals[i].code)) {
+                json_object_set_new(manifest, "is_unchecked", json_true());
+            }
         }
     }
     return manifest;
@@ -111,8 +116,9 @@ static void visit_subject(void *data, const struct image_manifest *subject)
                   search->now_ms, &findings);
     for (size_t i = 0; i < findings.n_attached && has_room(search->out, search->out->manifests);
          i++) {
-        json_array_append_new(search->out->manifests,
-                              manifest_json(subject, &findings, &findings.attached[i]));
+        json_array_append_new(
+            search->out->manifests,
+            manifest_json(subject, &findings, &findings.attached[i], search->can_check));
     }
     findings_release(&findings);
     add_scanned(search, subject);
@@ -129,6 +135,7 @@ void attached_find(struct catalog_txn *txn, struct bytes repository, const struc
     (void)repository_stage(txn, repository, &pipeline);
     if (pipeline != NULL && pipeline->trust != NULL) {
         search.trust = pipeline->trust_revision;
+        search.can_check = signature_can_be_checked(pipeline->trust);
     } else {
         digest_of(DIGEST_SHA256, BYTES_LITERAL("no keys"), &search.trust);
     }
@@ -205,13 +212,14 @@ static json_t *layer_json(const json_t *manifest, const json_t *document, const 
     } else {
         state = refusal != NULL ? "refused" : is_signed ? "not verified" : "unsigned";
     }
-    return json_pack("{s:O, s:s?, s:s, s:s*, s:I, s:O, s:O, s:O, s:s, s:o, s:O*}", "id", id, "kind",
-                     type != NULL ? reading_kind(type) : kind, "media_type", media_type, "type",
-                     type, "bytes", (json_int_t)json_member_int(layer, "size", 0), "manifest",
-                     json_object_get(manifest, "manifest"), "subject",
+    return json_pack("{s:O, s:s?, s:s, s:s*, s:I, s:O, s:O, s:O, s:s, s:o, s:O*, s:O*}", "id", id,
+                     "kind", type != NULL ? reading_kind(type) : kind, "media_type", media_type,
+                     "type", type, "bytes", (json_int_t)json_member_int(layer, "size", 0),
+                     "manifest", json_object_get(manifest, "manifest"), "subject",
                      json_object_get(manifest, "subject"), "platform",
                      json_object_get(manifest, "platform"), "state", state, "signers", signers,
-                     "refusal", refusal);
+                     "refusal", refusal, "is_unchecked",
+                     refusal != NULL ? json_object_get(manifest, "is_unchecked") : NULL);
 }
 
 /* cosign's signatures of one image are layers with the same digest. */

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/plain_text.h"
 #include "base/pool.h"
+#include "node/api/lists/chart_readme.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
@@ -19,6 +20,7 @@
 #include "node/http/response.h"
 #include "promotion/record/attachment.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
@@ -27,7 +29,8 @@
 #include <stdlib.h>
 
 /* GET /repositories/{name}/readme: the text attached to the newest image that has one, so that a
- * push without it does not hide it; otherwise the newest image's description. */
+ * push without it does not hide it; otherwise the newest image's description. If the newest image
+ * is a Helm chart without such an attachment, the README that is packed in it comes first. */
 
 #define FILE_MAX     ((size_t)1024 * 1024)
 #define IMAGES_MAX   100u  /* The newest tags, whose images are asked. */
@@ -42,6 +45,11 @@ struct request {
     struct pullable file; /* Of an attachment. */
     enum format format;   /* Of the file; FORMAT_NONE: there is none. */
     struct buffer text;
+    /* The archive of the newest chart is tried before the file and the text above. */
+    json_t *chart_source; /* NULL: there is no archive to try. */
+    struct pullable chart;
+    struct buffer archive;
+    struct reason chart_problem; /* Why its README could not be read; empty if there is none. */
     json_t *document;
     struct manifest_load load;
     struct pool_work work;
@@ -52,7 +60,9 @@ static void request_free(void *data)
     struct request *request = data;
 
     json_decref(request->source);
+    json_decref(request->chart_source);
     buffer_release(&request->text);
+    buffer_release(&request->archive);
     free(request);
 }
 
@@ -100,13 +110,18 @@ static bool find_file(const struct search *search, const struct digest *attachme
     return false;
 }
 
+static json_t *source_json(struct bytes tag, const struct digest *image,
+                           const struct digest *attachment)
+{
+    return json_pack("{s:o, s:o, s:o}", "tag", json_of_text(tag), "digest", json_of_digest(image),
+                     "attachment", attachment != NULL ? json_of_digest(attachment) : json_null());
+}
+
 static void set_source(struct request *request, struct bytes tag, const struct digest *image,
                        const struct digest *attachment)
 {
     json_decref(request->source);
-    request->source = json_pack("{s:o, s:o, s:o}", "tag", json_of_text(tag), "digest",
-                                json_of_digest(image), "attachment",
-                                attachment != NULL ? json_of_digest(attachment) : json_null());
+    request->source = source_json(tag, image, attachment);
 }
 
 /* Of several, take the newest of the best format. */
@@ -146,6 +161,44 @@ static void find_description(struct search *search, struct bytes tag, const stru
     }
 }
 
+/* A chart's provenance file may come before its archive. Manifests that an early release stored
+ * have no note on the archive, so the first layer is used for them. */
+static bool find_archive(const struct manifest_record *chart, struct digest *out)
+{
+    uint64_t note = artifact_type_note(BYTES_LITERAL(ARTIFACT_CHART));
+    struct reference reference;
+    bool is_found = false;
+
+    REFERENCE_FOR_EACH (reference, chart) {
+        if (reference.kind == REFERENCE_LAYER && (!is_found || reference.note == note)) {
+            *out = reference.digest;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+static void find_chart(struct search *search, struct bytes tag, const struct pullable *image)
+{
+    struct request *request = search->request;
+    struct digest archive;
+
+    if (!bytes_equal_string(image->manifest.artifact_type, ARTIFACT_CHART) ||
+        !find_archive(&image->manifest, &archive)) {
+        return;
+    }
+    if (!may_pull(search, PULLABLE_BLOB, &archive, &request->chart)) {
+        (void)fail(&request->chart_problem, ERROR_NOT_FOUND,
+                   "the archive of the chart is quarantined or is not stored in this repository");
+    } else if (request->chart.blob.size > CHART_ARCHIVE_MAX) {
+        (void)fail(&request->chart_problem, ERROR_INVALID, "the chart is larger than %zu MiB",
+                   CHART_ARCHIVE_MAX >> 20);
+    } else {
+        request->chart_source = source_json(tag, &image->digest, NULL);
+        json_object_set_new(request->chart_source, "is_packed", json_true());
+    }
+}
+
 static void find(struct search *search)
 {
     static const struct newest_place start = {0, {NULL, 0}};
@@ -169,6 +222,9 @@ static void find(struct search *search)
             find_description(search, place.name, &tag.digest);
         }
         find_attached(search, place.name, &tag.digest);
+        if (n_images == 1 && search->request->format == FORMAT_NONE) {
+            find_chart(search, place.name, &image);
+        }
     }
 }
 
@@ -188,6 +244,10 @@ static void parsed_cb(struct pool_work *work)
     struct exchange *exchange = request->exchange;
 
     json_object_set(request->document, "source", request->source);
+    if (request->chart_problem.text[0] != '\0') {
+        json_object_set_new(request->document, "chart_problem",
+                            json_of_text(bytes_of_string(request->chart_problem.text)));
+    }
     exchange_answer_json(exchange, 200, request->document);
     exchange_release(exchange);
 }
@@ -212,6 +272,57 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
     parse(request);
 }
 
+static void read_found(struct request *request)
+{
+    if (request->format != FORMAT_NONE) {
+        pullable_load_start(exchange_worker(request->exchange), &request->load, &request->file,
+                            FILE_MAX, loaded_cb);
+    } else {
+        parse(request);
+    }
+}
+
+/* Sets the document only if the archive has a README. */
+static void unpack_work(struct pool_work *work)
+{
+    struct request *request = container_of(work, struct request, work);
+    struct buffer text;
+    bool is_plain = false;
+
+    buffer_init(&text, 2 * FILE_MAX);
+    if (chart_readme_read(buffer_view(&request->archive), FILE_MAX, &text, &is_plain,
+                          &request->chart_problem) == OK) {
+        plain_text_decode(&text);
+        request->document = markdown_json(buffer_view(&text), is_plain);
+    }
+    buffer_release(&text);
+}
+
+static void unpacked_cb(struct pool_work *work)
+{
+    struct request *request = container_of(work, struct request, work);
+
+    if (request->document == NULL) {
+        read_found(request);
+        return;
+    }
+    json_decref(request->source);
+    request->source = json_incref(request->chart_source);
+    parsed_cb(work);
+}
+
+static void chart_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct request *request = load->data;
+
+    if (error != OK) {
+        loaded_cb(load, error, content);
+        return;
+    }
+    buffer_append(&request->archive, content);
+    pool_start(&exchange_worker(request->exchange)->loop, &request->work, unpack_work, unpacked_cb);
+}
+
 static void answer(struct exchange *exchange)
 {
     struct request *request = memory_zero(sizeof *request);
@@ -223,6 +334,7 @@ static void answer(struct exchange *exchange)
     request->exchange = exchange;
     request->load.data = request;
     buffer_init(&request->text, 2 * FILE_MAX); /* UTF-16 may grow as UTF-8. */
+    buffer_init(&request->archive, CHART_ARCHIVE_MAX + 1);
     exchange_set_data(exchange, request, request_free);
     catalog_read(worker->catalog, &txn);
     error = catalog_repository_exists(&txn, search.repository);
@@ -236,10 +348,11 @@ static void answer(struct exchange *exchange)
         request->source = json_null();
     }
     exchange_hold(exchange);
-    if (request->format != FORMAT_NONE) {
-        pullable_load_start(worker, &request->load, &request->file, FILE_MAX, loaded_cb);
+    if (request->chart_source != NULL) {
+        pullable_load_start(worker, &request->load, &request->chart, CHART_ARCHIVE_MAX,
+                            chart_loaded_cb);
     } else {
-        parse(request);
+        read_found(request);
     }
 }
 

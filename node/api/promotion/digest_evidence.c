@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/api/signature_check.h"
 #include "node/http/handler/naming.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/severity.h"
@@ -88,8 +89,11 @@ static bool is_listed(const json_t *list, size_t n, const json_t *entry)
     return false;
 }
 
-static void add_findings(json_t *list, struct bytes pipeline, const struct findings *findings)
+static void add_findings(json_t *list, const struct pipeline *checker,
+                         const struct findings *findings)
 {
+    struct bytes pipeline = bytes_of_string(checker->name);
+    bool can_check = signature_can_be_checked(checker->trust);
     size_t n_before = json_array_size(list), i;
 
     for (i = 0; i < findings->n_facts; i++) {
@@ -105,10 +109,11 @@ static void add_findings(json_t *list, struct bytes pipeline, const struct findi
     for (i = 0; i < findings->n_refusals; i++) {
         const struct finding_refusal *refusal = &findings->refusals[i];
 
-        add(list,
-            json_pack("{s:o, s:o, s:s, s:o, s:o}", "evidence", json_of_digest(&refusal->evidence),
-                      "pipeline", json_of_text(pipeline), "state", "refused", "code",
-                      json_of_text(refusal->code), "detail", json_of_text(refusal->text)));
+        add(list, json_pack("{s:o, s:o, s:s, s:o, s:o, s:o*}", "evidence",
+                            json_of_digest(&refusal->evidence), "pipeline", json_of_text(pipeline),
+                            "state", "refused", "code", json_of_text(refusal->code), "detail",
+                            json_of_text(refusal->text), "is_unchecked",
+                            signature_is_unchecked(can_check, refusal->code) ? json_true() : NULL));
     }
     for (i = 0; i < findings->n_unverified; i++) {
         add(list, json_pack("{s:o, s:o, s:s}", "evidence", json_of_digest(&findings->unverified[i]),
@@ -175,8 +180,7 @@ static void add_platforms(struct catalog_txn *txn, struct bytes repository,
         findings_load(txn, repository, &cursor.at->digest, &cursor.parent->record,
                       &pipeline->trust_revision, now_ms, &findings);
         if (findings.n_attached > 0) {
-            add_findings(list_of_image(out->platforms, cursor.at), bytes_of_string(pipeline->name),
-                         &findings);
+            add_findings(list_of_image(out->platforms, cursor.at), pipeline, &findings);
             out->spent += findings.n_facts + findings.n_refusals + findings.n_unverified;
         }
         findings_release(&findings);
@@ -206,7 +210,7 @@ void digest_evidence(struct catalog_txn *txn, struct bytes repository, const str
             has_keys_for(pipeline, repository)) {
             findings_load(txn, repository, digest, is_in_index ? &index : NULL,
                           &pipeline->trust_revision, now_ms, &findings);
-            add_findings(out->own, policy.name, &findings);
+            add_findings(out->own, pipeline, &findings);
             findings_release(&findings);
             add_platforms(txn, repository, digest, pipeline, now_ms, out);
         }

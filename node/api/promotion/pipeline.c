@@ -7,6 +7,7 @@
 #include "base/text/field_name.h"
 #include "base/text/name.h"
 #include "node/api/forms/form.h"
+#include "node/api/forms/pipeline_yaml.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/excerpts.h"
 #include "node/api/promotion/visible.h"
@@ -56,6 +57,9 @@ enum error pipeline_list(struct api_call *call)
                       json_of_digest(&policy.revision), "changed", json_of_time(policy.time_ms),
                       "by", json_of_text(policy.actor), "document",
                       view_document(policy.document, is_whole), "change_waits", (int)waits));
+        if (bytes_equal(api_query(call, "yaml"), policy.name)) {
+            pipeline_yaml_add(json_array_get(list, json_array_size(list) - 1));
+        }
     }
     call->answer = json_pack("{s:o}", "pipelines", list);
     return OK;

@@ -9,6 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/name.h"
 #include "node/api/content/gc.h"
+#include "node/api/forms/pipeline_yaml.h"
 #include "node/api/operation.h"
 #include "node/api/retention/rule_body.h"
 #include "node/core/log_time.h"
@@ -215,6 +216,7 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
     if (has_document && (revision == NULL || digest_equal(revision, &change.revision))) {
         object = change_json(showing, &change, change.document);
         add_warnings(showing, change.document, object);
+        pipeline_yaml_add(object);
     } else if (showing->is_whole &&
                pending_change_find(txn, showing->name, revision, showing->now_ms, &pending)) {
         object = pending_change_json(showing, &pending);

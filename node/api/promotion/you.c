@@ -16,6 +16,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/access/users.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,6 +140,9 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
     struct bytes actor = exchange_actor(exchange);
 
     *out = (struct promotion_you){.may_cancel = bytes_equal(actor, promotion->requester)};
+    out->owns_requester =
+        !bytes_equal(actor, promotion->requester) &&
+        bytes_equal(catalog_person(txn, actor), catalog_person(txn, promotion->requester));
     if (!login_lets_approve(exchange, txn, promotion)) {
         (void)fail(&out->why_not, ERROR_DENIED,
                    "it takes the right to approve on every repository that images go to");
@@ -170,7 +174,9 @@ json_t *promotion_you_json(const struct promotion_you *you)
             json_array_append_new(may, json_string(all[i].name));
         }
     }
-    return json_pack(
-        "{s:o, s:b, s:o}", "may", may, "approval_finishes", (int)you->approval_finishes, "why_not",
-        you->may_approve ? json_null() : json_of_text(bytes_of_string(you->why_not.text)));
+    return json_pack("{s:o, s:o*, s:b, s:o}", "may", may, "owns_requester",
+                     you->owns_requester ? json_true() : NULL, "approval_finishes",
+                     (int)you->approval_finishes, "why_not",
+                     you->may_approve ? json_null()
+                                      : json_of_text(bytes_of_string(you->why_not.text)));
 }

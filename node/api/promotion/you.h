@@ -18,14 +18,16 @@ struct promotion_you {
     bool may_approve, may_reject, may_override, may_cancel;
     bool is_awaited;        /* An approval is missing, and the caller may give it. */
     bool approval_finishes; /* With that approval, every gate would pass. */
-    struct reason why_not;  /* The reason why the caller may not approve; "" if the caller may. */
+    bool owns_requester; /* The requester is another account of the same person, such as a robot. */
+    struct reason why_not; /* The reason why the caller may not approve; "" if the caller may. */
 };
 
 /* promotion: after evaluate_stored(). stage: the target stage; NULL: it no longer exists. */
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
                         const struct stage *stage, const struct promotion *promotion,
                         const struct evaluation *evaluation, struct promotion_you *out);
-/* {"may": ["approve", ...], "why_not", "approval_finishes"}; the caller owns it. */
+/* {"may": ["approve", ...], "why_not", "approval_finishes"}, and "owns_requester" if that is
+ * true. The caller owns it. */
 json_t *promotion_you_json(const struct promotion_you *you);
 
 #endif
