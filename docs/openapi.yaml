@@ -3409,6 +3409,8 @@ paths:
       operationId: listPipelines
       tags: [Pipelines]
       x-caisson-right: login
+      parameters:
+        - {name: yaml, in: query, schema: {type: string}, description: The name of a pipeline whose entry should include yaml}
       responses:
         '200':
           description: Documents with their revisions
@@ -3510,6 +3512,7 @@ paths:
                   may: {type: array, items: {type: string, enum: [approve, reject]}, description: The decisions that the caller can make}
                   waiting: {type: array, items: {type: string}, description: 'The revisions of all changes that wait, unless one was asked for'}
                   document: {type: object, description: The pipeline's document after the change}
+                  yaml: {type: string, description: The new document as caisson pipeline show prints it. Missing if there is a subject}
                   subject: {type: string, description: 'import REPOSITORY, retention RULE, untagged PATTERN or scanner NAME; missing for a new document'}
                   warnings: {type: array, items: {type: string}, description: 'How many images would lose their receipts; missing if none would'}
                   before: {type: object, description: 'With subject: the setting now; empty if there is none'}
@@ -4808,6 +4811,7 @@ paths:
                       required: [evidence, pipeline, state]
                       properties:
                         state: {type: string, enum: [verified, unsigned, refused, not looked at]}
+                        is_unchecked: {type: boolean, description: Present if the state is refused only because the pipeline has no signing key and no root}
                         vulnerabilities: {$ref: '#/components/schemas/Severities'}
                         result: {type: string, description: 'Of a test or a review, such as FAILED'}
         default: {$ref: '#/components/responses/Errors'}
@@ -5865,6 +5869,7 @@ components:
         number: {type: integer}
         revision: {type: string}
         document: {type: object}
+        yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
         change_waits: {type: boolean, description: A change of it waits for approval}
     Candidate:
       type: object
@@ -5948,6 +5953,7 @@ components:
           required: [may, why_not]
           properties:
             may: {type: array, items: {type: string, enum: [approve, reject, override, cancel]}}
+            owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
         is_repeat: {type: boolean, description: "The answer to a request whose Idempotency-Key was used before"}
@@ -6131,6 +6137,8 @@ components:
             tag: {type: string}
             digest: {type: string}
             attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
+            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the newest image is a chart that has no attached README'}
+        chart_problem: {type: string, description: 'Present if the README inside the newest chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
         text: {type: string}
         tree:
           type: array
@@ -6155,6 +6163,7 @@ components:
         subject: {type: string, description: 'The image that it is attached to, or one of its platforms'}
         platform: {type: string, nullable: true}
         state: {type: string, enum: [verified, not verified, refused, unsigned, scanned], description: By the keys of the repository's pipeline}
+        is_unchecked: {type: boolean, description: Present if the state is refused only because the pipeline has no signing key and no root}
         signers:
           type: array
           description: Only verified ones
