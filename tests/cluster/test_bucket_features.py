@@ -215,7 +215,7 @@ def test_the_page_shows_the_bucket(node, open_browser):
     page = open_browser(node.url(1))
     page.open()
     page.log_in(node.admin)
-    page.go("#/cluster", "main", "Cache of this node")
+    page.go("#/cluster", "main", "Cache on this node")
     must(node, "bucket", "update", "--read-only", "yes")
     try:
         page.until("main", "read-only")

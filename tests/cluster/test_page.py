@@ -58,7 +58,7 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     assert page.texts("tbody th") == ["test/shop/api:2.1.0", "dev/shop/api:2.1.0"]  # The later stage first.
     (scanned, _) = shop.do("GET", "/repositories/test/shop/api/images/2.1.0")["platforms"]
     page.go(f"#/image/test/shop/api@{scanned['digest']}")
-    page.until(".list li", "scan for vulnerabilities")
+    page.until(".list li", "vulnerability scan")
     assert page.texts(".list li > .mark") == ["critical"]
     hidden = shop.cluster.call(1, "/api/v1/repositories/test/shop/api/tags?vulnerabilities=counts", auth=login("dave"))
     assert hidden.status in (403, 404), hidden
@@ -187,9 +187,9 @@ def test_what_is_read_only_and_what_is_removed(shop, open_browser):
     page.go("#/images", "main p", "moved to new")
     shop.do("DELETE", "/read-only?repositories=old%2F**", None, 204)
     page.until_gone("main p", "moved to new")
-    page.go("#/image/dev/shop/web:1.4.2", "button", "How long does 1.4.2 stay?")
-    page.press("button", "How long does 1.4.2 stay?")
-    page.until("#notice", "1.4.2 stays: ")
+    page.go("#/image/dev/shop/web:1.4.2", "button", "How long is 1.4.2 kept?")
+    page.press("button", "How long is 1.4.2 kept?")
+    page.until("#notice", "1.4.2 is kept: ")
     page.go("#/image/dev/shop/web:gone", "h1", "no such image")
     page.until(".path", "Images / dev / shop / web")
     page.go("#/image/dev/shop/web:1.4.2?platform=linux/mips", "h1", "not for linux/mips")

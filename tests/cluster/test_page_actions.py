@@ -33,13 +33,13 @@ def test_a_tag(shop, open_browser):
     page = page_as(shop, open_browser, "ci")
     page.go(f"#/repository/{name}?q=old", "th", "old")
     ask(page, "Expire", "none")
-    agree(page, "Set expiry")
+    agree(page, "Set expiration")
     page.until("#notice.good", "acts/tag:old expires at")
     assert "ends" in tags_of(shop, name)["old"]
     page.go(f"#/repository/{name}?q=old", "th", "old")
     ask(page, "Expire", " UTC")
     page.press("dialog option", "never")
-    agree(page, "Set expiry")
+    agree(page, "Set expiration")
     assert "ends" not in tags_of(shop, name)["old"]
 
     page.press("button[aria-label='Delete old']")
@@ -60,6 +60,28 @@ def test_a_tag(shop, open_browser):
     page.press("dialog button.main")
     page.until("dialog .refusal:not(:empty)")
     assert tags_of(shop, name)["old"]["digest"] == moved, "an image that the dialog did not show lost its tag"
+
+
+def test_several_tags(shop, open_browser):
+    name = "acts/several"
+    digest = shop.push(name, "1.0")
+    for tag in "abc":
+        shop.do("PUT", f"/repositories/{name}/tags", {"tag": tag, "digest": digest})
+    page = page_as(shop, open_browser, "ci")
+    page.go(f"#/repository/{name}?order=name", "th", "1.0")
+    for tag in "ab":
+        page.press(f"input[aria-label='Select {tag}']")
+    ask(page, "Delete selected tags", "Delete 2 tags")
+    shop.push(name, "b")
+    page.press("dialog button.main")
+    page.until("dialog .refusal", "Deleted 1 of 2 tags, and stopped at b")
+    page.press("dialog button", "Cancel")
+    page.until_gone("th input:checked")  # The tag that moved is no longer selected.
+    for tag in "bc":
+        page.press(f"input[aria-label='Select {tag}']")
+    ask(page, "Delete selected tags", "Delete 2 tags")
+    agree(page, "Delete tags")
+    assert set(tags_of(shop, name)) == {"1.0"}
 
 
 def test_an_image_and_a_repository(shop, open_browser):
@@ -109,7 +131,7 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     agree(page, "Quarantine")
     assert shop.cluster.call(1, f"/v2/acts/held/manifests/{digest}").status == 403
     ask(page, "Lift the quarantine", "a backdoor", "Pulls and promotions")
-    agree(page, "Lift it")
+    agree(page, "Lift")
 
     page.go("#/stage/shop/prod", "h1", "prod")
     ask(page, "Freeze", "web 1.4.2")
@@ -121,7 +143,7 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     agree(page, "Freeze prod")
     page.until("p.bad", "prod is frozen by admin: stocktaking, until")
     ask(page, "Lift the freeze", "the stage prod of shop")
-    agree(page, "Lift it")
+    agree(page, "Lift")
     assert not shop.do("GET", "/holds")["holds"]
 
 

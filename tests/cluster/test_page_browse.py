@@ -58,7 +58,7 @@ def test_a_finished_promotion_tells_recorded_findings_from_current_ones(cluster,
         worker.scan(digest, [Finding("CVE-2026-2", "critical")])
         page = open_browser(cluster.url(1)).log_in(cluster.admin)
         page.go(f"#/promotion/{done['id']}", ".evidence li", "CVE-2026-1 (ignore: not reachable)")
-        page.until(".evidence li", f"{worker.name} {worker.version}, database of")
+        page.until(".evidence li", f"{worker.name} {worker.version}, database from")
         assert page.texts(".evidence .count") == ["1 high"]
         page.until("dl div", "Current vulnerabilities 1 critical")
         cluster.call(1, f"/api/v1/pipelines/{name}", "DELETE")
@@ -71,3 +71,13 @@ def test_a_package_is_found_without_a_vulnerability(cluster, open_browser):
         page = open_browser(cluster.url(1)).log_in(cluster.admin)
         page.go(f"#/search?q=lib{name}", "tbody tr", f"{name}/web:1.0 3.1")
         page.go(f"#/search?q=no{name}", "p.after", "not scanned. Attached SBOMs are not searched.")
+
+
+def test_a_version_without_its_epoch_is_explained(cluster, open_browser):
+    name = "e" + uuid.uuid4().hex[:8]
+    with ScanWorker(cluster, f"{name}/*") as worker:
+        worker.scan(cluster.push_image(1, f"{name}/web", "1.0", name),
+                    [Finding("CVE-2026-3", "high", "zlib1g", "1:1.2.13", "1:1.2.14")])
+        page = open_browser(cluster.url(1)).log_in(cluster.admin)
+        page.go(f"#/image/{name}/web:1.0?tab=vulnerabilities", "tbody tr", "zlib1g 1.2.13 1:1.2.14")
+        page.until("p.after", "without their epoch")

@@ -3,6 +3,7 @@ rollback, and the effects of a freeze, a quarantine and an override on other use
 import copy
 
 import caisson
+import command
 from releases import login, new_waiting, page_as
 
 # Answers to reads wait until the test releases them; decisions do not.
@@ -75,6 +76,9 @@ def test_a_version_is_asked_for_from_the_board(shop, open_browser):
     page.press("button", "Promote to test")
     page.until(".lead", "Done")
     assert "CHG-7" in page.text("main")
+    page.go("#/stage/shop/dev?q=worker", "td", "Already in test")
+    assert not page.texts("td a.ask[href^='#/ask']")
+    page.go("#/image/dev/shop/worker:0.9.4", "main a", "Already in test")
 
 
 def test_a_version_is_asked_for_from_its_stage(shop, open_browser):
@@ -93,13 +97,15 @@ def test_a_change_of_a_pipeline_is_read_and_approved(shop, open_browser):
     rules["stages"][1]["gates"] = [{"id": "size", "type": "size", "maxImage": "1GiB"}]
     shop.do("PUT", "/pipelines/trial", rules)
     page = page_as(shop, open_browser, "alice")
-    page.go("#/board/trial", "main a", "waits for approval")
-    page.press("main a", "waits for approval")
+    page.go("#/board/trial", "main a", "waiting for approval")
+    page.press("main a", "waiting for approval")
     page.until("ins", "- id: size")
+    assert page.text("section:last-of-type pre") + "\n" == command.run(shop.cluster, "pipeline", "show", "trial",
+                                                                       "-o", "yaml", node=1)
     assert "id: size" not in page.text("section:last-of-type pre")
     page.press("button", "Approve the change")
     page.until_gone("ins")
-    page.until("pre", "maxImage")
+    page.until("pre", "max_image:")
     assert shop.do("GET", "/pipelines/trial") == rules
 
     shop.do("PUT", "/retention/trial", {"repositories": ["prod/trial/*"], "stages": ["prod"], "keep": {"newest": 7}})
@@ -121,13 +127,13 @@ def test_the_form_offers_channels_and_tells_which_stay(shop, open_browser):
         "1.1.0 canary", "1.0.0 stable"]
     page.press(".ask", "Promote 1.2.0")
     page.until(".moves", "stable")
-    assert page.texts(".moves li") == ["1.2.0: new", "canary: stays at 1.1.0", "stable: stays at 1.0.0"]
+    assert page.texts(".moves li") == ["1.2.0: new", "canary: remains at 1.1.0", "stable: remains at 1.0.0"]
     page.fill("reason", "CHG-8")
     page.press("label.tick", "stable")
     page.until(".moves", "stable: 1.0.0 → 1.2.0")
     page.press("button", "Promote to prod")
     page.until(".lead", "Waiting for approval")
-    assert page.texts(".moves li") == ["stable: 1.0.0 → 1.2.0", "1.2.0: new", "canary: stays at 1.1.0"]
+    assert page.texts(".moves li") == ["stable: 1.0.0 → 1.2.0", "1.2.0: new", "canary: remains at 1.1.0"]
     assert "CHG-8" in page.text("main")
 
 
@@ -177,3 +183,14 @@ def test_freezes_quarantines_and_overrides_show_within_seconds(shop, open_browse
     for hold in (freeze, barred):
         shop.do("DELETE", f"/holds/{hold['id']}", None, 204)
     board.until_gone("p.bad", "frozen")
+
+
+def test_the_owner_of_a_robot_reads_why_its_request_is_their_own(shop, open_browser):
+    shop.bring("till", "1.0.0", "test")
+    grant = {"actions": ["pull", "push"], "repositories": "**"}
+    key = shop.do("PUT", "/robots/courier", {"person": "bob", "bindings": [grant]})["key"]
+    request = {"pipeline": "shop", "to": "prod", "items": [{"repo": "test/shop/till", "tag": "1.0.0"}]}
+    waiting = shop.cluster.call(1, "/api/v1/promotions", "POST", request, auth=("courier", key)).json()["id"]
+    page = page_as(shop, open_browser, "bob")
+    page.go(f"#/promotion/{waiting}", "section", "The account courier belongs to you")
+    assert "owns_requester" not in shop.do("GET", f"/promotions/{waiting}", user="alice")["you"]

@@ -56,7 +56,7 @@ def test_a_user(shop, open_browser):
     page.go("#/people", "th", "alice")
     form = Form(page, opener="Add a user")
     page.press(f"{form.css} option", "pull and push")
-    form.refuse("alice exists already", "Add the user", name="alice", password=login("grace")[1], repositories="dev/**")
+    form.refuse("alice already exists", "Add the user", name="alice", password=login("grace")[1], repositories="dev/**")
     form.send("Add the user", name="team/grace")
     assert page.script("return document.forms.question.elements.name.validity.patternMismatch")
     form.take("Add the user", name="grace")
@@ -100,12 +100,12 @@ def test_the_members_of_a_group(shop, open_browser):
     page = page_as(shop, open_browser, "admin")
     page.go("#/person/group:guests", "th", "dave")
     form = Form(page, opener="Add members")
-    form.refuse("no nobody that could be a member", "Add them", members="erin, nobody")
-    form.take("Add them", members="erin, carol")
+    form.refuse("no nobody that could be a member", "Add to the group", members="erin, nobody")
+    form.take("Add to the group", members="erin, carol")
     page.until("th", "erin")
     assert shop.do("GET", "/groups/guests")["members"] == ["carol", "dave", "erin"]
     page.press("td button", "Remove")  # The first of them.
-    page.until("dialog", "carol loses the rights")
+    page.until("dialog", "carol loses the permissions")
     page.press("dialog button", "Remove")
     page.until_gone("th", "carol")
     group = shop.do("GET", "/groups/guests")
@@ -121,7 +121,7 @@ def test_a_new_key_of_a_robot(shop, open_browser):
     form = Form(page, opener="Renew the key")
 
     def renewed():
-        form.take("Make a new key")
+        form.take("Create a new key")
         keys.append(secret(page, "deployer"))
         return [shop.cluster.call(2, "/api/v1/session", auth=("deployer", key)).status for key in keys]
 
@@ -131,15 +131,15 @@ def test_a_new_key_of_a_robot(shop, open_browser):
     assert renewed() == [401, 401, 200]
     for _ in range(7):
         shop.do("POST", "/robots/deployer/keys")
-    Form(page, opener="Renew the key").refuse("has 8 valid keys", "Make a new key")
+    Form(page, opener="Renew the key").refuse("has 8 valid keys", "Create a new key")
 
 
 def test_a_key(shop, open_browser):
     page = page_as(shop, open_browser, "erin")
     page.go("#/account", "h1", "erin")
-    form = Form(page, opener="Make a key")
-    form.refuse("says where it is used", "Make the key", name="my laptop")
-    form.take("Make the key", name="laptop")
+    form = Form(page, opener="Create a key")
+    form.refuse("says where it is used", "Create the key", name="my laptop")
+    form.take("Create the key", name="laptop")
     key = secret(page, "erin")
     (kept,) = shop.do("GET", "/access/keys", user="erin")["keys"]
     assert "laptop" in kept["name"] and kept["valid"]
@@ -154,11 +154,11 @@ def test_a_person(shop, open_browser):
     shop.do("PUT", "/users/heidi", {"password": login("heidi")[1], "bindings": []}, 201)
     page = page_as(shop, open_browser, "admin")
     page.go("#/person/heidi", "h1", "heidi")
-    grant = Form(page, opener="Grant a right")
+    grant = Form(page, opener="Add a grant")
     grant.refuse("pattern such as dev/**", "Grant", repositories="dev shop")
     grant.take("Grant", repositories="dev/shop/*")
     page.until("td", "dev/shop/*")
-    deny = Form(page, opener="Deny a right")
+    deny = Form(page, opener="Add a deny rule")
     deny.refuse("did you mean dev/shop/web?", "Deny", repositories="Dev/shop/web")
     deny.take("Deny", repositories="dev/shop/web")
     for image, status in (("api", 200), ("web", 403)):
@@ -166,13 +166,13 @@ def test_a_person(shop, open_browser):
         assert answer.status == status, (image, answer)
     page.press("td button", "Revoke")
     page.press("dialog button", "Revoke")
-    page.until("main p", "No rights yet")
+    page.until("main p", "No grants yet")
     password = Form(page, opener="Change the password")
     password.take("Set the password", password="another password")
     assert shop.cluster.call(3, "/api/v1/session", auth=("heidi", "another password")).status == 200
     page.press("button", "Remove heidi")
     page.press("dialog button", "Remove heidi")
-    page.until("h1", "People")
+    page.until("h1", "Users")
     shop.do("GET", "/users/heidi", None, 404)
 
 
@@ -182,14 +182,14 @@ def test_an_override(shop, open_browser):
     waiting = new_waiting(shop, "2.0.1")
     page = page_as(shop, open_browser, "bob")
     page.go(f"#/promotion/{waiting}", "section", "Your decision")
-    form = Form(page, opener="Bypass gates")
-    form.refuse("Choose the gates", "Bypass", reason="incident 7")
+    form = Form(page, opener="Override gates")
+    form.refuse("Select the gates", "Override", reason="incident 7")
     page.press(f"{form.css} label", "4eyes")
-    form.refuse("at most", "Bypass", reason=TOO_LONG)
+    form.refuse("at most", "Override", reason=TOO_LONG)
     assert form.typed()["gate"] == "4eyes"
     assert not shop.do("GET", f"/promotions/{waiting}")["overrides"]
-    form.send("Bypass", reason="incident 7")
-    page.until("main p", "bob bypasses 4eyes: incident 7")
+    form.send("Override", reason="incident 7")
+    page.until("main p", "bob overrode 4eyes: incident 7")
     (override,) = shop.do("GET", f"/promotions/{waiting}")["overrides"]
     assert (override["actor"], override["gates"], override["reason"]) == ("bob", "4eyes", "incident 7")
 
@@ -213,7 +213,7 @@ def test_a_cancellation(shop, open_browser):
     waiting = new_waiting(shop, "2.0.3")
     page = page_as(shop, open_browser, "ci")
     page.go(f"#/promotion/{waiting}")
-    Form(page, opener="Cancel this promotion").take("End the promotion")
+    Form(page, opener="Cancel this promotion").take("Cancel the promotion")
     page.until(".lead", "Cancelled")
 
 
@@ -234,7 +234,7 @@ def test_a_rollback(shop, open_browser):
     shop.until_committed(rollback["id"])
     answer = shop.cluster.call(3, "/v2/prod/shop/mail/manifests/stable", headers={"Accept": caisson.INDEX})
     assert answer.headers["Docker-Content-Digest"] == before
-    page.go("#/image/prod/shop/mail:stable", "section", "Where it is, and was")
+    page.go("#/image/prod/shop/mail:stable", "section", "Current and past tags")
     assert "Runs in" not in page.text("main")  # It is only kept for rollbacks.
     platform = answer.json()["manifests"][0]["digest"]  # As CRI-O may report it.
     lease = {"repository": "prod/shop/mail", "digest": platform, "holder": "cluster/eu", "for": "1h"}

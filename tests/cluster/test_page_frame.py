@@ -9,7 +9,7 @@ pytestmark = pytest.mark.long
 
 def test_the_menu_marks_where_the_reader_is(shop, open_browser):
     page = page_as(shop, open_browser, "erin")
-    assert "People" not in page.text("#top nav")
+    assert "Users" not in page.text("#top nav")
     for address, item in ((f"#/promotion/{shop.waiting}", "Releases"), ("#/stage/shop/prod", "Releases"),
                           ("#/pipeline/shop", "Releases"), ("#/repository/dev/shop/web", "Images"),
                           ("#/image/dev/shop/web:1.4.2", "Images"), ("#/account", "erin")):
@@ -20,7 +20,7 @@ def test_the_menu_marks_where_the_reader_is(shop, open_browser):
 
 def test_plain_http_asks_for_no_password(shop, open_browser):
     page = open_browser(shop.cluster.url(1).replace("127.0.0.1", OTHER_NAME), size=PHONE)
-    page.until("main", "Logging in needs HTTPS")
+    page.until("main", "HTTPS is required to log in")
     assert not page.texts("input")
     assert not page.problems(axe())
 

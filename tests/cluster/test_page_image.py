@@ -1,11 +1,15 @@
 """The tabs of an image in a real browser."""
 import json
+import sys
 
 import pytest
 
 import caisson
 from pipelines import ask, new_name, put_pipeline, two_stages
 from signer import SPDX, Attacher, Signer, spdx
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+from scan_worker import ScanWorker  # noqa: E402
 
 pytestmark = pytest.mark.long
 
@@ -54,3 +58,26 @@ def test_an_index_lists_the_evidence_of_its_platforms(cluster, open_browser, tmp
     page.go(f"#/image/{repository}:1", ".list li", "SBOM by ci for linux/amd64")
     page.press(".list a", "1 attachment")
     page.until("tbody tr", "Signature the image")
+
+
+def test_a_signature_is_not_refused_where_no_key_could_check_it(cluster, open_browser, tmp_path):
+    name, signer = new_name(), Signer(tmp_path)
+    repository = f"dev/{name}/web"
+    digest = cluster.push_image(1, repository, "1", name)
+    Attacher(cluster).sign(1, repository, digest, [signer])
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+
+    def check_with(keys):
+        put_pipeline(cluster, two_stages(name, [{"id": "scan", "type": "vulnerabilities", "max": {"high": 0}}])
+                     | {"keys": keys})
+        ask(cluster, 1, name, "dev", "test", "1", wait=0)
+
+    with ScanWorker(cluster, f"dev/{name}/*") as worker:
+        check_with({"registry": {"scanner": worker.name}})
+        for tab, css in (("overview", ".list li"), ("signatures", "tbody tr")):
+            page.go(f"#/image/{repository}:1?tab={tab}", css, "not checked: no signing key is configured")
+            assert "refused" not in page.text("main") and not page.texts("main .mark.bad")
+        (stored,) = cluster.call(1, f"/api/v1/digests/{digest}").json()["evidence"]
+        assert (stored["state"], stored["code"]) == ("refused", "SIGNATURE_UNTRUSTED")
+        check_with({"other": {"pem": Signer(tmp_path, "other").pem}})
+        page.go(f"#/image/{repository}:1", ".list .mark.bad", "refused")

@@ -40,7 +40,7 @@ def test_stages_branch_and_a_change_is_rejected(shop, open_browser):
     page.go("#/board/two", ".empty", "dev/two/*")
     page.go("#/board/two?tab=graph", ".graph")
     assert page.texts("[aria-label='After dev'] > li > .graph-stage h3") == ["eu", "us"]
-    page.press("main a", "waits for approval")
+    page.press("main a", "waiting for approval")
     page.press("main button", "Reject")
     page.press("dialog button", "Reject")
     page.until_gone("del")
@@ -52,10 +52,10 @@ def test_a_plot_tells_its_numbers(shop, open_browser):
     page.script(THREE_DAYS)
     page.go("#/board/shop?tab=statistics", "figcaption", "4 and 1 rollback")
     page.until("figcaption", "2h on average")  # Of the four releases, not of the two days.
-    page.until("figcaption", "4eyes before prod")
+    page.until("figcaption", "4eyes is the gate with the longest wait (stage prod)")
     page.press(".plot svg")  # In its middle.
     page.until(".plot-legend", "Releases 0 Rollbacks 0 2026-03-02")
-    page.press("summary", "The numbers")
+    page.press("summary", "Data for")
     page.until("tbody tr", "2026-03-03 1 0 5h")
     assert not page.problems(axe())
 

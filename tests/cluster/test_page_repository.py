@@ -7,6 +7,7 @@ import pytest
 import caisson
 from artifacts import push_artifact
 from browser import axe
+from pipelines import ask, new_name, put_pipeline, two_stages
 
 pytestmark = pytest.mark.long
 
@@ -39,6 +40,7 @@ def test_a_chart_with_a_readme_and_a_tag_that_moved(cluster, open_browser):
     page.go(f"#/image/{name}@{chart['digest']}", ".copy code", "helm install web oci://")
 
     page.go(f"#/repository/{name}?tab=readme", ".empty", "oras attach")
+    page.until(".empty", "not a valid .tgz archive")
     push_artifact(cluster, name, README, artifactType="text/markdown", subject=chart)
     page.press(".tabs a", "Tags")
     page.until("tbody th", "1.10.0")
@@ -65,3 +67,16 @@ def test_what_only_the_config_of_an_image_tells(cluster, open_browser):
     page.until(".lead", "From a LABEL")
     page.go(f"#/image/{name}:1.0", "section", "From a LABEL")
     assert "Built" not in page.text("main")
+    page.go(f"#/images?q={name}", "tbody th", "From a LABEL")
+
+
+def test_a_repository_of_receipts_has_no_stage_and_offers_no_push(cluster, open_browser):
+    name = new_name()
+    put_pipeline(cluster, two_stages(name, receipts=f"receipts/{name}"))
+    cluster.push_image(1, f"dev/{name}/web", "1", name)
+    assert ask(cluster, 1, name, "dev", "test", "1").json()["state"] == "committed"
+    caisson.wait_until(lambda: cluster.call(1, f"/v2/receipts/{name}/tags/list").status == 200, 20, "a receipt")
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/repository/receipts/{name}", ".empty", "stores receipts")
+    page.until(".heading a", f"Receipts of {name}")
+    assert "docker push" not in page.text("main")

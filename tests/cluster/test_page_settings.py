@@ -1,5 +1,6 @@
 """Settings on the web page, in a real browser, and what the API gives to its forms."""
 import contextlib
+import re
 
 import pytest
 
@@ -50,6 +51,13 @@ def test_a_kind_comes_with_its_form_and_the_yaml_of_an_export(node):
         expect(node.call(1, f"{CONFIG}?kind={kind}"), 400)
 
 
+def test_the_form_of_a_remote_offers_every_preset(node):
+    fields = node.call(1, f"{CONFIG}?kind=remote").json()["form"]["fields"]
+    (field,) = [one for one in fields if one["name"] == "preset"]
+    message = node.call(1, "/api/v1/remotes/odd", "PUT", {"preset": "odd"}).json()["errors"][0]["message"]
+    assert re.search(r"docker-hub(, [\w-]+)+", message)[0].split(", ") == field["words"].split()
+
+
 @pytest.mark.long
 def test_every_kind_is_created_and_a_change_leaves_the_rest(node, open_browser):
     itself = f"http://127.0.0.1:{node.base_port + 1}"
@@ -57,6 +65,8 @@ def test_every_kind_is_created_and_a_change_leaves_the_rest(node, open_browser):
     expect(node.call(1, "/api/v1/quotas", "PUT", {"repositories": "other/**", "max_tags": 5}), 200)
     page = open_browser(node.url(1)).log_in(node.admin)
     page.go("#/settings", "main button", "New remote").click()
+    page.until("select[name=preset] option", "docker-hub")
+    assert len(page.texts("form > .fields > div")) == 4, "the other fields are folded away"
     for kind, name, fields in [("remote", "hub", {"upstream": itself, "keep__bytes": "1GiB"}),
                                ("mirror", "base", {"remote": "hub", "repositories": "a, b", "budget": "7"}),
                                ("virtual", "all", {"members": "team hub", "claims": '{"team": ["a/**"]}'}),

@@ -23,7 +23,7 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
         page = open_browser(cluster.url(1)).log_in(cluster.admin)
         page.go("#/settings?tab=webhook", "tbody tr", "idle the URL in the file chat paused 2 events, from")
         page.until("td .mark.bad", "503")
-        page.until("tbody tr", f"picky {picky.url}/ (hidden) works nothing")
+        page.until("tbody tr", f"picky {picky.url}/ (hidden) healthy nothing")
         page.until("td", "400")
         assert "s3cret" not in page.text("main") and not page.problems(axe())
         said = run("doctor", code=1)

@@ -8,7 +8,7 @@ import {button, choice, field} from './controls.js';
 import {act, notice, say} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {facts, h, mark, onlyThere} from './elements.js';
-import {bytes, code, minute, moment, short} from './formats.js';
+import {bytes, code, count, minute, moment, short} from './formats.js';
 import {findRepository, isOfEvidence} from './references.js';
 import {me} from './visit.js';
 
@@ -84,7 +84,7 @@ function usesOf(known) {
     return {
         tags: known.residence.filter((one) => one.to === null && !isOfEvidence(one.tag)),
         runsIn: holders.length > 0 && ['Runs in', someNames(holders)],
-        gap: known.is_complete === false && h('p', {class: 'wait'}, 'It has more tags than can be listed here.')
+        gap: known.is_complete === false && h('p', {class: 'wait'}, 'The image has more tags than are listed here.')
     };
 }
 
@@ -108,10 +108,10 @@ function askToDeleteTag(name, {tag, digest}) {
         const others = tags.filter((one) => one.repository === name && one.tag !== tag);
 
         return [
-            h('p', {}, 'Pulls of ', code(`${name}:${tag}`), ' will fail. Its image stays',
+            h('p', {}, 'Pulls of ', code(`${name}:${tag}`), ' will fail. Its image is kept',
                 others.length > 0 || gap ? '.' : ', without a tag.'),
             facts(['Image', code(short(digest), digest)], tagsFact('Its other tags', others), runsIn), gap,
-            h('p', {class: 'soft'}, 'You can restore the tag under “Deleted tags” while its image is kept.')];
+            h('p', {class: 'soft'}, 'You can restore the tag under “Deleted tags” as long as its image is kept.')];
     };
 
     /* With the digest, the API refuses if the tag has moved since it was shown. */
@@ -119,6 +119,48 @@ function askToDeleteTag(name, {tag, digest}) {
         action: async () => announce(
             await act('DELETE', `repositories/${part(name)}/tags?${new URLSearchParams({tag, digest})}`),
             `Deleted ${name}:${tag}.`)});
+}
+
+/**
+ * A checkbox that selects a tag for deleteSelectedButton(). Its value includes the digest, so the selection is cleared
+ * when the tag moves.
+ * @param {any} entry of GET /repositories/{name}/tags
+ */
+export function tagSelector({tag, digest}) {
+    return h('input', {type: 'checkbox', name: 'selected', value: `${tag}@${digest}`, 'aria-label': `Select ${tag}`});
+}
+
+/** @param {string} name the repository's */
+export function deleteSelectedButton(name) {
+    return button('Delete selected tags', () => {
+        const tags = [...document.querySelectorAll('input[name=selected]:checked')]
+            .map((box) => (box.getAttribute('value') ?? '').split('@'));
+
+        return tags.length > 0 ? askToDeleteTags(name, tags) : say('Select the tags that you want to delete.', 'bad');
+    }, 'danger');
+}
+
+/* tags: pairs of tag and digest. */
+function askToDeleteTags(name, tags) {
+    let done = 0; /* After a failure, the next attempt continues with the tag that failed. */
+    const preview = () => [
+        h('p', {}, 'Pulls of these tags will fail. Their images are kept.'),
+        h('p', {}, tags.map(([tag]) => [mark('place', tag), ' '])),
+        h('p', {class: 'soft'}, 'You can restore a tag under “Deleted tags” as long as its image is kept.')];
+    const action = async () => {
+        for (; done < tags.length; done++) {
+            const [tag, digest] = tags[done];
+
+            if (!await act('DELETE', `repositories/${part(name)}/tags?${new URLSearchParams({tag, digest})}`)) {
+                return say(`Deleted ${done} of ${count(tags.length, 'tag')}, and stopped at ${tag}. ` +
+                    notice.textContent, 'bad');
+            }
+        }
+        return announce(true, `Deleted ${count(done, 'tag')} from ${name}.`);
+    };
+
+    confirmAction({title: `Delete ${count(tags.length, 'tag')} from ${name}?`, preview, verb: 'Delete tags',
+        isDestructive: true, action});
 }
 
 const EXPIRIES = [['1h', 'an hour'], ['24h', 'a day'], ['7d', 'a week'], ['14d', '2 weeks'], ['30d', '30 days'],
@@ -130,10 +172,10 @@ function askToExpire(name, {tag, ends}) {
         const {stays: isKept, why} = await get('retention-why', which);
 
         return [
-            h('p', {}, 'When it expires, ', code(`${name}:${tag}`),
-                ' is deleted. A promotion, a lease or a push that moves the tag cancels that.'),
-            facts(['Expiry so far', ends ? moment(ends) : 'none'],
-                ['Retention', `${isKept ? 'keeps' : 'removes'} it: ${why}`])];
+            h('p', {}, 'When the tag expires, ', code(`${name}:${tag}`),
+                ' is deleted. A promotion, a lease or a push that moves the tag cancels the expiration.'),
+            facts(['Current expiration', ends ? moment(ends) : 'none'],
+                ['Retention', `${isKept ? 'keeps' : 'removes'} the tag: ${why}`])];
     };
     const action = async (values) => {
         const time = values.in;
@@ -143,7 +185,7 @@ function askToExpire(name, {tag, ends}) {
         return announce(answer, `${name}:${tag} ${time ? `expires at ${minute(answer?.ends)}` : 'does not expire'}.`);
     };
 
-    confirmAction({title: `Let the tag ${tag} expire?`, preview, verb: 'Set expiry', action,
+    confirmAction({title: `Set an expiration for the tag ${tag}?`, preview, verb: 'Set expiration', action,
         fields: [choice('Expires in', 'in', ends ? [...EXPIRIES, ['', 'never']] : EXPIRIES, '14d')]});
 }
 
@@ -161,8 +203,8 @@ function askToDeleteImage(name, digest) {
 
         return [
             h('p', {}, 'Pulls of ', code(`${name}@${short(digest)}`, digest), ' will fail, by tag and by digest.'),
-            facts(tagsFact('Deleted with it', tags.filter((one) => one.repository === name)),
-                tagsFact('Not deleted', tags.filter((one) => one.repository !== name)), runsIn), gap,
+            facts(tagsFact('Tags that are deleted', tags.filter((one) => one.repository === name)),
+                tagsFact('Tags that are kept', tags.filter((one) => one.repository !== name)), runsIn), gap,
             h('p', {class: 'soft'}, 'You can restore it until garbage collection has removed its content.')];
     };
     const action = async () => {
@@ -201,7 +243,7 @@ function askToDeleteRepository({name}) {
         if (answer) {
             showDeleted(first);
         } else if (first) {
-            say(`Only a part of ${name} is deleted. ${notice.textContent}`, 'bad');
+            say(`${name} was only partly deleted. ${notice.textContent}`, 'bad');
         }
         return answer;
     };
@@ -226,9 +268,10 @@ function askToDeleteRepository({name}) {
 export function askToHold({title, preview, verb, route, scope, usualTime, fields = []}) {
     confirmAction({title, preview, verb,
         fields: [
-            field('Reason, shown to everybody whom it stops', {name: 'reason', required: true, maxlength: 500}), fields,
-            choice('For', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
-                ['', 'until somebody lifts it']], usualTime)],
+            field('Reason (shown to every user who is blocked)', {name: 'reason', required: true, maxlength: 500}),
+            fields,
+            choice('Duration', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
+                ['', 'until it is lifted']], usualTime)],
         action: ({for: time, ...given}) => act('POST', route, {...scope, ...given, ...(time && {for: time})})});
 }
 
@@ -237,13 +280,13 @@ function askToQuarantine(name, digest) {
         const {tags, runsIn, gap} = usesOf(await get(`digests/${digest}`));
 
         return [
-            h('p', {}, 'This holds for ', code(`${name}@${short(digest)}`, digest),
-                ' in every repository, and for every image that contains it. Nothing is deleted.'),
+            h('p', {}, 'The quarantine applies to ', code(`${name}@${short(digest)}`, digest),
+                ' in every repository, and to every image that contains it. Nothing is deleted.'),
             facts(tagsFact('Tags', tags), runsIn), gap];
     };
 
     askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines', scope: {digest},
-        usualTime: '', fields: [choice('Refuse', 'mode',
+        usualTime: '', fields: [choice('Block', 'mode',
             [['block-promotion', 'promotions'], ['block-pull', 'promotions and pulls']])]});
 }
 
@@ -259,10 +302,10 @@ export function liftButton(hold) {
     const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
     const preview = () => [
         h('p', {}, hold.mode === 'block-pull' ? 'Pulls and promotions' : 'Promotions',
-            ' that only this stops can go ahead at once.'),
+            ` can proceed immediately, unless something other than this ${what} blocks them.`),
         facts(['Applies to', holdScope(hold)], ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
 
-    return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift it',
-        fields: [field('Reason, for the audit trail', {name: 'reason', maxlength: 500})],
+    return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift',
+        fields: [field('Reason (recorded in the audit trail)', {name: 'reason', maxlength: 500})],
         action: (given) => act('DELETE', `holds/${hold.id}?${new URLSearchParams(given)}`)}));
 }

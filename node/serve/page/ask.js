@@ -72,7 +72,7 @@ function requestSection(content) {
 }
 
 function reasonField() {
-    return field('Reason, such as the ticket', {name: 'reason', maxlength: 1000});
+    return field('Reason (for example, a ticket number)', {name: 'reason', maxlength: 1000});
 }
 
 /* Try a request out: returns the plan and gates of the promotion, of which nothing is stored. */
@@ -111,7 +111,7 @@ export const rollback = {
         const then = await get(`environments/${part(to)}`, {pipeline, revision, changed: true, rollback: true});
 
         if (!then.is_changed_only) {
-            throw new Silence('a node of an earlier version sent all tags'); /* Another one may answer next. */
+            throw new Silence('a node that runs an earlier version sent all tags'); /* Another one may answer next. */
         }
         const items = itemsOf(then.repositories);
         const request = {pipeline, to, kind: 'rollback', items};
@@ -130,18 +130,19 @@ export const rollback = {
         const top = [
             path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
             heading(`Roll back ${to} to revision ${revision}`),
-            hasHidden && h('p', {}, 'Repositories that you may not read have changed too, and are not rolled back.'),
-            barred.count > 0 && h('p', {}, `The rules for tags of ${to} do not let these go back: `,
+            hasHidden && h('p', {},
+                'Repositories that you do not have permission to read have also changed. They are not rolled back.'),
+            barred.count > 0 && h('p', {}, `The tag rules of ${to} prevent a rollback of these tags: `,
                 barred.tags.join(', '), barred.count > barred.tags.length && ', …')];
 
         if (!plan) {
             return [top, h('p', {}, hasHidden || barred.count > 0 ? 'Nothing would change.'
-                : 'Nothing would change: no tag of that revision was moved since.')];
+                : 'Nothing would change, because no tag has moved since that revision.')];
         }
         return [
             top,
             h('p', {class: 'soft'},
-                'Tags that came after this revision stay, and those that retention removed stay removed.'),
+                'Tags that were created after this revision are kept. Tags that retention removed are not restored.'),
             h('div', {class: 'columns'},
                 h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items)),
                 h('div', {}, section('Gates', gateList(plan.gates)),

@@ -53,9 +53,16 @@ async function allItems({route, platform}, q) {
 }
 
 /* A signature says who made a document, not that its content is good. */
-function stateMark({state}) {
-    return state === 'scanned' ? mark('good', 'scanned here')
-        : mark({verified: 'good', refused: 'bad'}[state] ?? 'wait', state);
+function stateMark(one) {
+    return one.state === 'scanned' ? mark('good', 'scanned by this registry')
+        : mark({verified: 'good', refused: 'bad'}[shownState(one)] ?? 'wait', shownState(one));
+}
+
+/* For an attachment or evidence with is_unchecked, which the API lists as refused. */
+export const NOT_CHECKED = 'not checked: no signing key is configured';
+
+function shownState(one) {
+    return one.is_unchecked ? NOT_CHECKED : one.state;
 }
 
 function signersOf({signers}) {
@@ -65,10 +72,10 @@ function signersOf({signers}) {
 function stateSentence(one) {
     return {
         verified: `Signed by ${signersOf(one)}.`,
-        'not verified': 'Its signature has not been checked. That happens when a promotion needs it.',
-        unsigned: 'Anybody who may push here could have written it.',
-        refused: one.refusal,
-        scanned: `The packages that the scanner ${one.scanner} found.`
+        'not verified': 'The signature has not been verified yet. It is verified when a promotion needs it.',
+        unsigned: 'Any user who can push to this repository could have written this attachment.',
+        refused: !one.is_unchecked && one.refusal,
+        scanned: `The scanner ${one.scanner} found these packages.`
     }[one.state];
 }
 
@@ -82,7 +89,7 @@ function attachmentName(one) {
 }
 
 const CONTENT_FACTS = {source: 'Source', ref: 'Ref', builder: 'Builder', build_type: 'Build type', run: 'Run',
-    started: 'Started', finished: 'Finished', format: 'Format', tool: 'Made with', created: 'Created'};
+    started: 'Started', finished: 'Finished', format: 'Format', tool: 'Created with', created: 'Created'};
 
 function attachmentFacts(given) {
     return facts(...Object.entries(CONTENT_FACTS).map(([key, label]) => given[key] && [label,
@@ -123,16 +130,16 @@ function contentTab(attached, place, fileName) {
         list.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Attachments'}, list.map((one) =>
             h('a', {'aria-current': one.id === content.id && 'true',
                 href: address(place.view, place.rest, {...place.query, attachment: one.id, last: null})},
-            attachmentName(one), ' ', h('small', {}, one.scanner ? '' : one.state)))),
+            attachmentName(one), ' ', h('small', {}, one.scanner ? '' : shownState(one))))),
         h('p', {}, stateMark(content), ' ', h('span', {class: 'soft'}, stateSentence(content))),
-        content.problem ? h('p', {class: 'bad'}, `It cannot be read: ${content.problem}.`)
+        content.problem ? h('p', {class: 'bad'}, `The attachment cannot be read: ${content.problem}.`)
             : [attachmentFacts(content.facts), content.total > 0 && itemsTable(attached, place, fileName)]];
 }
 
 function signaturesTab({list}, place, fileName) {
     const heads = ['attachment', 'about', 'state', 'signed by', 'note', 'digest'];
-    const texts = (one) => [attachmentName(one), one.platform ?? 'the image', one.state, signersOf(one),
-        one.refusal ?? one.problem, one.id];
+    const texts = (one) => [attachmentName(one), one.platform ?? 'the image', shownState(one), signersOf(one),
+        one.is_unchecked ? one.problem : one.refusal ?? one.problem, one.id];
     const found = list.filter((one) => hasText(texts(one), place.query.q));
     const cells = (one) => {
         const [name, about, , signers, note] = texts(one);
@@ -143,7 +150,7 @@ function signaturesTab({list}, place, fileName) {
     };
 
     if (list.length === 0) {
-        return empty('Nothing is signed or attached', 'Sign it with ', code('cosign sign'), ' or ',
+        return empty('No signatures or attachments', 'You can sign the image with ', code('cosign sign'), ' or ',
             code('notation sign'), '.');
     }
     return [
@@ -161,7 +168,7 @@ function signaturesTab({list}, place, fileName) {
  */
 export function attachmentTab(attached, place, fileName) {
     return [
-        attached.isCut && h('p', {class: 'wait'}, 'Some attachments are missing here: there are too many, or they ' +
-            'cannot be loaded now.'),
+        attached.isCut && h('p', {class: 'wait'}, 'Some attachments are not shown, because there are too many or ' +
+            'they cannot be loaded right now.'),
         (place.query.tab === 'signatures' ? signaturesTab : contentTab)(attached, place, fileName)];
 }

@@ -26,10 +26,10 @@ export const audit = {
             heading('Audit trail', exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
             auditForm(query, actions, isFiltered),
             entries.length > 0
-                ? table(['when', 'who', 'action', 'object', 'details'], entries.map((one) => auditRow(one, names)),
+                ? table(['time', 'user', 'action', 'object', 'details'], entries.map((one) => auditRow(one, names)),
                     'audit')
-                : empty(last > 0 ? 'Nothing lately' : isFiltered ? 'No entry matches' : 'No entries',
-                    'Changes of people, settings and releases appear here, as far as you may see them.'),
+                : empty(last > 0 ? 'No recent entries' : isFiltered ? 'No entry matches' : 'No entries',
+                    'Changes to users, settings and releases appear here if you have permission to see them.'),
             last > 0 ? h('p', {class: 'after'}, link(address('audit', '', {...query, before: last}), 'Earlier'))
                 : cut && h('p', {class: 'after soft'}, 'Entries up to ', moment(cut.time), ' are no longer kept.')
         ];
@@ -49,7 +49,7 @@ function auditForm(query, actions, isFiltered) {
     const timeField = (label, name) => field(label, {type: 'datetime-local', name, value: localTime(query[name])});
     const filters = form('audit', 'Filter', apply, h('div', {class: 'row'},
         timeField('From (your time)', 'since'), timeField('Until', 'until'),
-        field('Who', {name: 'actor', value: query.actor}),
+        field('User', {name: 'actor', value: query.actor}),
         choice('Action', 'action', [['', 'any'], ...actions], query.action),
         field('Object', {name: 'object', value: query.object, placeholder: 'alice, dev/web:1.0'}),
         field('Digest', {name: 'digest', value: query.digest, placeholder: 'sha256:…',
@@ -70,7 +70,7 @@ async function auditExport(filters) {
         rows.push(...page.entries.map((one) => AUDIT_COLUMNS.map((name) => cell(one[name]))));
         if (rows.length > AUDIT_EXPORT_MOST) {
             throw new Refusal(400, {message: `more than ${count(AUDIT_EXPORT_MOST, 'entry', 'entries')} match`,
-                detail: {hint: 'choose a shorter time, or use caisson audit list'}});
+                detail: {hint: 'choose a shorter time range, or use caisson audit list'}});
         }
     } while (page.last > 0);
     return rows;

@@ -44,7 +44,7 @@ export const board = {
                 {href: address('board', one, {tab: place.query.tab}), 'aria-current': one === name && 'page'}, one))),
             tabs(place, BOARD_TABS),
             changeWaits && h('p', {class: 'after'},
-                link(address('pipeline', name), `A change of the rules of ${name} waits for approval`)),
+                link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`)),
             tab === 'versions' && drawVersions(rules, shown, place),
             tab === 'graph' && drawGraph(rules, shown, place),
             tab === 'statistics' && drawPace(name, shown, place)
@@ -66,9 +66,9 @@ stages:
 function noPipeline() {
     return empty('There is no pipeline yet',
         h('p', {}, 'A pipeline moves images from stage to stage, through gates. To begin, save this as ',
-            code('shop.yaml'), ', with your own names, and apply it as an administrator:'),
+            code('shop.yaml'), ', replace the names with your own, and apply it as an administrator:'),
         h('pre', {}, FIRST_PIPELINE), copyable('caisson apply -f shop.yaml'),
-        h('p', {class: 'after'}, 'Pushes and pulls need no pipeline: see ', link('#/images', 'Images'), '.'));
+        h('p', {class: 'after'}, 'You can push and pull without a pipeline. See ', link('#/images', 'Images'), '.'));
 }
 
 async function loadVersions(name, query) {
@@ -82,7 +82,7 @@ async function loadVersions(name, query) {
 function drawVersions(rules, {matrix, waiting, isMore}, place) {
     return [
         waiting.length > 0 && section('Waiting for you', tasks(waiting),
-            isMore && h('p', {class: 'after soft'}, 'Older ones may wait too: see the stages below.')),
+            isMore && h('p', {class: 'after soft'}, 'Older promotions may also be waiting. See the stages below.')),
         section('Versions in each stage', filterField(place, 'Filter by name'),
             matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
             drawMatrix(rules, matrix, place.query.q),
@@ -99,8 +99,8 @@ export function briefly({id, pipeline, kind, to, state, you, items, reason, requ
 }
 
 /* What the reader's approval would do: the mark and the heading of each kind of task. */
-const TASKS = {good: 'Your approval finishes it', wait: 'Needs more than your approval',
-    bad: 'Blocked, whether you approve or not'};
+const TASKS = {good: 'Needs only your approval', wait: 'Needs more than your approval',
+    bad: 'Blocked, even if you approve'};
 
 function tasks(waiting) {
     const kindOf = ({state, finishes}) => (finishes ? 'good' : COMING[state] ?? 'wait');
@@ -123,8 +123,8 @@ function task({id, kind, to, what, channels, reason, requester, created, short: 
 
 /* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
 export function frozen(name, {kind, repositories, reason, by, until}) {
-    const what = kind === 'automatic' ? `Nothing comes into ${name} by itself, because of` :
-        `${repositories || name} is frozen by`;
+    const what = kind === 'automatic' ? `Automatic promotions to ${name} were paused by`
+        : `${repositories || name} is frozen by`;
 
     return h('p', {class: 'bad'}, `${what} ${by}: ${reason}`, until && [', until ', moment(until)]);
 }
@@ -146,7 +146,8 @@ function drawMatrix({pipeline, stages: rules}, matrix, q) {
 
     if (rows.length === 0) {
         return q ? empty('No image matches', 'Try a shorter part of its name.')
-            : empty('No image that you may see', 'An image appears here once it is in ', code(rules[0].repos), '.');
+            : empty('No images to show', 'An image appears here once it is in ', code(rules[0].repos),
+                ', if you have permission to pull it.');
     }
     const grid = table(['Image', ...stages.map(({name}) => link(address('stage', `${pipeline}/${name}`), name))],
         rows.map((row) => [row.name, ...row.cells.map((cell, i) => drawCell(pipeline, stages, row, i))]), 'board');
@@ -164,7 +165,7 @@ function drawCell(pipeline, stages, row, i) {
     return [
         cell?.newest
             ? versionLines(cell.repository, cell.newest, [' ', h('small', {}, ago(cell.newest.since))])
-            : h('div', {class: 'now none'}, 'not yet'),
+            : h('div', {class: 'now none'}, 'none yet'),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
             h('b', {}, versionName(one)), channelLabels((one.tags ?? []).filter((tag) => tag !== versionName(one))),
             ' ', one.short)),

@@ -44,7 +44,7 @@ export async function call(method, path, body, notes = []) {
         notes.push(...JSON.parse(`[${patterns ?? ''}]`)); /* Browsers join repeated headers with commas. */
         return text ? JSON.parse(text) : null;
     }
-    const error = errorOf(text) ?? {message: `the answer was ${status}`};
+    const error = errorOf(text) ?? {message: `the server responded with HTTP status ${status}`};
 
     if (status === 404 && isUnknownRoute(error)) {
         throw new Silence(error.message);
@@ -61,7 +61,7 @@ export async function checksumOf(path) {
     const checksum = status === 200 ? text.match(/^[0-9a-f]{64}/)?.[0] : undefined;
 
     if (!checksum && status !== 404) {
-        throw new Silence(`the answer was ${status}`);
+        throw new Silence(`the server responded with HTTP status ${status}`);
     }
     return checksum ?? null;
 }

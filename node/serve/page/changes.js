@@ -2,7 +2,6 @@
 
 import {link, withLinks} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {sentence} from './decisions.js';
 import {facts, h, mark, section} from './elements.js';
 import {ago, bytes, code, count, moment, short} from './formats.js';
 import {findRepository, imageAddress, lastName} from './references.js';
@@ -63,7 +62,7 @@ export function drawChanges(title, changes, items, hasEnded = false) {
     return [
         changes.map(({item, found, channels}) => section(title,
             targetLine(item), tagMoves(item, channelsBehind(item, items, channels)),
-            found === null && h('p', {class: 'soft'}, `You may not see what is in ${item.repo}.`),
+            found === null && h('p', {class: 'soft'}, `You do not have permission to see ${item.repo}.`),
             found?.vulnerabilities &&
                 facts([hasEnded ? 'Current vulnerabilities' : 'Vulnerabilities', scanSummary(found.vulnerabilities)]),
             found?.differences
@@ -95,16 +94,16 @@ export function differences({commits: [from, to], bytes: grown, platforms, layer
 
     return facts(
         to && ['Commit', from && from !== to && [code(short(from), from), ' → '], code(short(to), to)],
-        ['Size', grown === 0 ? 'as before' : `${bytes(Math.abs(grown))} ${grown > 0 ? 'more' : 'less'}`],
+        ['Size', grown === 0 ? 'unchanged' : `${bytes(Math.abs(grown))} ${grown > 0 ? 'more' : 'less'}`],
         ['Layers', layerSummary(layers), h('ul', {}, layers.added.map((layer) =>
             h('li', {class: 'soft'}, code(layer.command ?? short(layer.digest)), ' ', bytes(layer.bytes))))],
         ['Platforms', [...platforms.added.map((name) => `${name} is new`),
-            ...platforms.removed.map((name) => `${name} is gone`)].join(', ') || 'as before'],
-        ['Settings', settings.length === 0 ? 'as before' : h('ul', {}, settings.map(settingChange))]);
+            ...platforms.removed.map((name) => `${name} was removed`)].join(', ') || 'unchanged'],
+        ['Settings', settings.length === 0 ? 'unchanged' : h('ul', {}, settings.map(settingChange))]);
 }
 
 function layerSummary({added, removed, same}) {
-    return [`${added.length} new`, removed.length > 0 && `${removed.length} gone`, `${same} as before`]
+    return [`${added.length} new`, removed.length > 0 && `${removed.length} removed`, `${same} unchanged`]
         .filter(Boolean).join(', ');
 }
 
@@ -170,12 +169,12 @@ function wayOut(gate) {
     return [
         gate.people?.length > 0 && h('p', {class: 'soft'}, 'Can be approved by ',
             gate.people.map((name) => name.replace(/^group:/, 'the group ')).join(', ')),
-        gate.type !== 'approvals' && gate.fix && h('p', {class: 'soft'}, sentence(gate.remedy ?? gate.fix)),
+        gate.type !== 'approvals' && gate.fix && h('p', {class: 'soft'}, 'What to do: ', gate.remedy ?? gate.fix),
         gate.ready_at && h('p', {class: 'soft'}, 'Not before ', moment(gate.ready_at))
     ];
 }
 
 export function decision({actor, decision: made, comment, time, is_for_this_plan: isForThisPlan}) {
     return h('p', {}, made === 'approve' ? 'Approved by ' : 'Rejected by ', actor, ' ', ago(time), ' ago',
-        comment && `: ${comment}`, !isForThisPlan && h('span', {class: 'soft'}, ' (an earlier plan)'));
+        comment && `: ${comment}`, !isForThisPlan && h('span', {class: 'soft'}, ' (for an earlier plan)'));
 }

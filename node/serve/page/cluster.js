@@ -10,17 +10,17 @@ const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
 const HEALTH_MARKS = {
     unknown: ['wait', 'no recent report'],
-    disk_slow: ['wait', 'its disk is slow'],
+    disk_slow: ['wait', 'disk is slow'],
     behind: ['bad', 'catching up'],
-    disk_hangs: ['bad', 'its disk hangs'],
-    disk_fails: ['bad', 'its disk fails'],
+    disk_hangs: ['bad', 'disk is not responding'],
+    disk_fails: ['bad', 'disk is failing'],
     stuck: ['bad', 'stuck']
 };
 const BUCKET_CONDITIONS = {
-    up: ['good', 'answers'],
-    down: ['bad', 'down: layers that no disk has cannot be pulled'],
-    unowned: ['bad', 'owner.json is missing: nothing is written'],
-    foreign: ['wait', 'belongs to another cluster: this one only reads'],
+    up: ['good', 'reachable'],
+    down: ['bad', 'down: layers that are stored only in the bucket cannot be pulled'],
+    unowned: ['bad', 'owner.json is missing, so nothing is written to the bucket'],
+    foreign: ['wait', 'belongs to another cluster, so this cluster only reads from it'],
     'read-only': ['wait', 'read-only'],
     failing: ['wait', 'writes or deletes fail']
 };
@@ -50,7 +50,7 @@ export const cluster = {
                 section('Content', h('div', {class: 'card'}, contentFacts(state))),
                 state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
                 section('Last failover drill', h('div', {class: 'card'}, drill ? drillFacts(drill)
-                    : h('p', {}, 'None yet. ', code('caisson drill run'), ' runs one.'))))
+                    : h('p', {}, 'No drill has run yet. Start one with ', code('caisson drill run'), '.'))))
         ];
     }
 };
@@ -103,7 +103,7 @@ function progressMark(health, behind) {
 
 function memberRow({name, role, held, reachable, health, version, behind, free, used, skew, ends}) {
     if (!reachable) {
-        return [name, mark('bad', 'not reachable'), '', '', '', '', version];
+        return [name, mark('bad', 'unreachable'), '', '', '', '', version];
     }
     return [
         name,
@@ -117,14 +117,14 @@ function memberRow({name, role, held, reachable, health, version, behind, free, 
 
 function contentFacts({tooFew, repair, collection}) {
     return facts(
-        ['Too few copies', tooFew > 0 ? mark('wait', count(tooFew, 'blob')) : 'none'],
+        ['Under-replicated', tooFew > 0 ? mark('wait', count(tooFew, 'blob')) : 'none'],
         ['Lost', repair.lost_blobs > 0 ? mark('bad', `${count(repair.lost_blobs, 'blob')}: push them again`) : 'none'],
         ['Being repaired', repair.missing_blobs > 0
             ? [`${count(repair.missing_blobs, 'blob')}, ${bytes(repair.missing_bytes)}`,
                 repair.seconds_left !== null && `, ${duration(repair.seconds_left)} left`] : 'nothing'],
         ['Damaged copies',
             repair.quarantined_blobs > 0 ? mark('wait', String(repair.quarantined_blobs)) : 'none'],
-        collection.state && ['Clean-up', `${collection.state}: ${collection.why}`]);
+        collection.state && ['Garbage collection', `${collection.state}: ${collection.why}`]);
 }
 
 function bucketFacts(bucket) {
@@ -133,11 +133,12 @@ function bucketFacts(bucket) {
     return facts(
         ['State', mark(kind, words)],
         ['Stored', bytes(bucket.stored_bytes)],
-        ['Not written yet', bucket.waiting_bytes > 0 ? bytes(bucket.waiting_bytes) : 'nothing'],
+        ['Waiting for upload', bucket.waiting_bytes > 0 ? bytes(bucket.waiting_bytes) : 'nothing'],
         ['Lost objects', bucket.missing_objects > 0 ? mark('bad', String(bucket.missing_objects)) : 'none'],
         bucket.unreadable_objects > 0
-            && ['Of these unreadable', mark('bad', `${bucket.unreadable_objects}: caisson status says why`)],
-        ['Cache of this node', `${bytes(bucket.cache_bytes)} of ${bytes(bucket.cache_limit_bytes)}`]);
+            && ['Lost objects that are unreadable',
+                mark('bad', `${bucket.unreadable_objects}: run caisson status to see the cause`)],
+        ['Cache on this node', `${bytes(bucket.cache_bytes)} of ${bytes(bucket.cache_limit_bytes)}`]);
 }
 
 /* Reports of other programs may lack the kinds and the longest gap (drill_facts_read()). */
@@ -145,7 +146,7 @@ function drillFacts({passed, kinds, recorded, write_gap_ms: gap, lost, stale}) {
     return [
         h('p', {}, mark(passed ? 'good' : 'bad', passed ? 'Passed' : 'Not passed'), ' ',
             Array.isArray(kinds) && `${kinds.join(', ')}, `, ago(recorded), ' ago'),
-        facts(Number.isFinite(gap) && ['Longest without a write', `${gap} ms`],
+        facts(Number.isFinite(gap) && ['Longest time without a write', `${gap} ms`],
             ['Writes lost', String(lost)], ['Stale reads', String(stale)])
     ];
 }
@@ -154,7 +155,7 @@ function certificateEnd(expires) {
     const days = Math.floor((Date.parse(expires) - Date.now()) / 86400000);
 
     if (days < 0) {
-        return mark('bad', 'ended ', day(expires));
+        return mark('bad', 'expired ', day(expires));
     }
-    return days < SOON_DAYS ? mark('wait', `end in ${count(days, 'day')}`) : ['until ', day(expires)];
+    return days < SOON_DAYS ? mark('wait', `expire in ${count(days, 'day')}`) : ['valid until ', day(expires)];
 }

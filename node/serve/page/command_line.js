@@ -18,10 +18,10 @@ export const commandLine = {
     },
     draw(builds) {
         return [heading('Command line'), builds.length > 0
-            ? [h('p', {}, code('caisson'), ' is one file, and runs on any Linux.'),
+            ? [h('p', {}, code('caisson'), ' is a single binary that runs on any Linux distribution.'),
                 section('Install', copyable(installLine())),
                 section('Download', table(['File', 'Processor', 'SHA-256'], builds.map(buildRow)))]
-            : empty('This node has no command line to download', h('p', {},
+            : empty('This node does not offer the command line for download', h('p', {},
                 'An administrator can install the package ', code('caisson-cli'),
                 ' on each node, or build the files with ', code('scripts/static'), ' and put them into ',
                 code('cli_dir'), '.'))];

@@ -26,11 +26,15 @@ function withRemedy(summary, promotion) {
 }
 
 /**
- * Capitalises a sentence of the server, unless it starts with the reader's name.
+ * Capitalizes a sentence from the server, unless it starts with a name. A name is the reader's own, has a character
+ * that ordinary words lack, or is followed by what the account must or may do.
  * @param {string} text
  */
 export function sentence(text) {
-    return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+    const startsWithName = [me?.name, me?.person].some((name) => name && text.startsWith(`${name} `)) ||
+        /^(\S*[\d/@_]|(?!(you|it|this|they|someone|somebody|nobody) )\S+ (has to|must|may not) )/.test(text);
+
+    return startsWithName ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /**
@@ -75,7 +79,7 @@ export async function act(method, path, body) {
 export function whyNot(error) {
     return error instanceof Refusal
         ? [withRemedy(error.message, error.detail), error.hint].filter(Boolean).map(sentence).join('. ')
-        : 'No answer. Check whether it was done before you try again.';
+        : 'The registry did not respond. Check whether the change was applied before you try again.';
 }
 
 /**
@@ -113,7 +117,7 @@ export function endForm(name, isDone) {
  */
 export function showSecret(name, secret) {
     const box = h('div', {class: 'secret', role: 'status'},
-        `The key of ${name}. Save it now, it cannot be shown again:`,
+        `This is the key for ${name}. Save it now, because it cannot be shown again:`,
         copyable(secret), button('I have saved it', () => box.remove()));
 
     main.before(box);

@@ -45,8 +45,8 @@ function deletedRepositories({entries, last}, place) {
             ? table(['repository', 'deleted'], newest.map(({object, time, actor}) =>
                 [link(address('deleted', object, {since: anHourBefore(time)}), object),
                     [ago(time), ' ago by ', actor]]))
-            : empty(last > 0 ? 'No repository was deleted lately' : 'No repository was deleted',
-                'For single tags, open a repository and choose “Deleted tags”.'),
+            : empty(last > 0 ? 'No repository was deleted recently' : 'No repository was deleted',
+                'To restore individual tags, open a repository and choose “Deleted tags”.'),
         last > 0 && h('p', {class: 'after'}, link(address('deleted', '', {...place.query, before: last}), 'Earlier'))];
 }
 
@@ -54,7 +54,7 @@ function deletedTags({deleted: items, last, mayRestore, isThere}, place) {
     const {rest: name, query: {since = ''}} = place;
     const row = (item) => [item.tag ?? h('span', {class: 'soft'}, 'no tag'), code(short(item.digest), item.digest),
         [ago(item.time), ' ago by ', item.by],
-        !item.can_return ? mark('bad', 'content is gone') : !mayRestore ? mark('good', 'possible')
+        !item.can_return ? mark('bad', 'content was removed') : !mayRestore ? mark('good', 'possible')
             : h('button', {type: 'button', 'aria-label': `Restore ${deletedName(item)}`,
                 onclick: () => askToRestore(name, async () => [item])}, 'Restore')];
 
@@ -97,16 +97,16 @@ function askToRestore(name, findItems) {
 
         items = all.filter((one) => one.can_return);
         return [
-            h('p', {}, 'Each tag will name the image that it had, and can be pulled again.'),
-            facts(['Restored', items.length > 0 ? someNames(items.map(deletedName)) : 'nothing'],
-                lost.length > 0 && ['Gone for good', someNames(lost.map(deletedName))])];
+            h('p', {}, 'Each tag will point to its previous image and can be pulled again.'),
+            facts(['Will be restored', items.length > 0 ? someNames(items.map(deletedName)) : 'nothing'],
+                lost.length > 0 && ['Permanently deleted', someNames(lost.map(deletedName))])];
     };
     const action = async () => {
         while (done < items.length) {
             const images = items.slice(done, done + RESTORE_BATCH).map(({tag, digest}) => ({tag, digest}));
 
             if (!await act('POST', 'undelete/batch', {repository: name, images})) {
-                return done > 0 && say(`Only ${done} of ${items.length} are restored. ${notice.textContent}`, 'bad');
+                return done > 0 && say(`Only ${done} of ${items.length} were restored. ${notice.textContent}`, 'bad');
             }
             done += images.length;
         }

@@ -4,7 +4,7 @@ import {count} from './formats.js';
 
 /** @type {Object<string, string | ((gate: any) => string)>} */
 const DEMANDS = {
-    age: 'age of the image',
+    age: 'image age',
     annotations: 'annotations',
     any: ({gates}) => gates.map(gateDemand).join(' or '),
     approvals: ({rules}) => rules.map(({min = 1}) => count(min, 'approval')).join(' and '),
@@ -20,14 +20,14 @@ const DEMANDS = {
     shape: 'platforms and layers',
     signature: 'signature',
     size: 'size limit',
-    soak: ({min}) => `${min} in the stage before`,
+    soak: ({min}) => `${min} in the previous stage`,
     status: ({contexts}) => (contexts.length > 2 ? count(contexts.length, 'check')
         : `${contexts.map((one) => one.name).join(' and ')} check${contexts.length > 1 ? 's' : ''}`),
     'test-result': 'signed test result',
     version: 'higher version',
     vsa: 'verification summary',
     vulnerabilities: 'vulnerability scan',
-    webhook: 'outside service',
+    webhook: 'external service',
     window: 'time window'
 };
 

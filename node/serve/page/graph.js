@@ -53,7 +53,8 @@ export function drawGraph(rules, graph, place) {
 
     return section('Stages and gates', filterField(place, 'Filter by name'),
         h('div', {class: 'graph'}, branches(null)),
-        graph.hasMoreImages && h('p', {class: 'after soft'}, 'There are more images: the filter finds them.'),
+        graph.hasMoreImages && h('p', {class: 'after soft'},
+            'Not all images are shown. Use the filter to find the others.'),
         graph.hasMorePromotions && h('p', {class: 'after soft'},
             `Gates show only the newest ${GRAPH_PROMOTIONS} open promotions.`));
 }
@@ -61,7 +62,7 @@ export function drawGraph(rules, graph, place) {
 function stageCard(pipelineName, rules, {stages, rows}) {
     const column = stages.findIndex((one) => one.name === rules.name);
     const version = ({name, cells}) => h('div', {}, h('dt', {}, name), h('dd', {}, cells[column]?.newest
-        ? versionLines(cells[column].repository, cells[column].newest) : h('span', {class: 'none'}, 'not yet')));
+        ? versionLines(cells[column].repository, cells[column].newest) : h('span', {class: 'none'}, 'none yet')));
 
     return h('div', {class: 'graph-stage'},
         h('h3', {}, link(address('stage', `${pipelineName}/${rules.name}`), rules.name)),

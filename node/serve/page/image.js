@@ -2,7 +2,7 @@
 
 import {imageActions} from './actions.js';
 import {address, link, outside} from './addresses.js';
-import {attachmentTab, isAttachmentTab, loadAttachments} from './attachments.js';
+import {attachmentTab, isAttachmentTab, loadAttachments, NOT_CHECKED} from './attachments.js';
 import {briefly} from './board.js';
 import {get, optional, part} from './calls.js';
 import {differences} from './changes.js';
@@ -41,7 +41,9 @@ export const image = {
         const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
         const waiting = await openPromotions(known.promotions);
         const next = stagesAfter(pipelines, about).filter(({pipeline, stage: to}) =>
-            !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'));
+            !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'))
+            .map((one) => ({...one, isThere: known.residence.some((stay) =>
+                stay.to === null && stay.repository === one.targetOf(name) && !isOfEvidence(stay.tag))}));
 
         return {found, known, about, holders, waiting, next, attached};
     },
@@ -50,7 +52,7 @@ export const image = {
             return [
                 repositoryPath(missing),
                 heading('There is no such image'),
-                h('p', {}, 'It was never pushed, was removed, or you may not see it.')];
+                h('p', {}, 'The image was never pushed or was removed, or you do not have permission to see it.')];
         }
         const name = found.repository, tab = currentTab(place, IMAGE_TABS);
         const tag = found.tags.includes(found.version) ? found.version : found.tags.find((one) => !isOfEvidence(one));
@@ -62,8 +64,9 @@ export const image = {
             heading(title, known && imageActions(name, found.digest, known, about)),
             known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
-            tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to}) =>
-                link(address('ask', `${pipeline}/${to}/${name}:${tag}`), `Promote to ${to}`))),
+            tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to, isThere}) =>
+                link(address('ask', `${pipeline}/${to}/${name}:${tag}`),
+                    isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
             tabs(place, IMAGE_TABS, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
             tab === 'vulnerabilities' && vulnerabilitiesTab(found.vulnerabilities, place, fileName),
@@ -86,7 +89,7 @@ function imageOverview({found, known, holders, tag}, place) {
         pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
         found.differences && section('Differences', h('p', {}, 'From ', referenceLink(found.differences)),
             differences(found.differences)),
-        known && section('Where it is, and was', stays(known.residence), tag && stayButton(name, tag),
+        known && section('Current and past tags', stays(known.residence), tag && stayButton(name, tag),
             holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
         h('div', {class: known && 'columns'},
             section('Contents', contents(found, place)),
@@ -120,12 +123,18 @@ function promotionLine({id, kind, to, state, short: why}) {
         why && `: ${why}`);
 }
 
-/* The stages for which the reader may request promotions from a repository. */
+/* The stages for which the reader may request promotions from a repository. targetOf() maps the name of a
+ * repository to its name in that stage, as in promotion/policy/repository_map.h. */
 export function stagesAfter(pipelines, about) {
     const policy = about?.may_promote && pipelines.find((one) => one.name === about.pipeline)?.document;
+    const mapTo = (target) => (name) => {
+        const [prefix, suffix = ''] = policy.stages.find((one) => one.name === about.stage).repos.split(/\*+/);
+
+        return target.replace(/\*+/, () => name.slice(prefix.length, name.length - suffix.length));
+    };
 
     return (policy ? policy.stages : []).filter((one) => one.from === about.stage && one.write === 'promotion-only')
-        .map((one) => ({pipeline: about.pipeline, stage: one.name}));
+        .map((one) => ({pipeline: about.pipeline, stage: one.name, targetOf: mapTo(one.repos)}));
 }
 
 const STAYS_SHOWN = 100;
@@ -137,7 +146,7 @@ function stays(residence) {
     const at = (time) => (time === null ? 1 : (Date.parse(time) - begin) / whole);
 
     if (all.length === 0) {
-        return h('p', {}, 'No tag ever named it.');
+        return h('p', {}, 'This image has never had a tag.');
     }
     return table(['repository', 'tag', 'time', 'since', 'by'], all.slice(-STAYS_SHOWN).map((stay) => [
         link(address('repository', stay.repository), stay.repository),
@@ -154,14 +163,14 @@ function stayButton(repositoryName, tag) {
         try {
             const {stays: isKept, why, until} = await get('retention-why', {repository: repositoryName, tag});
 
-            say(`${tag} ${isKept ? 'stays' : 'will be removed'}: ${why}` +
+            say(`${tag} ${isKept ? 'is kept' : 'will be removed'}: ${why}` +
                 (until ? `, until ${minute(until)}` : ''));
         } catch (error) {
             sayWhyNot(error);
         }
     };
 
-    return h('p', {class: 'after'}, button(`How long does ${tag} stay?`, find));
+    return h('p', {class: 'after'}, button(`How long is ${tag} kept?`, find));
 }
 
 const OCI = 'org.opencontainers.image.';
@@ -172,7 +181,7 @@ function contents(found, place) {
 
     return [
         platformChoices(found, place),
-        found.layers.length > 0 && table(['made by', 'size', 'layer'], found.layers.map((layer) =>
+        found.layers.length > 0 && table(['created by', 'size', 'layer'], found.layers.map((layer) =>
             [code(layer.command ?? 'unknown'), bytes(layer.bytes), code(short(layer.digest), layer.digest)])),
         facts(
             (found.commit ?? revision) && ['Commit', commitLink(source, found.commit ?? revision)],
@@ -193,7 +202,7 @@ function commitLink(source, commit) {
         code(short(commit), commit));
 }
 
-const SCAN = 'scan for vulnerabilities';
+const SCAN = 'vulnerability scan';
 const EVIDENCE = {vuln: SCAN, vulns: SCAN, vulnerabilities: SCAN, spdx: 'SBOM', Document: 'SBOM', bom: 'SBOM',
     provenance: 'provenance'};
 const VERDICTS = {PASSED: 'good', pass: 'good', WARNED: 'wait'}; /* Of tests and reviews; all others are bad. */
@@ -226,10 +235,10 @@ function evidenceItems(evidence, signatures, name) {
     const about = name && ` for ${name}`;
 
     return [
-        ...examined.map((one) => h('li', {}, markOfEvidence(one),
+        ...examined.map((one) => h('li', {}, one.is_unchecked ? mark('wait', 'unverified') : markOfEvidence(one),
             h('div', {}, h('b', {}, kindOfEvidence(one.type ?? 'attachment')), one.signer && ` by ${one.signer}`, about,
                 one.vulnerabilities && h('p', {}, severityMarks(one.vulnerabilities)),
-                one.detail && h('p', {class: 'soft'}, one.detail)))),
+                one.detail && h('p', {class: 'soft'}, one.is_unchecked ? NOT_CHECKED : one.detail)))),
         ...(others > 0 ? [h('li', {}, mark('wait', 'unverified'), h('div', {},
             link(signatures, count(others, 'attachment')), about))] : [])];
 }
@@ -241,7 +250,7 @@ function knowledge({evidence, platform_evidence: images = [], is_platform_eviden
         ...images.flatMap((one) => evidenceItems(one.evidence,
             address(place.view, `${repository}@${one.image}`, {tab: 'signatures'}), one.platform ?? short(one.image))),
         ...(isCut ? [h('li', {}, mark('wait', 'more'),
-            h('div', {}, 'The evidence of its other images is left out. Open one of them to see it.'))] : []),
+            h('div', {}, 'Evidence for the other platforms is not shown. Open a platform to see its evidence.'))] : []),
         ...statuses.map((one) => h('li', {}, mark(CHECKS[one.state], one.state),
             h('div', {}, h('b', {}, outside(one.url, one.context)), ` by ${one.reporter} `, ago(one.time), ' ago'))),
         ...origins.map((one) => h('li', {}, mark('good', 'pushed'),
@@ -249,5 +258,5 @@ function knowledge({evidence, platform_evidence: images = [], is_platform_eviden
                 one.ref && ` at ${one.ref}`, one.person && `, started by ${one.person}`)))];
 
     return known.length > 0 ? h('ul', {class: 'list'}, known)
-        : h('p', {class: 'soft'}, 'No pipeline has verified or checked it.');
+        : h('p', {class: 'soft'}, 'No pipeline has verified or checked this image.');
 }

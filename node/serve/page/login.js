@@ -37,7 +37,7 @@ export async function logIn() {
 function loginForm(sources) {
     return [
         form('login', 'Log in', enter,
-            field('Name', {name: 'name', autocomplete: 'username', required: true}),
+            field('Username', {name: 'name', autocomplete: 'username', required: true}),
             field('Password', {name: 'password', type: 'password', autocomplete: 'current-password', required: true})),
         sources.map(({name}) => h('p', {}, h('a', {
             class: 'button', href: `${ROOT}api/v1/access/start?${new URLSearchParams({source: name})}`,
@@ -48,13 +48,13 @@ function loginForm(sources) {
 
 /* Stands in place of the form, so that no password is sent. */
 function httpsNotice() {
-    return h('div', {class: 'note'}, h('p', {}, h('b', {}, icon('lock'), 'Logging in needs HTTPS')),
+    return h('div', {class: 'note'}, h('p', {}, h('b', {}, icon('lock'), 'HTTPS is required to log in')),
         location.protocol === 'https:'
-            ? h('p', {}, 'A proxy ends TLS, and does not tell the registry. It has to send ',
+            ? h('p', {}, 'A proxy terminates TLS in front of the registry. Configure the proxy to send ',
                 code('X-Forwarded-Proto: https'), '.')
             : [h('p', {}, 'Over plain HTTP, others on the network could read your password.'),
-                h('p', {}, 'An administrator can give the nodes a certificate: see “TLS” in the manual. ',
-                    'Until then, open this page as ', code('localhost'), ' on a node, or through an SSH tunnel.')]);
+                h('p', {}, 'An administrator can configure a certificate for the nodes. See “TLS” in the manual. ',
+                    'Until then, open the web UI at ', code('localhost'), ' on a node, or through an SSH tunnel.')]);
 }
 
 /** Whether a caller without a login sees any repository. */
@@ -115,7 +115,7 @@ export function returnToPlace() {
 async function sayRefusal() {
     const {refused} = await get('access/sources').catch(() => ({}));
 
-    say(refused ? sentence(refused) : 'The login did not work. Try again.', 'bad');
+    say(refused ? sentence(refused) : 'The login failed. Try again.', 'bad');
 }
 
 /** Ends the session, and clears the page. */

@@ -15,7 +15,7 @@ const MENU = [
     ['usage', 'Usage', 'usage'],
     ['cluster', 'Cluster', 'cluster'],
     ['settings', 'Settings', 'settings'],
-    ['people', 'People', 'person', true],
+    ['people', 'Users', 'person', true],
     ['audit', 'Audit trail', 'history']
 ];
 

@@ -17,9 +17,9 @@ export function drawPace(name, statistics, place) {
     const seconds = sumOf(releases.map((n, i) => Number(n) * Number(lead[i])));
 
     return sectionWithActions('Releases over time', periodChoice(place), drawPlots(name, statistics, [
-        {title: 'Releases into a last stage', series: [['releases', 'Releases'], ['rollbacks', 'Rollbacks']],
+        {title: 'Releases to a final stage', series: [['releases', 'Releases'], ['rollbacks', 'Rollbacks']],
             figure: [released.toLocaleString(), ' ', h('small', {}, `and ${count(sumOf(rollbacks), 'rollback')}`)]},
-        {title: 'From the first stage to the last', series: [['lead_seconds', 'Time to release']], unit: 'seconds',
+        {title: 'Time from the first stage to the last', series: [['lead_seconds', 'Time to release']], unit: 'seconds',
             figure: released === 0 ? '–' : [duration(seconds / released), ' ', h('small', {}, 'on average')]}
     ], waitsCard(statistics.waits ?? [])));
 }
@@ -27,7 +27,7 @@ export function drawPace(name, statistics, place) {
 function waitsCard(waits) {
     const longest = waits.toSorted((a, b) => b.seconds - a.seconds).slice(0, WAITS_SHOWN), [first] = longest;
 
-    return rankingCard('Waiting at gates, all promotions together',
-        first && [first.gate, ' ', h('small', {}, `before ${first.stage} held them longest`)],
+    return rankingCard('Total time that promotions waited at gates',
+        first && [first.gate, ' ', h('small', {}, `is the gate with the longest wait (stage ${first.stage})`)],
         longest.map((one) => [`${one.stage} / ${one.gate}`, one.seconds]), 'seconds');
 }

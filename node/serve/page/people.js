@@ -41,7 +41,7 @@ export const people = {
         const persons = users.users.filter((user) => !robots.some((robot) => robot.name === user.name));
 
         return [
-            heading('People', link('#/account', 'Why is somebody refused?')),
+            heading('Users and permissions', link('#/account', 'Check a permission')),
             sectionWithActions('Users', newUserButton(),
                 table(['name', 'allowed', 'denied'],
                     persons.map((user) => [subjectLink(user.name), ...rightCells(user)])),
@@ -50,14 +50,14 @@ export const people = {
                 ? table(['name', 'members', 'allowed', 'denied'], groups.map((group) => [
                     subjectLink(`group:${group.name}`), [...group.members, ...(group.outside ?? [])].join(', '),
                     ...rightCells(group)]))
-                : nothingYet('No groups yet. Add one to give several people the same rights.')),
+                : nothingYet('No groups yet. Add one to give several users the same permissions.')),
             sectionWithActions('Robots', newRobotButton(), robots.length > 0
                 ? table(['name', 'owner', 'allowed', 'denied', 'keys'], robots.map((robot) =>
                     [subjectLink(robot.name), personOf(robot), ...rightCells(robot), robot.keys.map(keyState)]))
                 : nothingYet('No robots yet. Add one for each program that pushes or pulls.')),
             section('Identity providers', issuers.length + directories.length > 0
                 ? table(['name', 'kind', 'state'], [...directories.map(directoryRow), ...issuers.map(issuerRow)])
-                : nothingYet('Everybody logs in with a password of this registry. For single sign-on, begin with ',
+                : nothingYet('All users log in with a local password. To set up single sign-on, see ',
                     code('caisson issuer create --help'), '.'))
         ];
     }
@@ -86,12 +86,13 @@ function keyEnd({expires, ends_soon: endsSoon}) {
 }
 
 function keyState(key) {
-    return h('div', {}, code(key.name), key.valid ? [' until ', keyEnd(key)] : ' ended');
+    return h('div', {}, code(key.name), key.valid ? [' until ', keyEnd(key)] : ' no longer valid');
 }
 
 function directoryRow({name, state, url, silent_since: since}) {
     return [name, ['directory ', code(url ?? '')],
-        state === 'answers' ? mark('good', state) : mark('bad', state, since && [' since ', moment(since)])];
+        state === 'answers' ? mark('good', 'reachable')
+            : mark('bad', state === 'silent' ? 'unreachable' : state, since && [' since ', moment(since)])];
 }
 
 function issuerRow({name, url, problem, keys}) {
@@ -106,8 +107,8 @@ const ROLES = [['reader', 'pull'], ['developer', 'pull and push'], ['approver', 
 
 /* The fields of one grant: role and repositories. */
 function grantFields() {
-    return h('div', {class: 'row'}, choice('Right', 'role', ROLES, 'reader'),
-        field('In the repositories', {name: 'repositories', required: true, placeholder: 'dev/**'}));
+    return h('div', {class: 'row'}, choice('Permission', 'role', ROLES, 'reader'),
+        field('Repositories', {name: 'repositories', required: true, placeholder: 'dev/**'}));
 }
 
 function grantOf({role, repositories}) {
@@ -116,7 +117,7 @@ function grantOf({role, repositories}) {
 
 function nameField(attributes) {
     return field('Name', {name: 'name', required: true, pattern: '[^\\s:\\/]+',
-        title: 'Without spaces, colons and slashes', ...attributes});
+        title: 'A name cannot contain spaces, colons or slashes', ...attributes});
 }
 
 /* Adds a new user or group. A PUT alone would overwrite an existing one, even its password. kind: "users" or
@@ -126,7 +127,7 @@ async function addNew(kind, name, body) {
 
     try {
         if (await optional(get(path))) {
-            say(`${name} exists already.`, 'bad');
+            say(`${name} already exists.`, 'bad');
             return undefined;
         }
     } catch (error) {
@@ -143,7 +144,7 @@ function addButton(title, verb, fields, action) {
 
 function newUserButton() {
     return addButton('Add a user', 'Add the user',
-        [nameField({autocomplete: 'off'}), passwordField('First password'), grantFields()],
+        [nameField({autocomplete: 'off'}), passwordField('Initial password'), grantFields()],
         (fields) => addNew('users', fields.name, {password: fields.password, bindings: [grantOf(fields)]}));
 }
 
@@ -158,7 +159,7 @@ function passwordField(label) {
 }
 
 function membersField(attributes) {
-    return field('Members, such as alice, bob', {name: 'members', ...attributes});
+    return field('Members (for example: alice, bob)', {name: 'members', ...attributes});
 }
 
 function namesIn(text) {
@@ -176,7 +177,8 @@ async function makeRobotKey(method, path, body) {
 }
 
 function newRobotButton() {
-    const owner = field('Owner: the person who answers for it', {name: 'person', required: true, value: me.person});
+    const owner = field('Owner (the user who is responsible for it)',
+        {name: 'person', required: true, value: me.person});
 
     return addButton('Add a robot', 'Add the robot', [nameField(), owner, grantFields()],
         (fields) => makeRobotKey('PUT', `robots/${part(fields.name)}`,
@@ -200,32 +202,32 @@ export const person = {
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
         const change = (kind, grant) => act('POST', `access/subjects/${part(subject)}`, {[kind]: [grant]});
-        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb, `Change the rights of ${name}?`,
-            `${name} ${effect}: ${grantText({actions, repositories})}.`,
+        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb,
+            `Change the permissions of ${name}?`, `${name} ${effect}: ${grantText({actions, repositories})}.`,
             () => change('revoke', {actions, repositories}));
-        const rights = (list, verb, effect) => table(['actions', 'repositories', 'source', 'change'],
+        const rights = (list, verb, effect) => table(['actions', 'repositories', 'source', 'manage'],
             list.map((grant) => [grant.actions.join(', '), code(grant.repositories), grant.through ?? 'direct',
                 !grant.through && revoke(grant, verb, effect)]));
 
         return [
-            path(link('#/people', 'People')),
+            path(link('#/people', 'Users')),
             heading(name, hasPassword && passwordButton(name),
                 subject !== 'anonymous' && removalButton(`Remove ${name}`, `Remove ${name}?`,
-                    group ? 'Its members lose the rights that they have through it. This cannot be undone.'
-                        : `${name} can no longer log in, and loses all rights. This cannot be undone.`,
+                    group ? 'Its members lose the permissions that the group gives them. This cannot be undone.'
+                        : `${name} can no longer log in, and loses all permissions. This cannot be undone.`,
                     () => removeSubject(subject, name))),
-            subject === 'anonymous' && h('p', {}, 'Everybody who has not logged in.'),
-            h('p', {}, link(address('audit', '', {actor: name}), `What ${name} did`)),
+            subject === 'anonymous' && h('p', {}, 'These permissions apply to everyone who is not logged in.'),
+            h('p', {}, link(address('audit', '', {actor: name}), `Audit trail of ${name}`)),
             group && memberSection(group),
             robot && sectionWithActions('Keys', renewalButton(name),
                 h('div', {class: 'card'}, robot.keys.map(keyState))),
             sectionWithActions('Allowed',
-                addButton('Grant a right', 'Grant', [grantFields()], (fields) => change('grant', grantOf(fields))),
-                grants.length > 0 ? rights(grants, 'Revoke', 'loses this grant') : nothingYet('No rights yet.')),
+                addButton('Add a grant', 'Grant', [grantFields()], (fields) => change('grant', grantOf(fields))),
+                grants.length > 0 ? rights(grants, 'Revoke', 'loses this grant') : nothingYet('No grants yet.')),
             sectionWithActions('Denied',
-                addButton('Deny a right', 'Deny', [grantFields()], (fields) => change('deny', grantOf(fields))),
-                deny.length > 0 ? rights(deny, 'Allow again', 'is no longer denied')
-                    : nothingYet('Nothing is denied. A denial wins over every grant.'))
+                addButton('Add a deny rule', 'Deny', [grantFields()], (fields) => change('deny', grantOf(fields))),
+                deny.length > 0 ? rights(deny, 'Remove the rule', 'is no longer denied')
+                    : nothingYet('No deny rules. A deny rule overrides every grant.'))
         ];
     }
 };
@@ -239,21 +241,22 @@ function memberSection({name, members, outside = []}) {
     /* Not the whole list: others may be changing it at the same moment. */
     const change = (body) => act('PUT', `groups/${part(name)}`, body);
     const remove = (member) => removalButton('Remove', `Remove ${member} from ${name}?`,
-        `${member} loses the rights of this group.`, () => change({remove_members: [member]}));
-    const add = addButton('Add members', 'Add them', [membersField({required: true})],
+        `${member} loses the permissions of this group.`, () => change({remove_members: [member]}));
+    const add = addButton('Add members', 'Add to the group', [membersField({required: true})],
         (fields) => change({add_members: namesIn(fields.members)}));
 
     return sectionWithActions('Members', add, members.length > 0
-        ? table(['name', 'change'], members.map((member) => [link(address('person', member), member), remove(member)]))
+        ? table(['name', 'manage'], members.map((member) => [link(address('person', member), member), remove(member)]))
         : nothingYet('No members yet.'),
-    outside.length > 0 && h('p', {class: 'after'}, `Also everybody in ${outside.join(', ')}.`));
+    outside.length > 0 && h('p', {class: 'after'}, `The group also includes everyone in ${outside.join(', ')}.`));
 }
 
 function renewalButton(name) {
     return buttonWithDialog('Renew the key', {
         title: `Renew the key of ${name}`,
-        fields: [choice('The old keys end', 'overlap', [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']])],
-        verb: 'Make a new key',
+        fields: [choice('The old keys expire', 'overlap',
+            [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']])],
+        verb: 'Create a new key',
         action: (fields) => makeRobotKey('POST', `robots/${part(name)}/keys`, fields)
     });
 }
@@ -270,7 +273,7 @@ async function removeSubject(subject, name) {
 function passwordButton(name) {
     return buttonWithDialog([icon('lock'), 'Change the password'], {
         title: `Change the password of ${name}`,
-        preview: () => h('p', {}, `All sessions of ${name} end.`),
+        preview: () => h('p', {}, `${name} is logged out of all sessions.`),
         fields: [passwordField('New password')],
         verb: 'Set the password',
         action: ({password}) => act('PUT', `users/${part(name)}/password`, {password})
@@ -295,35 +298,36 @@ export const account = {
 
         return [
             heading(me.name, me.has_password && passwordButton(me.name)),
-            h('p', {class: 'soft'}, me.person !== me.name && `An account of ${me.person}. `,
-                me.groups.length > 0 ? `In the groups ${me.groups.join(', ')}.` : 'In no group.',
-                me.administrator && ' Administers the cluster.'),
-            section('Why am I refused?', h('div', {class: 'card'},
+            h('p', {class: 'soft'}, me.person !== me.name && `This account belongs to ${me.person}. `,
+                me.groups.length > 0 ? `Your groups: ${me.groups.join(', ')}.` : 'You are not in any group.',
+                me.administrator && ' You are an administrator.'),
+            section('Check a permission', h('div', {class: 'card'},
                 form('explain', 'Explain', (fields) => { location.hash = address('account', '', fields); },
                     h('div', {class: 'row'},
-                        me.administrator && field('Who', {name: 'user', value: query.user ?? me.name}),
-                        choice('Wants to', 'action', ACTIONS, query.action ?? 'pull'),
-                        field('In the repository', {name: 'repository', value: query.repository, required: true,
+                        me.administrator && field('User', {name: 'user', value: query.user ?? me.name}),
+                        choice('Action', 'action', ACTIONS, query.action ?? 'pull'),
+                        field('Repository', {name: 'repository', value: query.repository, required: true,
                             placeholder: 'dev/shop/web'}))),
                 answer && explanation(answer))),
             sectionWithActions('Keys for programs', newKeyButton(), keys.length > 0
-                ? table(['name', 'until', 'change'], keys.map(keyRow))
-                : nothingYet('No keys yet. Make one for docker login, so that your password is stored nowhere.'))
+                ? table(['name', 'expires', 'manage'], keys.map(keyRow))
+                : nothingYet('No keys yet. Create one for docker login, so that Docker does not store your password.'))
         ];
     }
 };
 
 function explanation({allowed, because, grants, way_out: wayOut}) {
     return h('div', {class: 'after'},
-        h('p', {}, mark(allowed ? 'good' : 'bad', allowed ? 'Allowed' : 'Refused'), ': ', because),
-        wayOut && h('p', {}, 'What helps: ', wayOut),
+        h('p', {}, mark(allowed ? 'good' : 'bad', allowed ? 'Allowed' : 'Denied'), ': ', because),
+        wayOut && h('p', {}, 'What to do: ', wayOut),
         grants.length > 0 && h('ul', {class: 'soft'}, grants.map((grant) => h('li', {}, grant.denies ? 'denied: ' : '',
             grantText({...grant, repositories: grant.pattern})))));
 }
 
 function keyRow(key) {
-    return [key.name, keyEnd(key), key.valid ? removalButton('Revoke', `Revoke the key ${key.name}?`,
-        'Programs that use it can no longer log in.', () => act('DELETE', `access/keys/${part(key.name)}`)) : 'ended'];
+    return [key.name, keyEnd(key), !key.valid ? 'no longer valid'
+        : removalButton('Revoke', `Revoke the key ${key.name}?`, 'Programs that use this key can no longer log in.',
+            () => act('DELETE', `access/keys/${part(key.name)}`))];
 }
 
 function newKeyButton() {
@@ -336,7 +340,7 @@ function newKeyButton() {
         return made;
     };
 
-    return addButton('Make a key', 'Make the key', [
-        field('Where it is used', {name: 'name', required: true, placeholder: 'laptop'}),
+    return addButton('Create a key', 'Create the key', [
+        field('Name (for example, where you use the key)', {name: 'name', required: true, placeholder: 'laptop'}),
         choice('Valid for', 'expires', [['12h', '12 hours'], ['7d', 'a week'], ['30d', '30 days']])], make);
 }

@@ -1,7 +1,7 @@
 /* The rules of a pipeline as text, and the changes that wait for approval: #/pipeline/NAME */
 
 import {address, link} from './addresses.js';
-import {get, optional, part, Refusal} from './calls.js';
+import {get, optional, part, Refusal, Silence} from './calls.js';
 import {button} from './controls.js';
 import {act} from './decisions.js';
 import {confirmAction} from './dialog.js';
@@ -15,22 +15,29 @@ export const pipeline = {
     menu: 'board',
     follows: ['pipelines', 'access'],
     async load({rest}) {
-        const {pipelines} = await get('pipelines');
+        const {pipelines} = await get('pipelines', {yaml: rest});
         const found = pipelines.find((one) => one.name === rest);
 
         if (!found) {
             throw new Refusal(404, {message: `there is no pipeline ${rest}`});
         }
-        return {found, ...await loadWaiting(found)};
+        const {changes, more} = await loadWaiting(found);
+
+        if (!found.yaml || changes.some((one) => !one.subject && !one.yaml)) {
+            throw new Silence('a node that runs an earlier version sent no YAML'); /* Another one may respond next. */
+        }
+        return {found, changes, more};
     },
-    draw({found: {name, number, by, changed, document: rules}, changes, more}) {
+    draw({found: {name, number, by, changed, document: rules, yaml: text}, changes, more}) {
         return [
             path(link(address('board', name), name)),
             heading(`Rules of ${name}`, link(address('board', name, {tab: 'graph'}), 'Graph')),
-            changes.map((change) => drawWaiting(name, change, rules)),
-            more > 0 && h('p', {class: 'soft'}, `And ${count(more, 'more change')}, shown once these are decided.`),
-            section('In force', h('p', {class: 'soft'}, `Version ${number}, by ${by} `, ago(changed), ' ago'),
-                h('pre', {}, yaml(rules).join('\n')))
+            changes.map((change) => drawWaiting(name, change, rules, text)),
+            more > 0 && h('p', {class: 'soft'},
+                `${count(more, 'more change')} will be shown after these are approved or rejected.`),
+            section('Current rules',
+                h('p', {class: 'soft'}, `Version ${number}, applied by ${by} `, ago(changed), ' ago'),
+                h('pre', {}, text.trimEnd()))
         ];
     }
 };
@@ -45,17 +52,21 @@ async function loadWaiting({name, change_waits: waits}) {
     return {changes: [first, ...shown].filter(Boolean), more: others.length - shown.length};
 }
 
-/* A change with a subject is an import, a setting or a scanner; one without is a new document. */
-function drawWaiting(name, change, rules) {
-    const lines = (value) => (hasParts(value) ? yaml(value) : []);
-    const [before, after] = change.subject ? [change.before, change.after] : [rules, change.document];
+/* A change with a subject is an import, a setting or a scanner; one without is a new document. The deletion of
+ * the pipeline has a subject too, and has the stored document as "before". text: the current pipeline as YAML. */
+function drawWaiting(name, change, rules, text) {
+    const lines = (value) => (typeof value === 'string' ? value.trimEnd().split('\n')
+        : hasParts(value) ? yaml(value) : []);
+    const isDeletion = JSON.stringify(change.before) === JSON.stringify(change.document);
+    const [before, after] = change.subject ? [isDeletion ? text : change.before, change.after] : [text, change.yaml];
 
-    return section(`A change waits for approval${change.subject ? `: ${change.subject}` : ''}`,
+    return section(`A change is waiting for approval${change.subject ? `: ${change.subject}` : ''}`,
         h('p', {}, `${change.agreed} of ${count(change.wanted, 'approval')}, proposed by ${change.author} `,
-            ago(change.time), ' ago, until ', moment(change.until)),
+            ago(change.time), ' ago, expires ', moment(change.until)),
         drawLines(lineChanges(lines(before), lines(after))),
         (change.warnings ?? []).map((warning) => h('p', {class: 'bad'}, warning)),
-        after.tags === null && h('p', {class: 'bad'}, 'Images or attachments have changed since: import them again.'),
+        after.tags === null && h('p', {class: 'bad'},
+            'Images or attachments have changed since the import was requested. Import them again.'),
         decideChange(name, change, rules.changes));
 }
 
@@ -63,7 +74,7 @@ function drawWaiting(name, change, rules) {
 function decideChange(name, {revision, may}, {group, users = []}) {
     const send = (decision) => act('POST', `pipelines/${part(name)}/change`, {decision, revision});
     const reject = () => confirmAction({title: 'Reject this change?', verb: 'Reject', isDestructive: true,
-        preview: () => h('p', {}, `Nothing changes in ${name}. Its author would have to propose it again.`),
+        preview: () => h('p', {}, `${name} is not changed. The author can propose the change again.`),
         action: () => send('reject')});
 
     return [
@@ -76,9 +87,9 @@ function decideChange(name, {revision, may}, {group, users = []}) {
 
 /* --- as text --------------------------------------------------------------------------------------------------- */
 
-const FIRST_KEYS = ['pipeline', 'name', 'id', 'type', 'repos', 'write', 'from'];
+const FIRST_KEYS = ['name', 'from'];
 
-/* A value as lines of YAML, the usual format for pipelines. */
+/* A setting or an import as lines of YAML. The node writes the YAML of pipelines. */
 function yaml(value) {
     if (!hasParts(value)) {
         return [scalar(value)];

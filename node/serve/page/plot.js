@@ -82,7 +82,7 @@ export function drawPlots(name, statistics, plots, ...others) {
 
     return [
         h('div', {class: 'plots'}, plots.map((one) => drawPlot(statistics, one)), others),
-        folded(`The numbers of ${name}`,
+        folded(`Data for ${name}`,
             h('p', {class: 'actions'}, exportButton(`${name}.csv`, ['time', ...columns.map(({key}) => key)], rows)),
             table(['Time', ...columns.map(({label}) => label)],
                 times.map((_, i) => [plotTime(statistics, i), ...cells(i)]).reverse()))
@@ -99,7 +99,7 @@ export function drawPlots(name, statistics, plots, ...others) {
 export function rankingCard(title, figure, rows, unit) {
     const shown = rows.filter(([, value]) => value > 0);
 
-    return plotCard(title, figure, shown.length === 0 ? h('p', {class: 'plot-none soft'}, 'Nothing yet')
+    return plotCard(title, figure, shown.length === 0 ? h('p', {class: 'plot-none soft'}, 'No data yet')
         : h('dl', {}, shown.map(([name, value]) => h('div', {}, h('dt', {}, name),
             h('dd', {}, bar(0, value / shown[0][1])), h('dd', {}, plotValue(value, unit))))));
 }
@@ -150,7 +150,7 @@ function drawPlot(statistics, {title, figure, series, unit, isLevel}) {
     };
 
     if (!values.flat().some(isDrawn)) {
-        return plotCard(title, figure, h('p', {class: 'plot-none soft'}, 'Nothing in this period'));
+        return plotCard(title, figure, h('p', {class: 'plot-none soft'}, 'No data in this period'));
     }
     point(null);
     return plotCard(title, figure, h('div', {class: 'plot-area'},

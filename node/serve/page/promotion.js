@@ -49,12 +49,13 @@ export const promotion = {
             heading(found.kind === 'rollback' ? `Rollback of ${found.to}: ${namesOf(found.items)}`
                 : `${namesOf(found.items)} to ${found.to}`),
             h('p', {class: 'lead'}, mark(kind, h('b', {}, headline)), why && `: ${why}`),
-            h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester, ' ',
+            h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
+                found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
             h('div', {class: 'columns'},
                 h('div', {},
-                    drawChanges(`What ${isOpen ? 'changes' : 'was to change'} in ${found.to}`, changes, found.items,
-                        !isOpen)),
+                    drawChanges(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`, changes,
+                        found.items, !isOpen)),
                 h('div', {},
                     section('Gates', gateList(found.gates, found.approvals),
                         found.gates.length === 0 && found.approvals.map(decision), found.overrides.map(bypass)),
@@ -65,7 +66,7 @@ export const promotion = {
 };
 
 const EVIDENCE_SHOWN = 50;
-const NOT_JUDGED = {by_index: 'The reports about its index count instead.',
+const NOT_JUDGED = {by_index: 'The reports for the image index apply instead.',
     not_applicable: 'The gate does not apply to this kind of artifact.'};
 
 /* What the receipt has recorded for each gate, image and platform. */
@@ -77,7 +78,7 @@ function scanEvidence(id, {scans: entries, scans_omitted: omitted}) {
         more > 0 && h('p', {class: 'after soft'}, code(`caisson promotion receipt ${id} --scans`),
             ` also shows ${count(more, 'more entry', 'more entries')}.`),
         omitted > 0 && h('p', {class: 'after soft'}, `${count(omitted, 'more entry was', 'more entries were')} ` +
-            'too many to keep.'));
+            'not stored, because the receipt has a size limit.'));
 }
 
 function evidenceEntry({gate, repository: name, digest, platform, result, code: refusal, reports, exceptions,
@@ -85,7 +86,7 @@ function evidenceEntry({gate, repository: name, digest, platform, result, code: 
     const used = [...exceptions.map(exceptionText), omitted > 0 && `${omitted.toLocaleString()} more`].filter(Boolean);
 
     return h('li', {},
-        NOT_JUDGED[result] ? h('span', {class: 'soft'}, 'not judged') : resultMark(result),
+        NOT_JUDGED[result] ? h('span', {class: 'soft'}, 'not evaluated') : resultMark(result),
         h('div', {},
             h('b', {}, gate), ` ${name} `, code(short(digest), digest), platform && ` (${platform})`,
             refusal && `: ${refusal}`,
@@ -101,7 +102,7 @@ function evidenceReport({scanner, signer, tool, tool_version: version, database_
 
     return h('p', {},
         scanner ? [scanner, version && ` ${version}`] : `${tool ? lastName(tool) : 'A report'}, signed by ${signer}`,
-        built ? [', database of ', moment(built)] : ', database time unknown', ': ',
+        built ? [', database from ', moment(built)] : ', database time unknown', ': ',
         marks.length > 0 ? marks : counts ? incomplete.length === 0 && 'no findings' : 'counts unknown ',
         incomplete.length > 0 && mark('count wait', `incomplete: ${incomplete.join(', ')}`));
 }
@@ -114,14 +115,14 @@ function exceptionText({kind, id, reason, status}) {
 }
 
 /* The reader's options. A decision counts only for the plan shown, so it includes its hash. */
-function decide({id, to, you, plan_hash: plan}) {
+function decide({id, to, you, requester, plan_hash: plan}) {
     const may = (what) => you.may.includes(what);
     const send = (made, comment) => act('POST', `promotions/${id}/approvals`,
         {decision: made, comment, plan_hash: plan});
     const typed = () => formNamed('decide').comment.value;
     const reject = () => confirmAction({
         title: `Reject this promotion to ${to}?`,
-        preview: () => h('p', {}, `It ends for good, and ${to} stays as it is. Another try needs a new request.`),
+        preview: () => closingNote(to),
         fields: [commentField(typed())],
         verb: 'Reject',
         isDestructive: true,
@@ -131,6 +132,8 @@ function decide({id, to, you, plan_hash: plan}) {
 
     return (you.why_not || mayDecide) && section('Your decision', h('div', {class: 'card'},
         you.why_not && h('p', {}, sentence(you.why_not)),
+        you.why_not && you.owns_requester &&
+            h('p', {class: 'soft'}, `The account ${requester} belongs to you, so its request is treated as your own.`),
         mayDecide && h('form', {name: 'decide', onsubmit: (event) => event.preventDefault()},
             commentField(''),
             refusalLine(),
@@ -138,11 +141,16 @@ function decide({id, to, you, plan_hash: plan}) {
                 may('approve') && button([icon('check'), `Approve for ${to}`],
                     async () => endForm('decide', await send('approve', typed())), 'main'),
                 may('reject') && button('Reject', reject, 'danger')),
-            h('small', {}, 'Counts for this plan only, ', code(short(plan), plan)))));
+            h('small', {}, 'Your decision applies only to this plan: ', code(short(plan), plan)))));
+}
+
+function closingNote(to) {
+    return h('p', {}, `This closes the promotion permanently and does not change ${to}. `,
+        'To try again, request a new promotion.');
 }
 
 function commentField(text) {
-    return h('label', {}, 'Comment, kept in the audit trail',
+    return h('label', {}, 'Comment (recorded in the audit trail)',
         h('textarea', {name: 'comment', rows: 2, maxlength: 1000}, text));
 }
 
@@ -152,8 +160,8 @@ function promotionActions({id, to, you, plan_hash: plan, gates}) {
         you.may.includes('override') && overrideButton(id, plan, gates),
         you.may.includes('cancel') && buttonWithDialog('Cancel this promotion', {
             title: `Cancel this promotion to ${to}?`,
-            preview: () => h('p', {}, `It ends for good, and ${to} stays as it is. Another try needs a new request.`),
-            verb: 'End the promotion',
+            preview: () => closingNote(to),
+            verb: 'Cancel the promotion',
             isDestructive: true,
             action: () => act('POST', `promotions/${id}/cancel`, {})
         })
@@ -165,27 +173,27 @@ function overrideButton(id, plan, gates) {
         const fields = new FormData(formNamed('question'));
 
         if (!fields.has('gate')) {
-            say('Choose the gates to bypass.', 'bad');
+            say('Select the gates to override.', 'bad');
             return undefined;
         }
         return act('POST', `promotions/${id}/overrides`,
             {gates: fields.getAll('gate'), reason: fields.get('reason'), plan_hash: plan});
     };
 
-    return buttonWithDialog('Bypass gates in an emergency', {
-        title: 'Bypass gates in an emergency',
-        preview: () => h('p', {}, 'This counts as soon as enough people have bypassed the same gates.'),
+    return buttonWithDialog('Override gates in an emergency', {
+        title: 'Override gates in an emergency',
+        preview: () => h('p', {}, 'The override takes effect as soon as enough users have overridden the same gates.'),
         fields: [
             h('fieldset', {}, h('legend', {}, 'Gates'), gates.filter(isClosed).map((gate) =>
                 h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'gate', value: gate.id}), gate.id))),
-            field('Reason, kept in the audit trail', {name: 'reason', required: true, maxlength: 1000})],
-        verb: 'Bypass these gates',
+            field('Reason (recorded in the audit trail)', {name: 'reason', required: true, maxlength: 1000})],
+        verb: 'Override these gates',
         isDestructive: true,
         action: send
     });
 }
 
 function bypass({actor, gates, reason, time, until}) {
-    return h('p', {class: 'after'}, `${actor} bypasses ${gates.replaceAll(',', ', ')}: ${reason}, `, ago(time),
-        ' ago, until ', moment(until));
+    return h('p', {class: 'after'}, `${actor} overrode ${gates.replaceAll(',', ', ')}: ${reason}, `, ago(time),
+        ' ago, valid until ', moment(until));
 }

@@ -19,17 +19,23 @@ const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br'
 export function readmePart(name, found, mayPush, newest = 'TAG') {
     const attach = copyable(
         `oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md${PLAIN_HTTP}`);
+    const problem = found?.chart_problem &&
+        h('p', {class: 'wait'}, `The README inside the newest chart could not be read: ${found.chart_problem}.`);
 
     if (!found?.source) {
-        return empty('No README', mayPush && [h('p', {}, 'Attach one to an image of this repository:'), attach]);
+        return empty('No README to show', problem,
+            mayPush && [h('p', {}, 'You can attach a README to an image of this repository:'), attach]);
     }
-    const {source: {tag, digest, attachment}, tree, is_cut: isCut} = found;
+    const {source: {tag, digest, attachment, is_packed: isPacked}, tree, is_cut: isCut} = found;
+    const origin = isPacked ? 'This README is packed in the chart '
+        : attachment ? 'This README is attached to ' : 'This is the description of ';
 
     return [
+        problem,
         h('article', {class: 'readme'}, readmeNodes(tree, [])),
-        h('p', {class: 'after soft'}, isCut && 'It is too long to show in full. ',
-            attachment ? 'Attached to ' : 'The description of ', link(imageAddress(name, digest), tag), '.'),
-        !attachment && mayPush && folded('Attach a README', attach)
+        h('p', {class: 'after soft'}, isCut && 'The text is too long to show in full. ',
+            origin, link(imageAddress(name, digest), tag), '.'),
+        !attachment && !isPacked && mayPush && folded('Attach a README', attach)
     ];
 }
 

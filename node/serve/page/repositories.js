@@ -1,11 +1,12 @@
 /* The repositories, in folders or in one list. #/images/dev/shop is the folder dev/shop. */
 
 import {address, link} from './addresses.js';
-import {get} from './calls.js';
+import {get, part} from './calls.js';
 import {copyable, filterField} from './controls.js';
-import {empty, h, heading, nextPage, path, sortedHead, table, tabs} from './elements.js';
+import {empty, h, heading, nextPage, path, showControls, sortedHead, table, tabs} from './elements.js';
 import {ago, bytes, count, moment} from './formats.js';
 import {icon} from './icons.js';
+import {DESCRIPTION_LABEL} from './repository.js';
 import {versionLines} from './versions.js';
 import {me} from './visit.js';
 
@@ -86,9 +87,10 @@ function noRepositories(place) {
         return empty('No repository matches', link(address('images', place.rest), 'Clear the filters'));
     }
     if (place.rest) {
-        return empty('This folder has nothing that you may see', link('#/images', 'Back to the top'));
+        return empty('This folder has no repositories that you can see', link('#/images', 'Show all folders'));
     }
-    return empty('No images yet', h('p', {}, 'A repository appears here with its first push, if you may pull from it.'),
+    return empty('No images yet',
+        h('p', {}, 'A repository appears here after its first push, if you have permission to pull from it.'),
         copyable(`docker push ${location.host}/team/app:1.0`));
 }
 
@@ -98,7 +100,7 @@ function noRepositories(place) {
  */
 export function readOnlyNote({repositories, text, since, by}) {
     return h('p', {class: 'note wait'}, repositories === '**' ? 'All repositories are' : `${repositories} is`,
-        ' read-only since ', moment(since), `, by ${by}`, text && `: ${text}`);
+        ' read-only since ', moment(since), `, set by ${by}`, text && `: ${text}`);
 }
 
 function repositoryHeads(place) {
@@ -129,6 +131,37 @@ function folderRow(folder, place) {
     ];
 }
 
+const LABEL_SHOWN = 200; /* Characters. */
+const LABELS_KEPT = 1000;
+const labelsByImage = new Map();
+
+/* A LABEL of a Dockerfile is in the image's config, which the list does not read. It takes a request for each image, so
+ * it is loaded only when the row becomes visible. If the request fails, the row has no description. */
+function labelDescription(name, digest) {
+    const key = `${name}@${digest}`, line = h('small', {class: 'about'}, labelsByImage.get(key));
+    const observer = new IntersectionObserver(async (entries) => {
+        if (!entries.some((one) => one.isIntersecting)) {
+            return;
+        }
+        observer.disconnect();
+        const found = await get(`repositories/${part(name)}/images/${digest}`).catch(() => null);
+        const text = String(found?.config?.labels?.[DESCRIPTION_LABEL] ?? '');
+
+        line.textContent = showControls(text.length > LABEL_SHOWN ? `${text.slice(0, LABEL_SHOWN)}...` : text);
+        if (labelsByImage.size >= LABELS_KEPT) {
+            labelsByImage.clear();
+        }
+        if (found) {
+            labelsByImage.set(key, line.textContent);
+        }
+    });
+
+    if (!labelsByImage.has(key)) {
+        observer.observe(line);
+    }
+    return line;
+}
+
 function repositoryRow(entry, place) {
     const {name, kind, description, newest, pipeline, stage: stageName} = entry;
     const about = [kind === 'chart' && 'Helm chart', kind === 'artifact' && 'Artifact', description].filter(Boolean);
@@ -136,7 +169,8 @@ function repositoryRow(entry, place) {
     return [
         [icon({chart: 'chart', artifact: 'file'}[kind] ?? 'image'),
             link(address('repository', name), nameInFolder(name, place)),
-            about.length > 0 && h('small', {class: 'about'}, about.join(' · '))],
+            about.length > 0 ? h('small', {class: 'about'}, about.join(' · '))
+                : newest && labelDescription(name, newest.digest)],
         [newest && versionLines(name, newest), stageName && h('small', {}, 'in ',
             link(address('stage', `${pipeline}/${stageName}`), `${pipeline} / ${stageName}`))],
         ...amountCells(entry, newest?.since, newest?.by)

@@ -1,6 +1,6 @@
 /* A repository and its tags. */
 
-import {repositoryActions, tagActions} from './actions.js';
+import {deleteSelectedButton, repositoryActions, tagActions, tagSelector} from './actions.js';
 import {address, link} from './addresses.js';
 import {get, optional, part} from './calls.js';
 import {copyable, filterField, folded} from './controls.js';
@@ -15,7 +15,7 @@ const REPOSITORY_TABS = [['tags', 'Tags'], ['readme', 'README']];
 const TAG_ORDERS = [['newest', 'Newest'], ['version', 'Version'], ['name', 'Name']];
 const ALSO_SHOWN = 4;
 const CONFIGS_ASKED = 12; /* About a screen of tags. */
-const DESCRIPTION_LABEL = 'org.opencontainers.image.description';
+export const DESCRIPTION_LABEL = 'org.opencontainers.image.description';
 
 /**
  * The lines that fetch it, for the clients of its type.
@@ -31,7 +31,7 @@ export function pullCommands(reference, type = 'image') {
     }
     return [
         copyable(`docker pull ${reference}`),
-        folded('For podman, Kubernetes, a Dockerfile',
+        folded('For Podman, Kubernetes or a Dockerfile',
             [`podman pull ${reference}`, `image: ${reference}`, `FROM ${reference}`].map((line) => copyable(line)))
     ];
 }
@@ -44,7 +44,7 @@ function helmCommands(reference) {
 
     return [
         copyable(`helm install ${lastName(name)} ${from}`),
-        folded('To download it, or see its values', copyable(`helm pull ${from}`), copyable(`helm show values ${from}`))
+        folded('Download it or show its values', copyable(`helm pull ${from}`), copyable(`helm show values ${from}`))
     ];
 }
 
@@ -77,9 +77,7 @@ export const repository = {
     draw({name, newest, description, list, about, readme}, place) {
         return [
             repositoryPath(name, false),
-            heading(name, about?.pipeline &&
-                link(address('stage', `${about.pipeline}/${about.stage}`), `Stage ${about.stage} of ${about.pipeline}`),
-            repositoryActions(about)),
+            heading(name, about?.pipeline && pipelineLink(about), repositoryActions(about)),
             description && h('p', {class: 'lead'}, description),
             h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
             tabs(place, REPOSITORY_TABS),
@@ -88,6 +86,24 @@ export const repository = {
         ];
     }
 };
+
+/* A repository of receipts belongs to a pipeline, but to none of its stages. */
+function pipelineLink({pipeline, stage: name}) {
+    return name ? link(address('stage', `${pipeline}/${name}`), `Stage ${name} of ${pipeline}`)
+        : link(address('board', pipeline), `Receipts of ${pipeline}`);
+}
+
+/* The list of tags leaves out those of attachments, but the repository's count includes them. */
+function noTags(name, about) {
+    if (about?.pipeline && !about.stage) {
+        return empty('This repository stores receipts',
+            `The pipeline ${about.pipeline} writes a receipt here for each promotion. You cannot push to it. To read `,
+            'a receipt, run ', code('caisson promotion receipt ID'), '.');
+    }
+    return empty(about?.tags > 0 ? 'No tagged images' : 'No tags',
+        about?.tags > 0 && h('p', {}, 'Tags of signatures and other attachments are not listed here.'),
+        about?.may_push && copyable(`docker push ${location.host}/${name}:TAG`));
+}
 
 let knownConfigs = new Map(); /* Of the last load, by digest. */
 
@@ -108,31 +124,33 @@ function tagsPart(name, {tags, last}, about, place) {
     const {q, order = 'newest'} = place.query;
 
     if (tags.length === 0 && !q) {
-        return empty('No tags', copyable(`docker push ${location.host}/${name}:TAG`));
+        return noTags(name, about);
     }
     return [
         h('div', {class: 'tag-tools'}, filterField(place, 'Filter by tag'),
             h('p', {class: 'choices soft'}, 'Sort by', TAG_ORDERS.map(([id, label]) => h('a', {
                 href: address(place.view, place.rest, {q, order: id}), 'aria-current': id === order && 'true'
             }, label)))),
-        tags.length > 0 ? tagTable(name, tags, about) : h('p', {}, 'No tag has this in it.'),
+        tags.length > 0 ? tagTable(name, tags, about) : h('p', {}, 'No tag matches this filter.'),
+        about?.may_delete && tags.length > 1 && h('p', {class: 'actions'}, deleteSelectedButton(name)),
         nextPage(place, last)
     ];
 }
 
 /* A column that is empty in every row is left out. */
 function tagTable(name, tags, about) {
-    const rows = tags.map((tag) => tagCells(name, tag, about));
+    const rows = tags.map((tag) => tagCells(name, tag, about, about?.may_delete && tags.length > 1));
     const heads = Object.keys(rows[0]).filter((head) => rows.some((row) => row[head]));
 
     return table(heads, rows.map((row) => heads.map((head) => row[head])), 'tags');
 }
 
-function tagCells(name, entry, about) {
+function tagCells(name, entry, about, isSelectable) {
     const {tag, digest, type, since, by, ends, bytes: size, platforms, also_in: alsoIn, vulnerabilities: scan} = entry;
 
     return {
-        tag: [link(imageAddress(name, digest), tag), ends && h('small', {}, 'expires ', moment(ends))],
+        tag: [isSelectable && tagSelector(entry), link(imageAddress(name, digest), tag),
+            ends && h('small', {}, 'expires ', moment(ends))],
         type: type !== 'image' && (type === CHART_TYPE ? 'Helm chart' : code(type ?? 'unknown')),
         scan: scan && type === 'image' && scanSummary(scan),
         'also in': alsoIn.length > 0 && h('span', {title: alsoIn.join('\n')},

@@ -7,8 +7,8 @@ import {ago, code, duration, moment} from './formats.js';
 import {referenceLink} from './references.js';
 
 const WORKER_MARKS = {idle: 'good', scanning: 'good', 'no database': 'wait', absent: 'bad'};
-const SCAN_REASONS = {promotion: 'a promotion waits', request: 'asked for', new: 'new', production: 'in production',
-    stage: 'in a stage', pulled: 'pulled lately', old: 'not in use'};
+const SCAN_REASONS = {promotion: 'a promotion is waiting', request: 'requested', new: 'new',
+    production: 'in production', stage: 'in a stage', pulled: 'pulled recently', old: 'not in use'};
 
 /** @type {import('./views.js').View} */
 export const scans = {
@@ -23,17 +23,19 @@ export const scans = {
             scanners.length > 0
                 ? table(['scanner', 'tool', 'workers', 'database', 'running', 'waiting', 'failed'],
                     scanners.map(scannerRow))
-                : empty('No scanner is set up', 'With Trivy or Grype, the registry scans every image. Begin with ',
+                : empty('No scanner is set up',
+                    'The registry can scan images with Trivy or Grype. To set this up, see ',
                     code('caisson scanner create --help'), '.'),
             workers.length > 0 && section('Workers',
                 table(['worker', 'scanner', 'version', 'state', 'database', 'last seen'], workers.map(workerRow))),
             waiting.length > 0 && section('Waiting images',
-                table(['image', 'platform', 'scanner', 'why', 'place', 'ready in'], waiting.map(waitingScanRow))),
+                table(['image', 'platform', 'scanner', 'reason', 'position', 'ready in'], waiting.map(waitingScanRow))),
             failures.length > 0 && section('Failures',
                 table(['image', 'platform', 'scanner', 'when', 'cause'], failures.map((one) =>
                     [referenceLink(one), one.platform, one.scanner, [ago(one.time), ' ago'], one.cause]))),
             scanners.some((one) => one.more) &&
-                h('p', {class: 'after soft'}, 'There are more: ', code('caisson scan list --first 300'), ' lists them.')
+                h('p', {class: 'after soft'}, 'Not all entries are shown. To list more, run ',
+                    code('caisson scan list --first 300'), '.')
         ];
     }
 };
@@ -42,7 +44,7 @@ function databaseAge(time, isOld = false) {
     if (!time) {
         return 'none';
     }
-    return isOld ? mark('bad', ago(time), ' old: too old') : [ago(time), ' old'];
+    return isOld ? mark('bad', ago(time), ' old (outdated)') : [ago(time), ' old'];
 }
 
 function scannerRow({name, tool, workers, absent_since: absent, database_time: time, database_is_old: isOld, running,

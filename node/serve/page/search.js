@@ -37,8 +37,8 @@ export const search = {
             found.length > 0 && section('Images', table(['image', 'tags', 'commit'], found.map((one) =>
                 [referenceLink(one), one.tags.join(', '), one.commit && code(short(one.commit), one.commit)]))),
             vulnerabilities.length > 0 && section('Vulnerabilities', findings(vulnerabilities)),
-            inPackage.findings.length > 0 && section('Vulnerabilities of this package', findings(inPackage.findings)),
-            sound.length > 0 && section('Images with this package, without a known vulnerability in it',
+            inPackage.findings.length > 0 && section('Vulnerabilities in this package', findings(inPackage.findings)),
+            sound.length > 0 && section('Images in which this package has no known vulnerability',
                 installedTable(sound))
         ].filter(Boolean);
 
@@ -48,12 +48,12 @@ export const search = {
                 : empty('Nothing found', 'Try a name, tag, digest, commit, CVE or package.'),
             coverage && coverageLine(coverage),
             installed.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
-                after: installed.last}), 'Look for this package in further images')),
+                after: installed.last}), 'Search more images for this package')),
             inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
-                last: inPackage.last}), 'Look for its vulnerabilities in further scan reports')),
+                last: inPackage.last}), 'Search more scan reports for vulnerabilities in this package')),
             isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
-                ? ['There is more: ', code('caisson image list --cve'), ' lists it all.']
-                : 'There is more: type a longer part.')
+                ? ['Not all results are shown. To list them all, run ', code('caisson image list --cve'), '.']
+                : 'Not all results are shown. Enter a longer search term.')
         ];
     }
 };
@@ -65,6 +65,6 @@ function installedTable(list) {
 
     return table(['image', 'version', 'stage'], [...rows.values()].map((one) => [
         one.tags.length > 0 ? link(address('image', nameOf(one)), nameOf(one)) : referenceLink(one),
-        one.is_cut && !one.version ? 'not known: its list of packages is too long' : one.version,
+        one.is_cut && !one.version ? 'unknown, because the package list is too long' : one.version,
         one.stage && link(address('stage', `${one.pipeline}/${one.stage}`), one.stage)]));
 }

@@ -7,7 +7,7 @@ import {act, say, sentence, whyNot} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {h, heading, onlyThere, path, table} from './elements.js';
 import {bytes, code, count} from './formats.js';
-import {settingFields, settingLabel, settingOf, settingText} from './setting_form.js';
+import {settingInputs, settingLabel, settingOf, settingText} from './setting_form.js';
 import {SETTING_KINDS} from './settings.js';
 
 const PREVIEW_TAGS = 20;
@@ -36,9 +36,10 @@ export const setting = {
         return [
             path(link('#/settings', 'Settings'), link(address('settings', '', {tab: noun}), title)),
             heading(name || `New ${one}`, name !== '' && button('Delete', () => reviewSetting(opened, name), 'danger')),
-            h('p', {class: 'soft'}, purpose, ' Write lists with commas, times like 12h or 30d, and sizes like 20GiB.'),
+            h('p', {class: 'soft'}, purpose, ' Separate the items of a list with commas. ',
+                'Write durations like 12h or 30d, and sizes like 20GiB.'),
             h('div', {class: 'setting'},
-                form('setting', 'Review changes', review, settingFields(fields, given)),
+                form('setting', 'Review changes', review, settingInputs(noun, fields, given)),
                 yaml && h('div', {}, h('h2', {}, 'As YAML'), settingYaml(yaml, 'caisson apply -f FILE'),
                     noun === 'retention' &&
                         foldedAnswer('What it would remove now', () => retentionPreview({retention: name}))))
@@ -48,7 +49,7 @@ export const setting = {
 
 async function loadSetting(noun, name) {
     if (!Object.hasOwn(SETTING_KINDS, noun)) {
-        throw new Refusal(404, {message: 'there is no such kind of settings'});
+        throw new Refusal(404, {message: 'there is no such kind of setting'});
     }
     const {form: {fields}, documents, yaml} = await get('config', {kind: noun});
     const at = documents.findIndex((one) => one.name === name);
@@ -87,7 +88,7 @@ function reviewSetting(opened, name, wanted) {
                 noun === 'retention' && await retentionPreview(wanted ? {} : {without: name}, wanted),
                 patterns.map(({message, warning}) => h('p', {class: warning ? 'wait' : ''}, message)),
                 warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
-                waits && h('p', {class: 'wait'}, `This will wait for the approval of the pipeline ${waits.pipeline}.`)
+                waits && h('p', {class: 'wait'}, `This change needs approval in the pipeline ${waits.pipeline}.`)
             ];
         },
         async action() {
@@ -111,8 +112,8 @@ async function settingRequest({noun, yaml: before}, name, wanted) {
 
     if (yaml[documents.findIndex((one) => one.name === name)] !== before) {
         throw new Refusal(409, {message: before
-            ? 'somebody else has changed it since you opened it: reload the page to see how it is now'
-            : `there is already a ${SETTING_KINDS[noun].one} ${name}: choose another name, or open that one`});
+            ? 'someone else has changed it since you opened it. Reload the page to see the current values'
+            : `there is already a ${SETTING_KINDS[noun].one} ${name}. Choose another name, or edit the existing one`});
     }
     return wanted ? {revision, settings: {[list]: [wanted]}}
         : {revision, prune: true, settings: {[list]: lists[list].filter((one) => one[fields[0].api] !== name)}};
@@ -167,8 +168,8 @@ export async function retentionPreview(query, rule) {
  */
 export function settingYaml(yaml, command) {
     return [h('pre', {}, yaml), copyable(command), h('p', {class: 'after soft'},
-        'If your settings are in Git, change them there: the next ', code('caisson apply'),
-        ' undoes what is changed here.')];
+        'If you keep your settings in Git, change them there. Otherwise the next ', code('caisson apply'),
+        ' reverts the changes that you make here.')];
 }
 
 /**

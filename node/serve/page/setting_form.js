@@ -1,21 +1,25 @@
 /* The fields of any kind of settings, made from its description (GET /config?kind=), and the way back from them. */
 
+import {folded} from './controls.js';
 import {h} from './elements.js';
 
 /* Where the name in files is no plain label. */
 const SETTING_LABELS = {
     url: 'URL', url_secret: 'File with the URL', max_bytes: 'Size limit', max_tags: 'Tag limit', bytes: 'Size limit',
-    auth_hosts: 'Login hosts', database_max_age: 'Oldest database', push: 'Pushes go to', fresh: 'Fresh for',
-    fixed: 'Fixed tags', direct: 'Direct pulls', undo: 'Undo for', pulled: 'Pulled within', within: 'Pushed within',
+    auth_hosts: 'Authentication hosts', database_max_age: 'Maximum database age', push: 'Push target',
+    fresh: 'Cache tags for', fixed: 'Fixed tags', direct: 'Direct pulls', undo: 'Undo period',
+    pulled: 'Pulled within', within: 'Pushed within', gone: 'Keep tags deleted upstream for',
     secret: 'File with the secret', credentials: 'File with the credentials'
 };
-/* Where the description speaks of files, or says nothing. */
+/* Hints by the name of the field, where the API's description is about files or is too short for a form. */
 const SETTING_HINTS = {
-    'Its name': 'It cannot be changed later',
-    'False: only promotions take its images': 'If not, only promotions take its images',
-    'Events wait; if omitted, it stays as it is': 'Events wait',
-    'The receiver; an export has only its host': 'The receiver. Once it is saved, only its host is shown'
+    name: 'You cannot change the name later',
+    direct: 'If this is off, only promotions can use the images of this remote',
+    paused: 'Events are queued while the webhook is paused',
+    url: 'The URL of the receiver. After you save it, only its host is shown'
 };
+/* For kinds with many fields: the ones that are always shown. */
+const MAIN_FIELDS = {remote: ['name', 'preset', 'upstream', 'credentials']};
 
 /**
  * The label of a field.
@@ -38,13 +42,27 @@ export function settingText(value) {
 }
 
 /**
+ * The content of a setting's form. Rarely used fields are folded away, unless they have a value.
+ * @param {string} noun
+ * @param {any[]} fields their description
+ * @param {Object<string, any>} given
+ */
+export function settingInputs(noun, fields, given) {
+    const isShown = ({name}) => !MAIN_FIELDS[noun] || MAIN_FIELDS[noun].includes(name) || name in given;
+    const advanced = fields.filter((one) => !isShown(one));
+
+    return [settingFields(fields.filter(isShown), given),
+        advanced.length > 0 && folded('Advanced settings', settingFields(advanced, given))];
+}
+
+/**
  * The inputs for a document. They are named as in files: "keep.newest".
  * @param {any[]} fields their description
  * @param {Object<string, any>} given
  * @param {string} [prefix]
  * @returns {HTMLElement}
  */
-export function settingFields(fields, given, prefix = '') {
+function settingFields(fields, given, prefix = '') {
     return h('div', {class: 'fields'}, fields.map((one) => (one.fields
         ? h('fieldset', {}, h('legend', {}, one.about),
             settingFields(one.fields, given[one.name] ?? {}, `${prefix}${one.name}.`))
@@ -57,20 +75,21 @@ function settingField(described, value, name) {
 
     return h('div', {},
         described.type === 'bool' ? h('label', {class: 'tick'}, input, label) : h('label', {}, label, input),
-        h('small', {id: `about-${name}`}, SETTING_HINTS[described.about] ?? described.about));
+        h('small', {id: `about-${name}`},
+            (described.api !== 'repositories' && SETTING_HINTS[name]) || described.about));
 }
 
 function settingInput({type, about, words, default: usual}, value, attributes) {
-    const text = settingText(value);
+    const text = settingText(value), noWord = attributes.name === 'preset' ? 'detect from the upstream URL' : 'none';
 
     if (type === 'bool') {
         return h('input', {...attributes, type: 'checkbox', checked: value ?? usual});
     }
     if (type === 'text' && words) {
         return h('select', attributes, [...usual ? [] : [''], ...words.split(' ')].map((word) =>
-            h('option', {value: word, selected: word === (value ?? usual)}, word || 'none')));
+            h('option', {value: word, selected: word === (value ?? usual)}, word || noWord)));
     }
-    if (about.endsWith('as PEM')) {
+    if (about.includes('PEM')) {
         return h('textarea', {...attributes, rows: 4, spellcheck: 'false'}, text);
     }
     return h('input', {...attributes, value: text, autocomplete: 'off', spellcheck: 'false',

@@ -27,13 +27,13 @@ export const SETTING_KINDS = {
         one: 'remote',
         purpose: 'A remote serves and caches the images of another registry, such as Docker Hub.',
         load: async () => (await get('remotes', {nodes: 'all'})).remotes.map(remoteFacts),
-        heads: ['remote', 'registry', 'state', 'last good answer', 'pulls left', 'size'],
+        heads: ['remote', 'registry', 'state', 'last success', 'pulls left', 'size'],
         row: remoteRow
     },
     mirror: {
         title: 'Mirrors',
         one: 'mirror',
-        purpose: 'A mirror fetches images of a remote or of another cluster before anybody asks for them.',
+        purpose: 'A mirror fetches images from a remote or another cluster before they are requested.',
         load: async () => (await get('mirrors')).mirrors.map(mirrorFacts),
         heads: ['mirror', 'source', 'state', 'up to date', 'tags'],
         row: mirrorRow
@@ -41,15 +41,15 @@ export const SETTING_KINDS = {
     virtual: {
         title: 'Virtual repositories',
         one: 'virtual repository',
-        purpose: 'A virtual repository gives one name to the images of several namespaces and remotes.',
+        purpose: 'A virtual repository serves the images of several namespaces and remotes under one name.',
         load: async () => (await get('virtuals')).virtuals,
-        heads: ['name', 'members, in order', 'pushes go to'],
+        heads: ['name', 'members, in order', 'push target'],
         row: ({name, members, push}) => [settingLink('virtual', name), members.join(', '), push]
     },
     retention: {
         title: 'Retention',
         one: 'retention rule',
-        purpose: 'A retention rule says which tags to keep. The other tags that it matches are removed.',
+        purpose: 'A retention rule specifies which tags to keep. The other tags that it matches are removed.',
         load: async () => (await get('retention')).retention,
         heads: ['rule', 'repositories', 'keeps', 'changed by'],
         row: retentionRow,
@@ -58,7 +58,7 @@ export const SETTING_KINDS = {
     quota: {
         title: 'Quotas',
         one: 'quota',
-        purpose: 'A quota limits the size and the tags of repositories. Pushes beyond it are refused.',
+        purpose: 'A quota limits the size and tag count of repositories. Pushes that exceed it are rejected.',
         load: loadQuotas,
         heads: ['repositories', 'size', 'share used', 'tags'],
         row: (one) => quotaRow(one, 'quota')
@@ -66,7 +66,7 @@ export const SETTING_KINDS = {
     cache: {
         title: 'Caches',
         one: 'cache',
-        purpose: 'A cache holds what builds can make again. When it is full, images are evicted.',
+        purpose: 'A cache stores images that builds can recreate. When it is full, images are evicted.',
         load: async () => (await get('caches')).caches,
         heads: ['repositories', 'size', 'share used', 'tags'],
         row: (one) => quotaRow(one, 'cache')
@@ -74,12 +74,12 @@ export const SETTING_KINDS = {
     webhook: {
         title: 'Webhooks',
         one: 'webhook',
-        purpose: 'A webhook tells a chat or a program of pushes, promotions and other events.',
+        purpose: 'A webhook notifies a chat or a program of pushes, promotions and other events.',
         load: async () => (await get('webhooks')).webhooks.map(webhookFacts),
         heads: ['webhook', 'receiver', 'state', 'waiting'],
         row: webhookRow,
-        below: (all) => all.some((one) => one.skipped.length > 0) && section('Events that receivers refused',
-            table(['webhook', 'event', 'skipped', 'why'], all.flatMap(skippedRows)))
+        below: (all) => all.some((one) => one.skipped.length > 0) && section('Events that receivers rejected',
+            table(['webhook', 'event', 'skipped', 'reason'], all.flatMap(skippedRows)))
     },
     scanner: {
         title: 'Scanners',
@@ -127,7 +127,8 @@ function settingList(noun, entries) {
 
     if (entries.length === 0) {
         return empty(`There is no ${one}`, purpose,
-            me.administrator && [` Begin with “New ${one}”, or with `, code(`caisson ${noun} --help`), '.']);
+            me.administrator &&
+                [` To create one, choose “New ${one}” or see `, code(`caisson ${noun} --help`), '.']);
     }
     return [
         h('p', {class: 'soft'}, purpose),
@@ -142,10 +143,10 @@ function backupFacts(time) {
     const help = code('caisson backup create --help');
 
     return time ? [
-        h('p', {class: 'lead'}, 'The last complete backup ended ', ago(time), ' ago, at ', moment(time), '.'),
-        h('p', {class: 'soft'}, 'Backups are made from another machine: see ', help, '.')
+        h('p', {class: 'lead'}, 'The last complete backup finished ', ago(time), ' ago, at ', moment(time), '.'),
+        h('p', {class: 'soft'}, 'You create backups from another machine. See ', help, '.')
     ] : empty('No backup has been completed',
-        'Copies on several nodes do not help against the loss of all of them. Begin with ', help, '.');
+        'Replication does not protect you if all nodes are lost. To create a backup, see ', help, '.');
 }
 
 function settingLink(noun, name) {
@@ -164,12 +165,12 @@ function remoteState({offline, state: {frozen: freeze, up, trouble}}) {
         return mark('wait', `frozen by ${freeze.by}: ${freeze.reason}`);
     }
     if (offline) {
-        return 'is not asked';
+        return 'offline (never contacted)';
     }
     if (up === undefined) {
-        return 'was not asked lately';
+        return 'not contacted recently';
     }
-    return up ? mark('good', 'answers') : mark('bad', trouble ?? 'does not answer');
+    return up ? mark('good', 'reachable') : mark('bad', trouble ?? 'unreachable');
 }
 
 /* Cut the time to minutes: otherwise each request to the registry would redraw the view. */
@@ -200,10 +201,10 @@ function mirrorRow({name, of, repositories, failed, complete, tags, waits}) {
     return [
         settingLink('mirror', name),
         of,
-        waits ? mark('wait', `waits: ${waits}`)
-            : failed > 0 ? mark('bad', repositories === 0 ? 'chose nothing'
+        waits ? mark('wait', `waiting: ${waits}`)
+            : failed > 0 ? mark('bad', repositories === 0 ? 'no repository was selected'
                 : `${failed} of ${count(repositories, 'repository', 'repositories')} failed`)
-                : mark('good', 'works'),
+                : mark('good', 'healthy'),
         complete ? [ago(complete), ' ago'] : 'not yet',
         String(tags)];
 }
@@ -217,7 +218,7 @@ function webhookState({condition, recovered, error, failing_since: since}) {
     if (condition === 'paused') {
         return mark('wait', recovered ? 'paused, because the cluster was restored or recovered' : 'paused');
     }
-    return condition === 'failing' ? [mark('bad', error), since && [' for ', ago(since)]] : mark('good', 'works');
+    return condition === 'failing' ? [mark('bad', error), since && [' for ', ago(since)]] : mark('good', 'healthy');
 }
 
 function webhookRow(webhook) {
@@ -252,8 +253,8 @@ function keepText({all, newest, images, versions, within, pulled}) {
         newest > 0 && (newest === 1 ? 'the newest' : `the newest ${newest}`),
         images > 0 && (images === 1 ? 'the newest image' : `the newest ${images} images`),
         versions > 0 && (versions === 1 ? 'the highest version' : `the ${versions} highest versions`),
-        within && `those pushed in the last ${within}`,
-        pulled && `those pulled in the last ${pulled}`].filter(Boolean).join(', ');
+        within && `tags pushed in the last ${within}`,
+        pulled && `tags pulled in the last ${pulled}`].filter(Boolean).join(', ');
 }
 
 function quotaRow({repositories, bytes: used, max_bytes: most, tags, max_tags: tagsMost}, noun) {

@@ -28,9 +28,10 @@ export const stage = {
             get('holds'),
             get(`${stagePath}/history`, {pipeline, n: REVISIONS_SHOWN, before: query.before}),
             get('pipelines')]);
+        const next = query.at ? [] : stagesAfter(pipelines, {pipeline, stage: name, may_promote: true});
 
         return {pipeline, name, images, revisions, freezes: holds.filter((hold) => concerns(hold, pipeline, name)),
-            next: stagesAfter(pipelines, {pipeline, stage: name, may_promote: true})};
+            next: await Promise.all(next.map((one) => withArrived(one, images.rows)))};
     },
     draw({pipeline, name, images: {rows, last, isCut}, revisions, freezes, next}, place) {
         const showThen = ({at}) => {
@@ -51,9 +52,10 @@ export const stage = {
                     rows.length > 0 ? table(['image', 'version', 'updated'], rows.map((row) => stageRow(row, next)))
                         : noImages(place),
                     nextPage(place, last),
-                    isCut && h('p', {class: 'soft'}, 'There are more, which ', code('caisson stage show'), ' lists.')),
+                    isCut && h('p', {class: 'soft'}, 'Not all images are shown. To list them all, run ',
+                        code('caisson stage show'), '.')),
                 section('Changes', revisions.length > 0 ? revisionTable(place, revisions)
-                    : empty('No promotion yet', 'Each promotion into this stage appears here, with a way back.'),
+                    : empty('No promotions yet', 'Promotions to this stage appear here, with a rollback link.'),
                     olderRevisions(place, revisions)))
         ];
     }
@@ -73,6 +75,21 @@ async function imagesNow(pipeline, name, q, after) {
     };
 }
 
+const TARGETS_COMPARED = 100;
+
+/* Adds "arrived" to a next stage: the repositories among rows whose newest image is already there. */
+async function withArrived({pipeline, stage: to, targetOf}, rows) {
+    const {repositories} = rows.some((row) => row.mayPromote)
+        ? await get('repositories', {pipeline, stage: to, order: 'newest', n: TARGETS_COMPARED}) : {repositories: []};
+    const hasArrived = ({repository: name, digest}) => {
+        const newest = repositories.find((one) => one.name === targetOf(name))?.newest;
+
+        return newest && [newest, ...newest.channels ?? []].some((one) => one.digest === digest);
+    };
+
+    return {pipeline, stage: to, arrived: rows.filter(hasArrived).map((row) => row.repository)};
+}
+
 const THEN_SHOWN = 500;
 
 /* The images at an earlier time. The API has no times for these tags, but the history next to them has. */
@@ -88,14 +105,15 @@ async function imagesThen(stagePath, pipeline, at) {
 
 function noImages({query}) {
     return query.q || query.at ? empty(query.q ? 'No name matches' : 'No images at that time')
-        : empty('No images yet', 'Push one to the first stage of the pipeline, and promote it from there.');
+        : empty('No images yet', 'Push an image to the first stage of the pipeline, and promote it from there.');
 }
 
 /* next: the stages to which its images can be promoted. */
 function stageRow(row, next) {
     const {repository: name, mayPromote, since, by} = row, tag = tagToPromote(row);
-    const asks = mayPromote && tag && next.map(({pipeline, stage: to}) => h('div', {},
-        h('a', {class: 'ask', href: address('ask', `${pipeline}/${to}/${name}:${tag}`)}, `Promote to ${to}`)));
+    const asks = mayPromote && tag && next.map(({pipeline, stage: to, arrived}) => h('div', {}, arrived.includes(name)
+        ? h('small', {}, `Already in ${to}`)
+        : h('a', {class: 'ask', href: address('ask', `${pipeline}/${to}/${name}:${tag}`)}, `Promote to ${to}`)));
 
     return [link(address('repository', name), lastName(name)), tag && [versionLines(name, row), asks],
         since && [ago(since), ' ago by ', by]];
@@ -108,7 +126,7 @@ function revisionTable(place, revisions) {
     const wayBack = (revision) => h('div', {},
         h('a', {class: 'ask', href: address('rollback', `${place.rest}/${revision}`)}, 'Roll back to this'));
 
-    return table(['revision', 'what', 'requested by', 'approved by', 'when'], revisions.map((one, i) => [
+    return table(['revision', 'images', 'requested by', 'approved by', 'when'], revisions.map((one, i) => [
         String(one.revision),
         [h('div', {}, movedImages(one)), h('small', {}, one.reason),
             (i > 0 || place.query.before) && wayBack(one.revision)],
@@ -141,9 +159,9 @@ function peopleBehind({approvals = [], overrides = []}) {
     const people = [
         ...approvals.map(({actor, comment}) => h('span', {title: comment}, actor)),
         ...overrides.map(({actor, gates, reason}) =>
-            h('span', {class: 'bad', title: reason}, `${actor} bypassed ${gates}`))];
+            h('span', {class: 'bad', title: reason}, `${actor} overrode ${gates}`))];
 
-    return people.length > 0 ? people.flatMap((one, i) => (i > 0 ? [', ', one] : [one])) : 'gates only';
+    return people.length > 0 ? people.flatMap((one, i) => (i > 0 ? [', ', one] : [one])) : 'no approver';
 }
 
 function olderRevisions(place, revisions) {
@@ -168,8 +186,9 @@ function askToFreeze(pipeline, name) {
         const waiting = promotions.filter((one) => one.to === name).map((one) => namesOf(one.items));
 
         return [
-            h('p', {}, `Nothing is promoted or imported into ${name} while it is frozen. Pulls go on.`),
-            facts(['Open promotions', someNames(waiting), last ? 'perhaps more' : waiting.length === 0 && 'none'])];
+            h('p', {}, `Nothing is promoted or imported into ${name} while it is frozen. Pulls still work.`),
+            facts(['Open promotions', someNames(waiting),
+                last ? 'and possibly more' : waiting.length === 0 && 'none'])];
     };
 
     askToHold({title: `Freeze ${name}?`, preview, verb: `Freeze ${name}`, route: 'holds',

@@ -26,7 +26,8 @@ export const tagHistory = {
                 ? table(['image', 'from', 'until', 'set by'], intervals.map((one) => intervalRow(name, tag, one)))
                 : empty('No history', 'This repository has no record of such a tag.'),
             nextPage(place, last),
-            cutUntil && h('p', {class: 'after soft'}, 'What ended before ', moment(cutUntil), ' may have been removed.')
+            cutUntil &&
+                h('p', {class: 'after soft'}, 'History from before ', moment(cutUntil), ' may have been removed.')
         ];
     }
 };
@@ -36,7 +37,7 @@ function intervalRow(name, tag, {digest, version, is_present: isPresent, since, 
     const label = [version && version !== tag && `${version} `, code(short(digest), digest)];
 
     return [
-        isPresent ? link(imageAddress(name, digest), label) : [label, h('small', {}, ' no longer here')],
+        isPresent ? link(imageAddress(name, digest), label) : [label, h('small', {}, ' no longer in this repository')],
         moment(since),
         until
             ? [moment(until), deletedBy !== null && [' ', mark('bad', 'tag deleted', deletedBy && ` by ${deletedBy}`)]]

@@ -28,7 +28,7 @@ export const usage = {
         return [
             heading('Usage', periodChoice(place)),
             drawPlots('the registry', total, trafficPlots(total.series)),
-            section('Repositories that you may pull from', h('div', {class: 'plots'},
+            section('Repositories that you can pull from', h('div', {class: 'plots'},
                 rankingCard('Most pulls of all time', null, linked(pulled), 'number'),
                 rankingCard('Largest', null, linked(largest), 'bytes'))),
             cached && section(`Cache of ${remote}`,
@@ -63,7 +63,7 @@ function trafficPlots({stored_bytes: stored, pulls, pushes}) {
 function cachePlot({hits, misses}) {
     const all = sumOf(hits) + sumOf(misses);
 
-    return {title: 'Answered from the cache', series: [['hits', 'Hits'], ['misses', 'Misses']],
+    return {title: 'Served from the cache', series: [['hits', 'Hits'], ['misses', 'Misses']],
         figure: all === 0 ? '–'
             : [`${Math.floor(100 * sumOf(hits) / all)}% `, h('small', {}, `of ${count(all, 'request')}`)]};
 }

@@ -44,7 +44,7 @@ function tagMove(item, {name, expect, expect_version: before}) {
         return h('li', {}, h('b', {}, name), ': new', item.version !== name && [', for ', after]);
     }
     return h('li', {}, h('b', {}, name), ': ',
-        expect === item.digest ? ['is ', after, ' already'] : [image(item.target, expect, before), ' → ', after]);
+        expect === item.digest ? ['already at ', after] : [image(item.target, expect, before), ' → ', after]);
 }
 
 /* Every tag that the item sets, and the channels that it leaves behind. */
@@ -53,7 +53,7 @@ export function tagMoves(item, behind = []) {
 
     return h('ul', {class: 'moves'}, [...item.tags].sort((a, b) => rank(a) - rank(b)).map((tag) => tagMove(item, tag)),
         item.tags.length === 0 && h('li', {}, 'No tag moves.'),
-        behind.map((one) => h('li', {class: 'wait'}, h('b', {}, one.tag), ': stays at ',
+        behind.map((one) => h('li', {class: 'wait'}, h('b', {}, one.tag), ': remains at ',
             link(imageAddress(item.target, one.digest), versionName(one)))));
 }
 

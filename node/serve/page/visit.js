@@ -206,12 +206,12 @@ function explain(visiting, error) {
         visiting.shown = '';
         drawMain(visiting.place, [heading(sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
     } else if (error instanceof Refusal || error instanceof Silence) {
-        say('No answer. What you see may be old; trying again.', 'gone');
+        say('The registry is not responding, so what you see may be out of date. Retrying…', 'gone');
         visiting.stop();
         const retry = setTimeout(() => attend(visiting), RETRY_MS);
         visiting.stop = () => clearTimeout(retry);
     } else {
-        say(`This page has a mistake: ${error.message}`, 'bad');
+        say(`The web UI has an internal error: ${error.message}`, 'bad');
         throw error;
     }
 }

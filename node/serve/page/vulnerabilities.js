@@ -37,15 +37,15 @@ function gapsOf({reports, unscanned, absent, failures = [], waiting, unverified,
     return [
         waiting > 0 && `${count(waiting, 'scan is', 'scans are')} not done yet.`,
         ...failures.map((one) => `The scan by ${about(one)} failed: ${one.cause}`),
-        ...reports.map((one) => one.nothing && `The report of ${about(one)} says nothing: ${one.nothing}.`),
+        ...reports.map((one) => one.nothing && `The report from ${about(one)} has no result: ${one.nothing}.`),
         ...reports.flatMap((one) => (one.incomplete ?? []).map(({text}) =>
-            `The report of ${about(one)} is incomplete: ${text}.`)),
-        unverified > 0 && `${count(unverified, 'attachment is', 'attachments are')} not verified yet. That happens ` +
-            'when a promotion needs them.',
-        reports.length > 0 && unreported.length > 0 && `There is no report about ${unreported.join(', ')}.`,
+            `The report from ${about(one)} is incomplete: ${text}.`)),
+        unverified > 0 && `${count(unverified, 'attachment is', 'attachments are')} not verified yet. ` +
+            'Attachments are verified when a promotion needs them.',
+        reports.length > 0 && unreported.length > 0 && `There is no report for ${unreported.join(', ')}.`,
         absentPlatforms(absent),
         isUnreadable ? 'Some findings could not be read just now. The node that has them may be down.'
-            : isCut && 'Some reports are too long, or too many, to read.'].filter(Boolean);
+            : isCut && 'Some reports were not read, because they are too large or there are too many.'].filter(Boolean);
 }
 
 /* The numbers by severity. An image without a report, or with part of one, never looks clean. */
@@ -70,7 +70,16 @@ function findingCells({vulnerability, severity, package: name, version, is_fixab
         fixedIn ?? (isFixable ? 'a later version' : name && 'no fix yet')];
 }
 
-const FINDING_HEADS = ['found', 'severity', 'package', 'fixed in'];
+/* Stored findings have installed versions without their epoch (scan_version()), but fixed versions with it. */
+function epochNote(list) {
+    const hasEpoch = (version) => /^\d+:/.test(version ?? '');
+
+    return list.some((one) => hasEpoch(one.fixed_in) && one.version && !hasEpoch(one.version)) &&
+        h('p', {class: 'after soft'}, 'Installed versions are shown without their epoch, which is a prefix such as ',
+            code('1:'), '.');
+}
+
+const FINDING_HEADS = ['vulnerability', 'severity', 'package', 'fixed in'];
 const FINDINGS_MOST = 2000;
 const FINDINGS_SHOWN = 100; /* On one page. */
 
@@ -107,7 +116,7 @@ export function hasText(texts, q = '') {
  */
 export function vulnerabilitiesTab(scan, place, fileName) {
     if (!scan) {
-        return empty('No scanner looks at this repository', 'An administrator can add one with ',
+        return empty('No scanner is configured for this repository', 'An administrator can add one with ',
             code('caisson scanner create'), '.');
     }
     const heads = ['vulnerability', 'severity', 'package', 'version', 'fixed in', 'platforms'];
@@ -123,9 +132,10 @@ export function vulnerabilitiesTab(scan, place, fileName) {
         scan.list.length > 0 && tableTools(place, 'vulnerability', found.length, scan.list.length,
             exportButton(fileName, heads, async () => found.map(texts))),
         found.length > first && table(FINDING_HEADS, found.slice(first, end).map(findingCells)),
+        epochNote(found.slice(first, end)),
         nextPage(place, end < found.length ? String(end) : null),
-        unnamed > 0 && !scan.is_unreadable &&
-            h('p', {class: 'after soft'}, `${unnamed.toLocaleString()} more are only counted.`),
+        unnamed > 0 && !scan.is_unreadable && h('p', {class: 'after soft'},
+            `${unnamed.toLocaleString()} more are included in the counts, but not listed.`),
         h('ul', {class: 'after soft'}, scan.reports.map(reportLine))];
 }
 
@@ -135,11 +145,11 @@ function reportLine(report) {
     const marks = severityMarks(report.counts);
 
     return h('li', {}, report.is_attached ? [scanner ? lastName(scanner) : 'A report'] : ['The scanner ', signer],
-        platform && ` about ${platform}`,
+        platform && ` for ${platform}`,
         report.is_attached ? `, signed by ${signer}`
             : `, ${count(packages, 'package')}${system ? ` of ${system}` : ''}`,
-        time && [', ', ago(time), ' ago'], built && [', with a database of ', day(built)],
-        report.is_deleted && ' (deleted, but the newest)', marks.length > 0 && [': ', marks],
+        time && [', ', ago(time), ' ago'], built && [', with a database from ', day(built)],
+        report.is_deleted && ' (deleted, but still the newest report)', marks.length > 0 && [': ', marks],
         report.outcome === 'incomplete' && [' ', mark('count wait', 'incomplete')]);
 }
 
@@ -171,7 +181,7 @@ export async function allFindings(query) {
 export function coverageLine({complete, outdated = 0, incomplete, unreadable, not_scanned: unscanned}) {
     return h('p', {class: `after ${outdated + incomplete + unreadable + unscanned > 0 ? 'wait' : 'soft'}`},
         `Searched ${count(complete + outdated + incomplete, 'scanned image')} for vulnerabilities and packages`,
-        incomplete > 0 && `, ${incomplete.toLocaleString()} of them only in part`,
+        incomplete > 0 && `, ${incomplete.toLocaleString()} of them only partly`,
         `; ${count(unscanned, 'was', 'were')} not scanned. `,
         outdated > 0 && `${count(outdated, 'was', 'were')} scanned with an older database, which may lack the `
             + 'vulnerability: scan again with "caisson scan run IMAGE". ',
@@ -186,10 +196,10 @@ export function findings(list) {
     const rows = new Map(list.map((one) => [[nameOf(one), one.vulnerability, one.package, one.version].join(), one]));
     const release = ({repository: name, tag, digest}) => link(imageAddress(name, digest), `${name}:${tag}`);
 
-    return table(['image', ...FINDING_HEADS, 'stage', 'runs in', 'mended by'], [...rows.values()].map((one) => [
+    return [table(['image', ...FINDING_HEADS, 'stage', 'runs in', 'fixed by'], [...rows.values()].map((one) => [
         one.tags.length > 0 ? link(address('image', nameOf(one)), nameOf(one)) : referenceLink(one),
         ...findingCells(one),
         one.stage && link(address('stage', `${one.pipeline}/${one.stage}`), one.stage),
         one.runs_in.map((holder) => mark('place', holder)),
-        one.mended_by && release(one.mended_by)]));
+        one.mended_by && release(one.mended_by)])), epochNote(list)];
 }
