@@ -111,7 +111,8 @@ static const struct form_field remote_keep[] = {
 static const struct form_field remote[] = {
     NAME,
     {"upstream", FORM_TEXT, "The URL of the registry"},
-    {"preset", FORM_TEXT, "A preset for a known registry, such as docker-hub"},
+    {"preset", FORM_TEXT, "A preset for a known registry, such as docker-hub",
+     .words = "docker-hub ghcr quay mcr ecr-public k8s gitlab ecr acr gar caisson generic"},
     {"serves", FORM_TEXTS, "The registry hosts that this remote is a mirror for"},
     {"credentials", FORM_TEXT, "A file in the nodes' remote_credentials"},
     {"auth_hosts", FORM_TEXTS, "Other hosts that may receive the credentials", NO_ITEMS},
