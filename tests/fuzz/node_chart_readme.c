@@ -1,0 +1,35 @@
+/* Fuzz target: the archive of a Helm chart. The input is read as it is, and again with gzip around
+ * it, because random changes rarely leave a valid gzip stream. */
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "node/api/lists/chart_readme.h"
+#include "tests/lib/gzip.h"
+
+#define README_MAX 700u
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_readme(struct bytes archive)
+{
+    struct buffer out;
+    bool is_plain;
+
+    buffer_init(&out, README_MAX);
+    enum error error = chart_readme_read(archive, README_MAX, &out, &is_plain, NULL);
+
+    CHECK(error == OK || error == ERROR_NOT_FOUND || error == ERROR_INVALID);
+    CHECK(buffer_status(&out) == OK);
+    buffer_release(&out);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct buffer packed;
+
+    read_readme(bytes_of(data, size));
+    gzip_pack(bytes_of(data, size), &packed);
+    read_readme(buffer_view(&packed));
+    buffer_release(&packed);
+    return 0;
+}
