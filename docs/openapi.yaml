@@ -5958,6 +5958,7 @@ components:
             owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
+            explanation: {type: string, description: 'The same as why_not, in the current wording'}
         is_repeat: {type: boolean, description: "The answer to a request whose Idempotency-Key was used before"}
         brings_nothing: {type: boolean, description: "Only in the dry run of a sync: the stage has every attachment"}
     Gate:

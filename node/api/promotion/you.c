@@ -15,6 +15,7 @@
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/remedy.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 
@@ -168,15 +169,18 @@ json_t *promotion_you_json(const struct promotion_you *you)
                {you->may_override, "override"},
                {you->may_cancel, "cancel"}};
     json_t *may = json_array();
+    char shown[REMEDY_SIZE];
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         if (all[i].may) {
             json_array_append_new(may, json_string(all[i].name));
         }
     }
-    return json_pack("{s:o, s:o*, s:b, s:o}", "may", may, "owns_requester",
+    remedy_respell_in_error(you->why_not.text, shown, sizeof shown);
+    return json_pack("{s:o, s:o*, s:b, s:o, s:o*}", "may", may, "owns_requester",
                      you->owns_requester ? json_true() : NULL, "approval_finishes",
                      (int)you->approval_finishes, "why_not",
                      you->may_approve ? json_null()
-                                      : json_of_text(bytes_of_string(you->why_not.text)));
+                                      : json_of_text(bytes_of_string(you->why_not.text)),
+                     "explanation", you->may_approve ? NULL : json_of_text(bytes_of_string(shown)));
 }

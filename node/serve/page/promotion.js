@@ -131,7 +131,7 @@ function decide({id, to, you, requester, plan_hash: plan}) {
     const mayDecide = may('approve') || may('reject');
 
     return (you.why_not || mayDecide) && section('Your decision', h('div', {class: 'card'},
-        you.why_not && h('p', {}, sentence(you.why_not)),
+        you.why_not && h('p', {}, sentence(you.explanation ?? you.why_not)),
         you.why_not && you.owns_requester &&
             h('p', {class: 'soft'}, `The account ${requester} belongs to you, so its request is treated as your own.`),
         mayDecide && h('form', {name: 'decide', onsubmit: (event) => event.preventDefault()},
