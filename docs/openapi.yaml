@@ -3,40 +3,44 @@ info:
   title: Caisson
   version: v1
   description: >-
-    The management API of a Caisson registry. Push and pull images through the OCI distribution API
-    under /v2. Any node handles any request. A write returns once a quorum has stored it and this node has
-    applied it; X-Raft-Index contains its log index. Reads are linearizable, and their X-Raft-Index is that
-    of the state that they show. With `?consistency=stale` a node returns its own state, even without a
-    quorum, and says so in X-Caisson-Consistency.
-    X-Min-Raft-Index requires a state of at least that index. All methods but GET, HEAD and OPTIONS answer
-    requests from a browser page of another web site with 403 CROSS_SITE. A member of a body that is
-    unknown or of another type than described here is refused by name, with 400. x-caisson-right is the
-    right that an operation takes; docs/reference/api.md explains them.
-    A dry run is the same request to /api/v1/dry-run/REST in place of /api/v1/REST. It takes the same rights,
-    changes nothing, and answers with the refusal that the request would get, or 200 with the schema DryRun.
-    Operations that are not changes of the cluster's state, and those that wait for gates or other servers,
-    refuse it with 400 UNSUPPORTED. With `X-Settings-Seen: INDEX`, the X-Raft-Index of an earlier read, a change
-    is refused with 409 SETTINGS_CHANGED if any setting has changed since.
+    The management API of a Caisson registry. To push and pull images, use the OCI distribution API under /v2.
+
+    You can send any request to any node. A write returns once a quorum has stored it and this node has applied it, and
+    X-Raft-Index contains its log index. Reads are linearizable, and their X-Raft-Index is the index of the state that
+    they show. With `?consistency=stale`, a node returns its local state even without a quorum, and indicates this in
+    X-Caisson-Consistency. X-Min-Raft-Index requires a state with at least that index.
+
+    Except for GET, HEAD and OPTIONS, browser requests from a page on another website are rejected with 403 CROSS_SITE.
+    A body field that is unknown or has the wrong type is rejected with 400, and the error identifies the field.
+    x-caisson-right is the permission that an operation requires. docs/reference/api.md explains the permissions.
+
+    For a dry run, send the same request to /api/v1/dry-run/REST instead of /api/v1/REST. It requires the same
+    permissions and changes nothing. It returns the error that the real request would get, or 200 with the DryRun
+    schema. Operations that do not change the cluster's state, or that wait for gates or other servers, reject a dry run
+    with 400 UNSUPPORTED.
+
+    If you send the X-Raft-Index of an earlier read as `X-Settings-Seen: INDEX`, a change is rejected with 409
+    SETTINGS_CHANGED if any setting has changed since that read.
 servers:
   - url: /
 security:
   - basic: []
 tags:
   - {name: Logins, description: "Tokens, sessions, keys and single sign-on"}
-  - {name: Users and rights, description: "Users, groups, robots and what they may do"}
+  - {name: Users and rights, description: "Users, groups, robots and their permissions"}
   - {name: Identity providers, description: "Directories, issuers and trust rules"}
   - {name: Images, description: "Repositories, tags, images and charts"}
-  - {name: Pipelines, description: "Their documents, and changes that wait for approval"}
+  - {name: Pipelines, description: "Pipeline documents, and changes that are waiting for approval"}
   - {name: Promotions, description: "Promotions, candidates, checks and holds"}
-  - {name: Stages, description: "What a stage holds, now and earlier"}
+  - {name: Stages, description: Current and past content of stages}
   - {name: Remotes, description: "Pull-through caches, mirrors and virtual repositories"}
   - {name: Retention, description: "Rules for tags, expiry, restoring and garbage collection"}
   - {name: Storage, description: "Copies, quotas, caches and verification"}
   - {name: Transfers, description: "Backups, imports, exports and their signing keys"}
   - {name: Settings, description: "All settings at once, and read-only mode"}
   - {name: Cluster, description: "Nodes, certificates and drills"}
-  - {name: Records, description: "The audit trail, and what is happening"}
-  - {name: Service, description: "The web page, health, metrics and this description"}
+  - {name: Records, description: "The audit trail, events and recent activity"}
+  - {name: Service, description: "The web UI, health checks, metrics and this API description"}
 paths:
   /token:
     get:
@@ -47,7 +51,7 @@ paths:
       x-caisson-right: none
       parameters:
         - {name: scope, in: query, description: "Requested access, such as `repository:a/b:pull,push` or `registry:catalog:*`; may be repeated. Actions that the user may not perform are omitted", schema: {type: string}}
-        - {name: offline_token, in: query, description: "`true`: the answer also contains a refresh token", schema: {type: string}}
+        - {name: offline_token, in: query, description: "`true`: the response also contains a refresh token", schema: {type: string}}
         - {name: service, in: query, description: Ignored, schema: {type: string}}
       responses:
         '200':
@@ -78,17 +82,17 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /:
     get:
-      summary: Get the web page, or the answer of /readyz
+      summary: Get the web UI, or the response of /readyz
       description: >-
-        Clients that accept text/html get the page. Others, such as load balancers that check only this path, learn
-        whether the node is ready. OPTIONS is answered, too.
+        Clients that accept text/html get the web UI. Other clients, such as load balancers that check only this path,
+        get the node's readiness. OPTIONS is also supported.
       operationId: getRoot
       tags: [Service]
       x-caisson-right: none
       security: []
       responses:
         '200':
-          description: The page, or "ready"
+          description: The web UI, or "ready"
           content: {text/html: {schema: {type: string}}, text/plain: {schema: {type: string}}}
         '503': {$ref: '#/components/responses/Text'}
   /healthz:
@@ -102,13 +106,13 @@ paths:
         '200': {$ref: '#/components/responses/Text'}
   /readyz:
     get:
-      summary: Check that this node has a quorum and a working disk, has caught up, and is reached by the others
+      summary: Check that this node has a quorum and a working disk, has caught up, and is reachable by the other nodes
       operationId: getReadiness
       tags: [Service]
       x-caisson-right: none
       security: []
       parameters:
-        - {name: safe, in: query, description: Also wait until it votes and has the content that it missed, schema: {type: boolean}}
+        - {name: safe, in: query, description: Also require that the node is a voter and has fetched the content that it missed, schema: {type: boolean}}
       responses:
         '200': {$ref: '#/components/responses/Text'}
         '400': {$ref: '#/components/responses/Text'}
@@ -136,8 +140,8 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /.well-known/acme-challenge/{token}:
     get:
-      summary: Answer the ACME challenge for the certificate that clients see
-      description: See RFC 8555, 8.3. Every node has the same answer.
+      summary: Respond to an ACME challenge for the registry's TLS certificate
+      description: See RFC 8555, section 8.3. Every node returns the same response.
       operationId: getAcmeChallenge
       tags: [Cluster]
       x-caisson-right: none
@@ -173,7 +177,7 @@ paths:
           content: {application/json: {schema: {type: object, required: [openapi, paths]}}}
   /api/v1/cluster:
     get:
-      summary: Get the members, their roles and indexes, and whether the cluster can lose a node
+      summary: Get the nodes, their roles and indexes, and whether the cluster can lose a node
       description: Needs a login at nodes with `metrics_login`.
       operationId: getCluster
       tags: [Cluster]
@@ -197,7 +201,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/proof:
     get:
-      summary: Prove that this node is a member of the cluster that made a key, before the key is sent to it
+      summary: Prove that this node belongs to the cluster that issued a key, before the client sends the key
       operationId: getMemberProof
       tags: [Cluster]
       x-caisson-right: none
@@ -222,7 +226,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/ca:
     get:
-      summary: List the present CA between nodes, and the former ones that still count
+      summary: List the current CA for connections between nodes, and former CAs that are still trusted
       operationId: listCas
       tags: [Cluster]
       x-caisson-right: admin
@@ -245,13 +249,13 @@ paths:
                         state: {type: string, enum: [present, former]}
                         ends: {type: string, format: date-time}
                         replaced: {type: string, format: date-time, nullable: true}
-                        nodes: {type: array, items: {type: string}, description: Those with a certificate of this CA}
+                        nodes: {type: array, items: {type: string}, description: The nodes that have a certificate from this CA}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Replace the CA of the certificates that members show each other
+      summary: Replace the CA for connections between nodes
       description: >-
-        Members get certificates of the new CA by themselves, within seconds. The former CA still counts
-        for members that are away.
+        Nodes automatically get certificates from the new CA within seconds. The former CA remains trusted for nodes
+        that are down.
       operationId: replaceCa
       tags: [Cluster]
       x-caisson-right: admin
@@ -263,27 +267,27 @@ paths:
               schema:
                 type: object
                 required: [ends]
-                properties: {ends: {type: string, description: Time at which the new CA ends}}
+                properties: {ends: {type: string, description: Time at which the new CA expires}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/ca/former:
     delete:
       summary: Stop trusting former CAs
-      description: Refused (409) while a member has a certificate of one.
+      description: Rejected with 409 while any node has a certificate from a former CA.
       operationId: forgetFormerCas
       tags: [Cluster]
       x-caisson-right: admin
       parameters:
-        - {name: force, in: query, description: 'Also then; that member has to join again', schema: {type: boolean}}
+        - {name: force, in: query, description: Proceed even if a node has such a certificate. That node must join again, schema: {type: boolean}}
       responses:
-        '204': {description: Only the present CA counts}
+        '204': {description: Only the current CA is trusted}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/members/{member}:
     delete:
-      summary: Remove a member permanently
+      summary: Remove a node permanently
       description: >-
-        Refused (409) if the remaining members would have no quorum, if content would be lost, or if
-        another member was removed meanwhile. The answer waits until the other copies of the member's
-        content have been read, which can take minutes.
+        Rejected with 409 if the remaining nodes would have no quorum, if content would be lost, or if another node was
+        removed in the meantime. The response is sent after the other copies of the node's content have been read, which
+        can take minutes.
       operationId: removeMember
       tags: [Cluster]
       x-caisson-right: admin
@@ -301,14 +305,16 @@ paths:
       x-caisson-right: admin
       responses:
         '200':
-          description: Its settings and state. 404 if the cluster has none
+          description: The bucket's settings and state. Returns 404 if the cluster has no bucket
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Bucket'}
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Create the bucket, or replace its settings
-      description: Writes owner.json at a new place. 409 if that names another cluster, 502 if the bucket fails. While there are objects, another place needs `force`, and the bucket must be read-only
+      description: >-
+        Writes owner.json at a new location. Returns 409 if that file identifies another cluster, and 502 if the bucket
+        fails. To change the location while objects exist, you need `force`, and the bucket must be read-only
       operationId: putBucket
       tags: [Storage]
       x-caisson-right: admin
@@ -330,26 +336,26 @@ paths:
       tags: [Storage]
       x-caisson-right: admin
       parameters:
-        - {name: force, in: query, description: Also while content needs it, schema: {type: boolean}}
+        - {name: force, in: query, description: Proceed even if content depends on the bucket, schema: {type: boolean}}
       responses:
         '204': {description: Nothing in the bucket was deleted}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/bucket/test:
     post:
-      summary: Have one node try all requests that it will send to the bucket
+      summary: Test every kind of bucket request from one node
       operationId: testBucket
       tags: [Storage]
       x-caisson-right: admin
       parameters:
-        - {name: node, in: query, description: 'A name or an id; default: the node that answers', schema: {type: string}}
+        - {name: node, in: query, description: "A name or an id; default: the node that responds", schema: {type: string}}
       requestBody:
-        description: Settings to try in place of those in force, with a part of 5 MiB instead of 64 MiB
+        description: Settings to test instead of the current ones. The test then uses a 5 MiB part instead of 64 MiB
         content:
           application/json:
             schema: {$ref: '#/components/schemas/BucketSettings'}
       responses:
         '200':
-          description: The result, also of a failed test
+          description: The result, even if the test failed
           content:
             application/json:
               schema:
@@ -359,27 +365,27 @@ paths:
                   node: {type: string}
                   error: {type: string, nullable: true}
                   owner: {type: string, enum: [this, other, none, unknown], description: The cluster that owner.json names}
-                  wrote: {type: boolean, description: Not if the bucket is read-only or another cluster's}
+                  wrote: {type: boolean, description: Not tested if the bucket is read-only or belongs to another cluster}
                   warnings: {type: array, items: {type: string}}
-                  unchecked: {type: array, items: {type: string, enum: [versioning, lifecycle, adopted, lists]}, description: What it could not check; a warning says why}
+                  unchecked: {type: array, items: {type: string, enum: [versioning, lifecycle, adopted, lists]}, description: What the test could not check. A warning gives the reason}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/bucket/verify:
     get:
-      summary: Show the leader's newest verify, prune or take-over
+      summary: Show the leader's latest verify, prune or take-over run
       operationId: getBucketRun
       tags: [Storage]
       x-caisson-right: admin
       parameters:
-        - {name: id, in: query, description: 404 unless it is this run, schema: {type: string}}
+        - {name: id, in: query, description: Return 404 unless the latest run is this one, schema: {type: string}}
       responses:
         '200':
-          description: The run so far
+          description: The progress of the run
           content:
             application/json:
               schema: {$ref: '#/components/schemas/BucketRun'}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Compare the bucket with the catalog
+      summary: Compare the bucket with the metadata
       description: With `bucket`, only report whether that copy has all objects
       operationId: verifyBucket
       tags: [Storage]
@@ -391,18 +397,18 @@ paths:
               type: object
               properties:
                 content: {type: boolean, description: 'Read every object, and check its digest'}
-                report_only: {type: boolean, description: Record no object as lost or found}
+                report_only: {type: boolean, description: Do not record any object as lost or found}
                 bucket: {$ref: '#/components/schemas/BucketSettings'}
       responses:
         '202':
-          description: It has begun at the leader. 409 while another run is under way
+          description: The run has started on the leader. Returns 409 while another run is in progress
           content:
             application/json:
               schema: {$ref: '#/components/schemas/BucketRun'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/bucket/prune:
     post:
-      summary: Verify, and delete unknown objects
+      summary: Verify the bucket and delete unknown objects
       operationId: pruneBucket
       tags: [Storage]
       x-caisson-right: admin
@@ -415,7 +421,7 @@ paths:
                 other_clusters: {type: boolean, description: Also delete unknown objects that another cluster wrote}
       responses:
         '202':
-          description: It has begun at the leader. 409 while another run is under way
+          description: The run has started on the leader. Returns 409 while another run is in progress
           content:
             application/json:
               schema: {$ref: '#/components/schemas/BucketRun'}
@@ -424,7 +430,8 @@ paths:
     post:
       summary: Link a layer that another registry keeps in the bucket
       description: >-
-        Looks for it below adopt_prefix and compares its size, but does not read it. 404 means that it must be pushed
+        Looks for the layer under adopt_prefix and compares its size, without reading it. 404 means that you must push
+        the layer
       operationId: adoptLayer
       tags: [Storage]
       x-caisson-right: admin
@@ -440,7 +447,7 @@ paths:
                 digest: {type: string}
                 size: {type: integer, description: In bytes}
       responses:
-        '204': {description: The repository has it}
+        '204': {description: The layer is in the repository}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/bucket/take-over:
     post:
@@ -451,7 +458,7 @@ paths:
       x-caisson-right: admin
       responses:
         '202':
-          description: It has begun at the leader. 409 while another run is under way
+          description: The run has started on the leader. Returns 409 while another run is in progress
           content:
             application/json:
               schema: {$ref: '#/components/schemas/BucketRun'}
@@ -505,7 +512,7 @@ paths:
     parameters:
       - {name: digest, in: path, required: true, schema: {type: string}}
     get:
-      summary: Get the size, state, holders and users of a blob
+      summary: Get a blob's size and state, the nodes that store it, and what uses it
       operationId: getBlob
       tags: [Storage]
       x-caisson-right: admin
@@ -532,7 +539,7 @@ paths:
                   missing: {type: array, items: {type: object}, description: Nodes that lack their copy}
                   object:
                     type: object
-                    description: Its copy in the bucket; absent if it has none and wants none
+                    description: The blob's copy in the bucket. Absent if it has no such copy and needs none
                     required: [state]
                     properties:
                       state: {type: string, enum: [waiting, stored, lost, unreadable]}
@@ -544,7 +551,7 @@ paths:
   /api/v1/lost:
     get:
       summary: List images with content that no node has
-      description: From the state of this node, so it also works without a quorum.
+      description: Uses this node's local state, so it works even without a quorum.
       operationId: getLost
       tags: [Storage]
       x-caisson-right: admin
@@ -570,7 +577,8 @@ paths:
                         missing: {type: array, items: {type: string}, description: Digests of the content without a copy}
                   receipts:
                     type: array
-                    description: The receipts that keep lost scan findings, each with one image that had these findings
+                    description: >-
+                      The receipts that refer to lost scan findings, each with one image that had these findings
                     items:
                       type: object
                       required: [promotion, findings, repository, digest]
@@ -579,7 +587,7 @@ paths:
                         findings: {type: string, description: The digest of the lost blob}
                         repository: {type: string}
                         digest: {type: string}
-                  is_complete: {type: boolean, description: No image or receipt was left out}
+                  is_complete: {type: boolean, description: No image or receipt was omitted}
                   unreadable:
                     type: array
                     description: The first 100 objects that the bucket does not return
@@ -595,14 +603,14 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/lost/blobs:
     get:
-      summary: List the blobs and manifests that neither a node nor the bucket has
+      summary: List the blobs and manifests that are on no node and not in the bucket
       description: In the order of digests, without the content of caches. A page may be empty before the end.
       operationId: listLostBlobs
       tags: [Storage]
       x-caisson-right: admin
       parameters:
-        - {name: n, in: query, description: The most items of a page, schema: {type: integer, minimum: 1, maximum: 10000}}
-        - {name: last, in: query, description: The member `last` of the previous page, schema: {type: string}}
+        - {name: n, in: query, description: Maximum number of items per page, schema: {type: integer, minimum: 1, maximum: 10000}}
+        - {name: last, in: query, description: The `last` field of the previous page, schema: {type: string}}
       responses:
         '200':
           description: One page
@@ -625,26 +633,26 @@ paths:
   /api/v1/lost/blobs/{digest}:
     parameters: [{name: digest, in: path, required: true, schema: {type: string}}]
     delete:
-      summary: Accept the loss of scan findings that a receipt keeps
-      description: The answer is 409 if the blob is not lost, or if a repository has it
+      summary: Accept the loss of scan findings that a receipt refers to
+      description: Returns 409 if the blob is not lost, or if it is in a repository
       operationId: forgetLostBlob
       tags: [Storage]
       x-caisson-right: admin
       responses:
-        '204': {description: The blob no longer counts as lost}
+        '204': {description: The blob is no longer reported as lost}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/lost/search/{node}:
     parameters: [{name: node, in: path, required: true, description: A name or an id, schema: {type: string}}]
     post:
-      summary: Make a node look for missing files, for one page of the content
+      summary: Have a node check one page of its content for missing files
       description: >-
-        The node reads no file. It reports missing ones to the cluster in the background, so repeat a page until
-        `missing` is 0
+        The node does not read the files. It reports missing files to the cluster in the background, so repeat a page
+        until `missing` is 0
       operationId: searchLostFiles
       tags: [Storage]
       x-caisson-right: admin
       parameters:
-        - {name: last, in: query, description: The member `last` of the previous page, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous page, schema: {type: string}}
       responses:
         '200':
           description: The result for this page
@@ -654,16 +662,16 @@ paths:
                 type: object
                 required: [missing, last]
                 properties:
-                  missing: {type: integer, description: Files that the node lacks although the cluster counts on them}
+                  missing: {type: integer, description: Files that are missing although the cluster expects this node to have them}
                   last: {type: string, nullable: true, description: Where the next page begins; null at the end}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/blobs/{digest}/repair:
     parameters: [{name: digest, in: path, required: true, schema: {type: string}}]
     post:
-      summary: Send the bytes of a blob or manifest that the cluster knows and has lost
+      summary: Upload a lost blob or manifest again
       description: >-
-        It links nothing and changes no tag, so write rules and quotas do not apply. Content-Length must be the size of
-        the content. The answer is 404 for content that the cluster does not know
+        This links no content and changes no tag, so write rules and quotas do not apply. Content-Length must be the
+        size of the content. Returns 404 for content that the cluster does not know
       operationId: repairBlob
       tags: [Storage]
       x-caisson-right: admin
@@ -702,7 +710,7 @@ paths:
               properties:
                 copies: {type: integer, description: Number of nodes that store each blob}
                 write_quorum: {type: integer, description: Durable copies that a push waits for}
-                store: {type: string, enum: [disk, both, bucket], description: 'Where content is kept; answers omit disk'}
+                store: {type: string, enum: [disk, both, bucket], description: Where content is stored. Responses omit the value disk}
                 repositories: {type: string, description: 'A pattern such as scratch/**; default: the whole cluster'}
                 force: {type: boolean, description: 'Accept a write quorum above the number of nodes that are up, or a store for which the disks are too small'}
       responses:
@@ -737,7 +745,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/gc/preview:
     get:
-      summary: List the content that a collection would remove now, and its size
+      summary: List the content that garbage collection would remove now, and its size
       operationId: previewGc
       tags: [Retention]
       x-caisson-right: admin
@@ -773,8 +781,8 @@ paths:
                 repositories: {type: string, description: The pattern that untagged applies to}
                 force: {type: boolean, description: Accept less than 10 minutes}
                 audit: {type: string, description: 'How long audit entries are kept: 30d or more, or forever'}
-                tag_history: {type: string, description: The same for the history of tags whose images are gone}
-                promotions: {type: string, description: The same for ended promotions whose images are gone}
+                tag_history: {type: string, description: "How long the history of tags is kept after their images are deleted. 30d or more, or forever"}
+                promotions: {type: string, description: "How long finished promotions are kept after their images are deleted. 30d or more, or forever"}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         '202': {$ref: '#/components/responses/Waiting'}
@@ -804,7 +812,7 @@ paths:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Keep an image, with all its content, while a holder runs it
+      summary: Take a lease that keeps a running image and all its content
       operationId: putLease
       tags: [Images]
       x-caisson-right: lease
@@ -823,16 +831,16 @@ paths:
                 sync:
                   type: boolean
                   description: >-
-                    Write only if the lease is missing, or less than half of `for` is left. The digest may be that of
-                    a config. The answer's `result` is taken, renewed, unchanged, or uncached for a remote's image
-                    that is not here
-                tag: {type: string, description: 'With sync, in place of digest'}
-                preview: {type: boolean, description: 'With sync: give the answer, and change nothing'}
+                    Write only if the lease is missing, or less than half of `for` remains. The digest can be that of a
+                    config. The response's `result` is taken, renewed, unchanged, or uncached for a remote's image that
+                    is not cached
+                tag: {type: string, description: "With sync, instead of digest"}
+                preview: {type: boolean, description: "With sync, return the result without changing anything"}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: End a lease
+      summary: Release a lease
       operationId: deleteLease
       tags: [Images]
       x-caisson-right: push
@@ -841,7 +849,7 @@ paths:
         - {name: digest, in: query, required: true, schema: {type: string}}
         - {name: holder, in: query, required: true, schema: {type: string}}
       responses:
-        '204': {description: Ended}
+        '204': {description: The lease was released}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention:
     get:
@@ -905,29 +913,29 @@ paths:
       tags: [Retention]
       x-caisson-right: admin
       parameters:
-        - {name: retention, in: query, schema: {type: string}, description: Only by this rule}
+        - {name: retention, in: query, schema: {type: string}, description: Only tags that this rule removes}
         - {name: without, in: query, schema: {type: string}, description: As if this rule were deleted}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}}
-        - {name: last, in: query, schema: {type: string}, description: That of the page before}
+        - {name: last, in: query, schema: {type: string}, description: The value from the previous page}
       responses:
         '200': {description: A page, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPreview'}}}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: List the tags that retention rules would remove if this rule were put; changes nothing
+      summary: Preview the tags that retention would remove with this rule
       operationId: previewRetentionRule
       tags: [Retention]
       x-caisson-right: admin
       parameters:
-        - {name: retention, in: query, schema: {type: string}, description: Only by this rule}
+        - {name: retention, in: query, schema: {type: string}, description: Only tags that this rule removes}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}}
-        - {name: last, in: query, schema: {type: string}, description: That of the page before}
+        - {name: last, in: query, schema: {type: string}, description: The value from the previous page}
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPut'}}}}
       responses:
         '200': {description: A page, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPreview'}}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention-runs:
     get:
-      summary: Get the leader's last finished run
+      summary: Get the leader's last finished retention run
       operationId: getRetentionRuns
       tags: [Retention]
       x-caisson-right: admin
@@ -942,13 +950,13 @@ paths:
                 properties: {done: {type: integer}, removed: {type: integer, description: 'Tags, since the leader was started'}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Apply the retention rules now, instead of within minutes
+      summary: Apply the retention rules now, without waiting for the next run
       operationId: startRetentionRun
       tags: [Retention]
       x-caisson-right: admin
       responses:
         '202':
-          description: The number of the run; it is over once "done" is as high
+          description: The number of the run. The run has finished once "done" reaches this number
           content: {application/json: {schema: {type: object, required: [run], properties: {run: {type: integer}}}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention-why:
@@ -962,7 +970,7 @@ paths:
         - {name: tag, in: query, required: true, schema: {type: string}}
       responses:
         '200':
-          description: The answer
+          description: The explanation
           content:
             application/json:
               schema:
@@ -972,19 +980,19 @@ paths:
                   repository: {type: string}
                   tag: {type: string}
                   stays: {type: boolean}
-                  retention: {type: string, nullable: true, description: 'The rule that decides about it; null: none'}
+                  retention: {type: string, nullable: true, description: "The rule that applies to the tag, or null"}
                   why: {type: string}
-                  until: {type: string, format: date-time, nullable: true, description: 'When the reason ends, if that is known'}
-                  ends: {type: string, format: date-time, nullable: true, description: When the tag ends by itself}
+                  until: {type: string, format: date-time, nullable: true, description: "When the reason stops applying, if known"}
+                  ends: {type: string, format: date-time, nullable: true, description: When the tag expires}
                   waits_until:
                     type: string
                     format: date-time
                     nullable: true
-                    description: 'The cluster was restored: until then, only runs started by hand remove tags'
+                    description: The cluster was restored. Until this time, only manually started runs remove tags
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/tag-ends:
     get:
-      summary: List tags that expire, the next one first
+      summary: List tags that will expire, soonest first
       operationId: listTagEnds
       tags: [Retention]
       x-caisson-right: pull
@@ -1005,7 +1013,7 @@ paths:
                   last: {$ref: '#/components/schemas/NextPage'}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Let a tag expire
+      summary: Set the expiry time of a tag
       description: A promotion of the image, or a lease on it, cancels the expiry.
       operationId: putTagEnd
       tags: [Retention]
@@ -1022,7 +1030,7 @@ paths:
                 tag: {type: string}
                 in: {type: string, description: 'From now on, such as 14d'}
       responses:
-        '200': {description: The end, content: {application/json: {schema: {$ref: '#/components/schemas/TagEnd'}}}}
+        '200': {description: The expiry time, content: {application/json: {schema: {$ref: '#/components/schemas/TagEnd'}}}}
         default: {$ref: '#/components/responses/Errors'}
     delete:
       summary: Cancel the expiry of a tag
@@ -1033,7 +1041,7 @@ paths:
         - {name: repository, in: query, required: true, schema: {type: string}}
         - {name: tag, in: query, required: true, schema: {type: string}}
       responses:
-        '204': {description: Lifted}
+        '204': {description: The expiry was cancelled}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/deleted:
     get:
@@ -1073,7 +1081,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/undelete:
     post:
-      summary: Bring back a tag, or an image with the tags that it had
+      summary: Restore a deleted tag, or an image with its former tags
       operationId: undelete
       tags: [Retention]
       x-caisson-right: push
@@ -1087,7 +1095,7 @@ paths:
               properties:
                 repository: {type: string}
                 tag: {type: string}
-                digest: {type: string, description: 'With a tag: the image that it will name; by default the last one that it named'}
+                digest: {type: string, description: "With a tag, the image that the tag will point to. Defaults to the last image that it pointed to"}
       responses:
         '200':
           description: The restored tags and images
@@ -1100,7 +1108,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/undelete/batch:
     post:
-      summary: Bring back up to 100 tags or images of a repository, all or none
+      summary: Restore up to 100 tags or images in a repository atomically
       operationId: undeleteBatch
       tags: [Retention]
       x-caisson-right: push
@@ -1155,18 +1163,18 @@ paths:
                         since: {type: string, format: date-time}
                         size: {type: integer, description: Of the manifest itself}
                         media_type: {type: string}
-                        until: {type: string, format: date-time, nullable: true, description: 'When it may go, if that is known'}
+                        until: {type: string, format: date-time, nullable: true, description: "When the manifest can be deleted, if known"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/uploads:
     get:
       summary: List unfinished uploads on all nodes
-      description: Users see their own uploads, administrators everybody's.
+      description: Users see their own uploads. Administrators see all uploads.
       operationId: listUploads
       tags: [Images]
       x-caisson-right: login
       responses:
         '200':
-          description: Uploads that were begun and neither finished nor canceled
+          description: Uploads that were started and are neither finished nor cancelled
           content:
             application/json:
               schema:
@@ -1185,30 +1193,30 @@ paths:
                         node: {type: string, description: The node that has the upload}
                         begun: {type: string, format: date-time}
                         bytes: {type: integer}
-                        idle_seconds: {type: integer, nullable: true, description: 'Since the last request; null while one is sending'}
-                  missing: {type: array, items: {type: string}, description: Nodes that did not answer}
+                        idle_seconds: {type: integer, nullable: true, description: "Time since the last request, or null while a request is sending data"}
+                  missing: {type: array, items: {type: string}, description: Nodes that did not respond}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/uploads/{id}:
     parameters:
       - {name: id, in: path, required: true, schema: {type: string}}
     delete:
       summary: Cancel an unfinished upload and free its space
-      description: Users can cancel their own uploads, administrators everybody's.
+      description: Users can cancel their own uploads. Administrators can cancel any upload.
       operationId: cancelUpload
       tags: [Images]
       x-caisson-right: login
       responses:
-        '204': {description: Canceled}
+        '204': {description: Cancelled}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/quotas:
     get:
       summary: List quotas and their usage
-      description: Administrators see all, others those that count where they may push
+      description: Administrators see all quotas. Other users see the quotas that apply where they can push
       operationId: getQuotas
       tags: [Storage]
       x-caisson-right: push
       parameters:
-        - {name: used, in: query, description: Only quotas of which so many percent are used, schema: {type: integer, maximum: 100}}
+        - {name: used, in: query, description: Only quotas that are at least this percentage full, schema: {type: integer, maximum: 100}}
       responses:
         '200':
           description: The current quotas
@@ -1235,7 +1243,7 @@ paths:
                 repositories: {type: string, description: 'A pattern such as dev/**'}
                 max_bytes: {allOf: [{$ref: '#/components/schemas/Size'}], description: 'Default: no limit'}
                 max_tags: {type: integer, description: 'Default: no limit'}
-                force: {type: boolean, description: Accept a quota with which every push is refused}
+                force: {type: boolean, description: Accept a quota that would reject every push}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
@@ -1251,7 +1259,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/config:
     get:
-      summary: Get all settings of the cluster, to keep them in files
+      summary: Export all cluster settings
       operationId: getConfig
       tags: [Settings]
       x-caisson-right: admin
@@ -1282,12 +1290,12 @@ paths:
                   yaml: {type: array, items: {type: string}, description: 'Each document, as caisson config export writes it'}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Compare settings with those of the cluster, or make them those of the cluster
+      summary: Compare settings with the cluster's settings, or apply them
       operationId: postConfig
       tags: [Settings]
       x-caisson-right: admin
       parameters:
-        - {name: as, in: query, schema: {type: string, enum: [documents]}, description: 'Spell before and after as in files, without defaults'}
+        - {name: as, in: query, schema: {type: string, enum: [documents]}, description: "Format before and after as in settings files, without defaults"}
       requestBody:
         required: true
         content:
@@ -1297,8 +1305,8 @@ paths:
               required: [settings]
               properties:
                 settings: {$ref: '#/components/schemas/Settings'}
-                prune: {type: boolean, description: 'Also remove entries that are missing in these lists; without a list, all entries stay'}
-                revision: {type: integer, description: 'That of an earlier answer: make the changes, all or none. Without it they are only shown'}
+                prune: {type: boolean, description: "Also remove entries that are missing from these lists. If a list is omitted, all its entries are kept"}
+                revision: {type: integer, description: "The value from an earlier response. With it, the changes are applied atomically. Without it, they are only shown"}
       responses:
         '200':
           description: The changes, planned or made
@@ -1316,9 +1324,9 @@ paths:
                       required: [kind, name, action, before, after]
                       properties:
                         kind: {type: string, description: The list}
-                        name: {type: string, description: 'Empty: the setting of the cluster'}
+                        name: {type: string, description: Empty for the cluster-wide setting}
                         action: {type: string, enum: [add, change, remove]}
-                        before: {type: object, nullable: true, description: The members that differ}
+                        before: {type: object, nullable: true, description: The fields that differ}
                         after: {type: object, nullable: true}
                   patterns:
                     type: array
@@ -1332,7 +1340,9 @@ paths:
                         warning: {type: boolean, description: The pattern is probably a mistake}
                         message: {type: string}
         '202':
-          description: As for 200, but some changes only wait for approval; these have "waits", an object as in the response Waiting
+          description: >-
+            Like 200, but some changes are waiting for approval. These have "waits", an object as in the Waiting
+            response
           content: {application/json: {schema: {type: object, required: [revision, changes]}}}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
@@ -1359,7 +1369,7 @@ paths:
                       properties: {repositories: {type: string}, text: {type: string}, since: {type: string, format: date-time}, by: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Refuse all changes of repositories; pulls go on
+      summary: Make repositories read-only
       operationId: putReadOnly
       tags: [Settings]
       x-caisson-right: admin
@@ -1370,17 +1380,17 @@ paths:
               type: object
               properties:
                 repositories: {type: string, description: 'A pattern such as dev/**; default: all'}
-                text: {type: string, description: The message to clients that are refused}
+                text: {type: string, description: The message for clients whose requests are rejected}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Let clients change repositories again
+      summary: Make repositories writable again
       operationId: deleteReadOnly
       tags: [Settings]
       x-caisson-right: admin
       parameters:
-        - {name: repositories, in: query, schema: {type: string}, description: 'Exactly this pattern; default: that of all'}
+        - {name: repositories, in: query, schema: {type: string}, description: Exactly this pattern. Defaults to the pattern for all repositories}
       responses:
         '204': {description: Done}
         default: {$ref: '#/components/responses/Errors'}
@@ -1415,7 +1425,7 @@ paths:
     parameters:
       - {name: id, in: path, required: true, schema: {type: string}, description: An id or latest}
     get:
-      summary: Get one result and verify its signature
+      summary: Get a drill result and verify its signature
       operationId: getDrill
       tags: [Cluster]
       x-caisson-right: login
@@ -1433,7 +1443,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/exports:
     post:
-      summary: Get a signed list of images that leave the cluster as a file
+      summary: Get a signed list of images for an export file
       operationId: signExport
       tags: [Transfers]
       x-caisson-right: pull
@@ -1454,7 +1464,7 @@ paths:
                     required: [repository, digest]
                     properties:
                       repository: {type: string}
-                      tag: {type: string, description: Left out for an image without a tag}
+                      tag: {type: string, description: Omitted for an image without a tag}
                       digest: {type: string}
                 platforms:
                   type: array
@@ -1499,9 +1509,10 @@ paths:
   /api/v1/backups/{backup}:
     parameters: [{name: backup, in: path, required: true, schema: {type: string}}]
     put:
-      summary: Begin a backup, or extend its time
+      summary: Start a backup, or extend its time limit
       description: >-
-        Nothing is collected until the time is over, so that everything in the state can be read. Repeat it before then
+        Garbage collection removes nothing until the time limit passes, so all content in the state remains readable.
+        Repeat the request before then to extend the limit
       operationId: putBackup
       tags: [Transfers]
       x-caisson-right: admin
@@ -1515,21 +1526,22 @@ paths:
               properties:
                 for: {type: string, description: 'An hour at most: 1h'}
       responses:
-        '204': {description: It goes on}
+        '204': {description: The backup is in progress}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: End a backup
+      summary: Finish a backup
       operationId: endBackup
       tags: [Transfers]
       x-caisson-right: admin
       parameters:
         - name: complete
           in: query
-          description: It has all that the cluster has, so metrics show it as the latest backup
+          description: The backup contains all of the cluster's data, so metrics show it as the latest backup
           schema: {type: boolean}
         - name: partial
           in: query
-          description: It has all except what is in the bucket, so metrics show it as the latest partial backup
+          description: >-
+            The backup contains everything except the bucket's content, so metrics show it as the latest partial backup
           schema: {type: boolean}
       responses:
         '204': {description: Content may be collected again}
@@ -1544,7 +1556,7 @@ paths:
       x-caisson-right: admin
       responses:
         '200':
-          description: The catalog
+          description: The metadata database
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/backups/{backup}/blobs/{digest}:
@@ -1552,7 +1564,7 @@ paths:
       - {name: backup, in: path, required: true, schema: {type: string}}
       - {name: digest, in: path, required: true, schema: {type: string}}
     get:
-      summary: Get content by its digest, whichever repository has it
+      summary: Get content by its digest, from any repository
       operationId: getBackupBlob
       tags: [Transfers]
       x-caisson-right: admin
@@ -1561,12 +1573,12 @@ paths:
           description: A blob or a manifest
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         '206':
-          description: A part of it
+          description: The requested range
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/signing-key:
     get:
-      summary: Get the public key of everything that the cluster signs
+      summary: Get the cluster's public signing key
       operationId: getSigningKey
       tags: [Transfers]
       x-caisson-right: login
@@ -1603,7 +1615,7 @@ paths:
   /api/v1/scanners/{account}:
     parameters: [{name: account, in: path, required: true, schema: {type: string}}]
     get:
-      summary: Show a scanner, to administrators and to its own account
+      summary: Get a scanner, as an administrator or as the scanner's account
       operationId: getScanner
       tags: [Retention]
       x-caisson-right: login
@@ -1616,7 +1628,8 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Make an account a scanner, or replace its settings
-      description: Its pulls do not count as use, for retention rules and evictions. Its results go if the tool changes.
+      description: >-
+        Retention rules and eviction ignore the account's pulls. The scanner's results are deleted if its tool changes.
       operationId: putScanner
       tags: [Retention]
       x-caisson-right: admin
@@ -1627,29 +1640,29 @@ paths:
             schema: {$ref: '#/components/schemas/Scanner'}
       responses:
         '202': {$ref: '#/components/responses/Waiting'}
-        '204': {description: It is a scanner}
+        '204': {description: The account is a scanner}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Delete a scanner and its results; the account's pulls count again
+      summary: Delete a scanner and its results
       operationId: deleteScanner
       tags: [Retention]
       x-caisson-right: admin
       responses:
         '202': {$ref: '#/components/responses/Waiting'}
-        '204': {description: It is no scanner any more}
+        '204': {description: "The account is no longer a scanner, and its pulls are counted again"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/statistics:
     get:
-      summary: Show figures of the cluster, a remote or a pipeline over time
+      summary: Get statistics over time for the cluster, a remote or a pipeline
       description: >-
-        Those of remotes are for administrators. Nodes report their counts once a minute, and the node that is asked
-        within a second; what a node has not reported when it stops is lost.
+        Only administrators can see the statistics of remotes. Nodes report their counts once a minute, and the queried
+        node reports within a second. Counts that a node has not reported when it stops are lost.
       operationId: getStatistics
       tags: [Records]
       x-caisson-right: login
       parameters:
-        - {name: of, in: query, description: Whose figures, schema: {type: string, enum: [cluster, remote, pipeline], default: cluster}}
-        - {name: name, in: query, description: Of the remote or the pipeline, schema: {type: string}}
+        - {name: of, in: query, description: What the statistics are about, schema: {type: string, enum: [cluster, remote, pipeline], default: cluster}}
+        - {name: name, in: query, description: The name of the remote or pipeline, schema: {type: string}}
         - {name: step, in: query, description: 'Hours are kept for 8 days, days (in UTC) for 400', schema: {type: string, enum: [hour, day], default: day}}
         - {name: since, in: query, description: 'A time, or a duration before now; no further back than is kept. Default: 30 days, or 48 hours', schema: {type: string}}
       responses:
@@ -1678,8 +1691,8 @@ paths:
     get:
       summary: Show the workers, the images that wait for a scan, and the failures
       description: >-
-        The leader answers. Images are listed if the caller may pull them; workers, to their scanner's account and with
-        the right audit.
+        The leader handles this request. Images are listed if the caller can pull them. Workers are shown to their
+        scanner's account and to users with the audit permission.
       operationId: getScans
       tags: [Images]
       x-caisson-right: login
@@ -1700,9 +1713,10 @@ paths:
                       type: object
                       required: [name, tool, workers, absent_since, database_time, database_is_old, waiting, running, failed, oldest, counting, more]
                       description: >-
-                        Totals. workers have a database and have asked within 10 minutes. counting means that the totals
-                        are not final; more, that the lists are cut. If all present workers are of an earlier version, those
-                        who may audit also get blocked_by_old_workers, the names of the pipelines that refuse their results
+                        Totals. workers counts those that have a database and requested a job within 10 minutes.
+                        counting means that the totals are not final, and more means that the lists are truncated. If
+                        all active workers run an earlier version, callers with the audit permission also get
+                        blocked_by_old_workers, the pipelines that reject those workers' results
                   workers:
                     type: array
                     items:
@@ -1723,10 +1737,10 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/scans/next:
     post:
-      summary: Ask for the next jobs of a scan worker
+      summary: Request the next jobs for a scan worker
       description: >-
-        For a scanner's own account. The jobs are that worker's for 10 minutes, or until it asks again. A worker without
-        a database gets none. With {"worker", "leaving": true} it only gives up its jobs.
+        Only for a scanner's own account. The jobs are assigned to the worker for 10 minutes, or until its next request.
+        A worker without a database gets no jobs. With {"worker", "leaving": true}, the worker only releases its jobs.
       operationId: postScansNext
       tags: [Images]
       x-caisson-right: login
@@ -1760,14 +1774,14 @@ paths:
                         packages: {type: string, description: 'For packages: the digest of the list'}
                         findings: {type: string, nullable: true, description: The fingerprint of the last result}
                         gates_know_gaps: {type: boolean, description: 'True if gates refuse incomplete results'}
-        '204': {description: Nothing waits for this worker}
+        '204': {description: There are no jobs for this worker}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/scans/request:
     post:
-      summary: Have an image scanned before all others but those of promotions
+      summary: Request a scan, ahead of all scans except those for promotions
       description: >-
-        Needs the right to pull it. To wait for the end, repeat the request with the since of its first answer; a new
-        leader only knows of requests that are repeated.
+        Requires permission to pull the image. To wait for the scan to finish, repeat the request with the since value
+        of the first response. A new leader knows only about requests that are repeated.
       operationId: postScansRequest
       tags: [Images]
       x-caisson-right: login
@@ -1781,7 +1795,7 @@ paths:
               properties:
                 repository: {type: string}
                 digest: {type: string, description: Of an image or an index}
-                since: {type: string, description: Scans after this time count}
+                since: {type: string, description: Only scans after this time are accepted}
       responses:
         '200':
           description: One entry for each scanner and platform
@@ -1802,11 +1816,11 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/scans/same:
     post:
-      summary: Report that a newer database changes nothing for these images
+      summary: Report that a newer database does not change the results for these images
       description: >-
         For a scanner's own account. The statement has the type urn:caisson:scan:same:v1 and up to 1,000 subjects, each
         with the fingerprint from its job in annotations.findings. Its predicate has scanner.version and
-        scanner.db.lastUpdate. Images with another fingerprint are left out.
+        scanner.db.lastUpdate. Images with another fingerprint are omitted.
       operationId: postScansSame
       tags: [Images]
       x-caisson-right: login
@@ -1829,14 +1843,14 @@ paths:
       - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
       - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
     put:
-      summary: Hand in the result of a scan
+      summary: Submit the result of a scan
       description: >-
-        The statement is about the image, and has the type https://cosign.sigstore.dev/attestation/vuln/v1. Its predicate
-        has scanner (uri, version, db.lastUpdate, and the tool's JSON as result) and metadata (scanFinishedOn, system,
-        the number of packages, the digest of the packageList, and as nothing a reason why the result proves nothing).
-        metadata.installed has a line of name, tab and version for each package, in at most 128 KiB; a last line with
-        only a tab says that it was cut.
-        403 for another key, image or tool; 409 if there is a result from a newer database.
+        The statement is about the image, and has the type https://cosign.sigstore.dev/attestation/vuln/v1. Its
+        predicate has scanner (uri, version, db.lastUpdate, and the tool's JSON as result) and metadata (scanFinishedOn,
+        system, the number of packages, the digest of the packageList, and as nothing a reason why the result proves
+        nothing). metadata.installed has a line of name, tab and version for each package, in at most 128 KiB; a last
+        line with only a tab says that it was truncated. 403 for another key, image or tool; 409 if there is a result
+        from a newer database.
       operationId: putScan
       tags: [Images]
       x-caisson-right: login
@@ -1859,8 +1873,8 @@ paths:
       - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
       - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
     get:
-      summary: Get the package list that an image's result names
-      description: As it was handed in.
+      summary: Get the package list that an image's scan result refers to
+      description: Returns the list exactly as it was submitted.
       operationId: getScanPackages
       tags: [Images]
       x-caisson-right: login
@@ -1870,7 +1884,7 @@ paths:
           content: {application/gzip: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Hand in a package list, before the result that names it
+      summary: Submit a package list, before the result that refers to it
       description: At most 4 MiB. 409 unless a worker has a job for the image.
       operationId: putScanPackages
       tags: [Images]
@@ -1891,8 +1905,8 @@ paths:
       - {name: digest, in: path, required: true, schema: {type: string}, description: Of the image of one platform}
       - {name: scanner, in: path, required: true, schema: {type: string}, description: The caller's own account}
     post:
-      summary: Give up a job
-      description: The image waits again. The third failure in a row is recorded, beside an older result.
+      summary: Report that a scan job failed
+      description: The image is queued again. The third consecutive failure is recorded, alongside any older result.
       operationId: postScanFailure
       tags: [Images]
       x-caisson-right: login
@@ -1903,7 +1917,7 @@ paths:
             schema: {type: object, description: 'cause: a text; and, if known, tool_version and database_time (RFC 3339)'}
       responses:
         '200':
-          description: The tries that have failed in a row; 0 if no worker had the job
+          description: The number of consecutive failed attempts, or 0 if no worker had the job
           content:
             application/json:
               schema: {type: object, required: [tries, recorded], properties: {tries: {type: integer}, recorded: {type: boolean}}}
@@ -1937,7 +1951,7 @@ paths:
   /api/v1/signing-keys/{cluster}:
     parameters: [{name: cluster, in: path, required: true, schema: {type: string}}]
     put:
-      summary: Make the key of another cluster known
+      summary: Trust the signing key of another cluster
       operationId: putSigningKey
       tags: [Transfers]
       x-caisson-right: admin
@@ -1949,18 +1963,18 @@ paths:
               type: object
               required: [key]
               properties:
-                name: {type: string, description: That of the address}
+                name: {type: string, description: Must match the value in the path}
                 key: {type: string, description: 'An Ed25519 public key, in hex'}
       responses:
-        '204': {description: Known}
+        '204': {description: The key is stored}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Forget the key of another cluster
+      summary: Remove the signing key of another cluster
       operationId: deleteSigningKey
       tags: [Transfers]
       x-caisson-right: admin
       responses:
-        '204': {description: Forgotten}
+        '204': {description: The key was removed}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/proofs:
     get:
@@ -2012,12 +2026,12 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/users:
     get:
-      summary: List users and their rights
+      summary: List users and their permissions
       operationId: listUsers
       tags: [Users and rights]
       x-caisson-right: admin
       parameters:
-        - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
       responses:
         '200':
@@ -2067,7 +2081,7 @@ paths:
   /api/v1/users/{user}/password:
     parameters: [{$ref: '#/components/parameters/user'}]
     put:
-      summary: Change your own password, or as an administrator that of any user
+      summary: Change your own password or, as an administrator, any user's password
       operationId: putPassword
       tags: [Users and rights]
       x-caisson-right: login
@@ -2087,7 +2101,7 @@ paths:
       tags: [Users and rights]
       x-caisson-right: admin
       parameters:
-        - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
       responses:
         '200':
@@ -2124,8 +2138,8 @@ paths:
               type: object
               properties:
                 members: {type: array, items: {type: string}, description: 'Users, robots, and group:NAME for the members of another group'}
-                add_members: {type: array, items: {type: string}, description: 'Instead of members: add these to the members of that moment'}
-                remove_members: {type: array, items: {type: string}, description: 'Likewise: remove these; 404 if one is no member'}
+                add_members: {type: array, items: {type: string}, description: Add these to the current members. Use instead of members}
+                remove_members: {type: array, items: {type: string}, description: Remove these from the current members. Returns 404 if one is not a member}
                 bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
                 deny: {type: array, items: {$ref: '#/components/schemas/Binding'}}
                 outside: {type: array, items: {type: string}, description: 'Groups of directories and issuers whose people are members, such as corp:CN=Web,OU=Groups,DC=example,DC=com'}
@@ -2133,7 +2147,7 @@ paths:
         '200': {description: The group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Remove a group; its members stay
+      summary: Remove a group without removing its members
       operationId: deleteGroup
       tags: [Users and rights]
       x-caisson-right: admin
@@ -2142,7 +2156,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/directories:
     get:
-      summary: List the company's directories
+      summary: List LDAP directories
       operationId: listDirectories
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2167,7 +2181,7 @@ paths:
         '200': {description: The directory, content: {application/json: {schema: {$ref: '#/components/schemas/Directory'}}}}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Let the people of a directory log in
+      summary: Create or replace a directory whose users can log in
       operationId: putDirectory
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2179,22 +2193,22 @@ paths:
               type: object
               required: [url]
               properties:
-                url: {type: string, description: 'Servers, apart by commas: ldaps://dc1.example.com; ldap:// stands for StartTLS'}
+                url: {type: string, description: "Comma-separated servers, such as ldaps://dc1.example.com. ldap:// uses StartTLS"}
                 user: {type: string, description: The account that searches; absent for anonymous searches}
-                password: {type: string, description: 'Theirs; may be left out while url, user, ca and tls stay as they are'}
+                password: {type: string, description: "The search account's password. Can be omitted if url, user, ca and tls are unchanged"}
                 ca: {type: string, description: 'PEM; the CAs of the system if absent'}
-                base: {type: string, description: Below it are people and groups; the server's own if absent}
-                group_base: {type: string, description: Below it are the groups; base if absent}
-                login_attribute: {type: string, description: 'People log in with its value; uid or sAMAccountName if absent'}
+                base: {type: string, description: The search base for users and groups. Defaults to the server's own}
+                group_base: {type: string, description: The search base for groups. Defaults to base}
+                login_attribute: {type: string, description: The attribute that users log in with. Defaults to uid or sAMAccountName}
                 user_filter: {type: string, description: An LDAP filter; only people who match it have access}
                 recheck: {type: string, description: 'How often people are looked up again; 15m if absent'}
-                offline: {type: string, description: 'How long right passwords count while the directory is silent; 4h if absent'}
-                tls: {type: boolean, description: 'false: without TLS, only to a server on the same machine'}
+                offline: {type: string, description: How long correct passwords are accepted while the directory is unreachable. Defaults to 4h}
+                tls: {type: boolean, description: "If false, connect without TLS. This is allowed only for a server on the same machine"}
       responses:
         '200': {description: The directory, content: {application/json: {schema: {$ref: '#/components/schemas/Directory'}}}}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Forget a directory; its people cannot log in any more
+      summary: Remove a directory, so that its users can no longer log in
       operationId: deleteDirectory
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2204,7 +2218,7 @@ paths:
   /api/v1/directories/{directory}/test:
     parameters: [{name: directory, in: path, required: true, schema: {type: string}}]
     post:
-      summary: Look up a person, and report each step with its time
+      summary: Look up a user in a directory, and report each step with its duration
       operationId: testDirectory
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2215,7 +2229,7 @@ paths:
             schema:
               type: object
               required: [user]
-              properties: {user: {type: string, description: As they log in}}
+              properties: {user: {type: string, description: The user's login name}}
       responses:
         '200':
           description: The result
@@ -2236,8 +2250,8 @@ paths:
                   refusal: {type: string, description: Why a login with the right password would be refused}
                   warnings: {type: array, items: {type: string}, description: 'Mapped groups that cannot work, attributes that may not be read'}
                   entry: {type: string}
-                  user: {type: string, description: The name of the account here}
-                  account: {type: string, description: Its state there}
+                  user: {type: string, description: The account name in Caisson}
+                  account: {type: string, description: The account's state in the directory}
                   groups:
                     type: array
                     items:
@@ -2250,7 +2264,7 @@ paths:
       - {name: user, in: path, required: true, schema: {type: string}}
       - {name: source, in: path, required: true, schema: {type: string}, description: A directory or an issuer}
     put:
-      summary: Link a user to a person of a directory or an issuer
+      summary: Link a user to an identity in a directory or issuer
       operationId: linkUser
       tags: [Users and rights]
       x-caisson-right: admin
@@ -2260,22 +2274,22 @@ paths:
           application/json:
             schema:
               type: object
-              properties: {id: {type: string, description: 'Theirs there; if absent, they are found by name at the next login'}}
+              properties: {id: {type: string, description: "The user's identity in the directory or issuer. If absent, the user is found by name at the next login"}}
       responses:
         '204': {description: Linked}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: End such a link
+      summary: Unlink a user from a directory or issuer
       operationId: unlinkUser
       tags: [Users and rights]
       x-caisson-right: admin
       responses:
-        '204': {description: Ended}
+        '204': {description: The link was removed}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/explain:
     get:
-      summary: Explain why an action is allowed or refused
-      description: Everybody may ask about themselves, administrators about all
+      summary: Explain why an action is allowed or denied
+      description: Users can query their own access. Administrators can query anyone's
       operationId: explainAccess
       tags: [Users and rights]
       x-caisson-right: login
@@ -2283,7 +2297,7 @@ paths:
         - {name: user, in: query, schema: {type: string}, description: Your own name if absent}
         - {name: action, in: query, schema: {type: string}}
         - {name: repository, in: query, schema: {type: string}, description: 'Also with :TAG, for promote, or @DIGEST, for delete'}
-        - {name: request, in: query, schema: {type: string}, description: 'Instead of the others: the X-Request-Id of an answer'}
+        - {name: request, in: query, schema: {type: string}, description: The X-Request-Id of a response. Use instead of the other parameters}
       responses:
         '200':
           description: The decision
@@ -2305,9 +2319,9 @@ paths:
                         actions: {type: array, items: {type: string}}
                         through: {type: string, description: 'Such as "group web"; absent for the user''s own'}
                         denies: {type: boolean}
-                  way_out: {description: 'A way forward, as text; null if there is nothing to do'}
-                  repository: {type: string, description: 'What the name stands for, if you may pull that or administer; otherwise the name itself. Absent for a request'}
-                  request: {type: string, description: 'This and the following only if you ask for a request'}
+                  way_out: {description: "A suggested fix, or null if there is nothing to do"}
+                  repository: {type: string, description: "What the name resolves to, if you can pull it or are an administrator. Otherwise the name itself. Absent when you query a request"}
+                  request: {type: string, description: This field and the following ones are present only when you query a request}
                   time: {type: string, format: date-time}
                   user: {type: string}
                   path: {type: string}
@@ -2324,26 +2338,26 @@ paths:
                         user: {type: string}
                         method: {type: string}
                         path: {type: string}
-                        status: {type: integer, description: '499: the client left before there was an answer'}
+                        status: {type: integer, description: "499: the client left before there was an response"}
                         ms: {type: integer}
                         received: {type: integer, description: Bytes of the request's body}
-                        sent: {type: integer, description: Bytes of the answer's body}
+                        sent: {type: integer, description: Bytes of the response's body}
                         because: {type: string, description: The error message to the client}
-                        cut: {type: boolean, description: The answer did not come to its end}
-                        peer: {type: string, description: The member that sent the request for the client; absent if the client did}
+                        cut: {type: boolean, description: The response was not sent completely}
+                        peer: {type: string, description: The node that forwarded the request for the client. Absent if the client sent it directly}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/own:
     get:
-      summary: List your own rights, including those of your groups
+      summary: List your permissions, including those from your groups
       operationId: getOwnRights
       tags: [Users and rights]
       x-caisson-right: login
       responses:
-        '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
+        '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/shortfalls:
     get:
-      summary: List the gates and votes that cannot pass, for lack of accounts or of their right to approve
+      summary: List the gates and votes that cannot pass because there are too few eligible approvers
       operationId: listShortfalls
       tags: [Users and rights]
       x-caisson-right: admin
@@ -2367,8 +2381,9 @@ paths:
                         because: {type: string}
                   outdated:
                     description: >-
-                      The gates whose settings rely on something that passes only below feature level 8, or deny what can never match,
-                      and those at which one of the 200 newest open promotions fails with SCAN_INCOMPLETE
+                      Gates whose settings rely on something that passes only below feature level 8, gates that deny
+                      something that can never match, and gates at which one of the 200 newest open promotions fails
+                      with SCAN_INCOMPLETE
                     type: array
                     items:
                       type: object
@@ -2378,22 +2393,22 @@ paths:
                         what: {type: string}
                         because: {type: string}
                         remedy: {type: string}
-                        effect: {type: string, description: 'What the gate does wrongly, if the setting works at no level'}
+                        effect: {type: string, description: "How the gate misbehaves, if the setting does not work at any feature level"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/subjects/{subject}:
     parameters: [{name: subject, in: path, required: true, schema: {type: string}, description: 'A user or robot, group:NAME or anonymous'}]
     get:
-      summary: List the rights of a subject, including those of its groups
+      summary: List a subject's permissions, including those from its groups
       operationId: getSubject
       tags: [Users and rights]
       x-caisson-right: admin
       parameters:
-        - {name: account, in: query, schema: {type: string}, description: 'With any value, the answer about a user or robot has account'}
+        - {name: account, in: query, schema: {type: string}, description: "If set to any value, the response for a user or robot includes account"}
       responses:
-        '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
+        '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Add grants, take them back, or refuse actions
+      summary: Add or revoke grants and deny rules
       operationId: changeSubject
       tags: [Users and rights]
       x-caisson-right: admin
@@ -2404,15 +2419,15 @@ paths:
             schema:
               type: object
               properties:
-                grant: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Also ends refusals of the same actions and pattern}
-                revoke: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: 'Grants, or else refusals, of exactly these patterns'}
-                deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Refused even if another grant allows it}
+                grant: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Also removes deny rules with the same actions and pattern}
+                revoke: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: "Grants with exactly these patterns, or deny rules if there are no such grants"}
+                deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Denied even if another grant allows it}
       responses:
-        '200': {description: The grants that count, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
+        '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/keys:
     get:
-      summary: List your keys; for administrators, those of all users
+      summary: List your keys or, as an administrator, the keys of all users
       operationId: listKeys
       tags: [Logins]
       x-caisson-right: login
@@ -2420,7 +2435,7 @@ paths:
         - {name: user, in: query, schema: {type: string}, description: Only this user's}
       responses:
         '200':
-          description: The keys, including those that ended recently
+          description: The keys, including those that recently became invalid
           content:
             application/json:
               schema:
@@ -2442,8 +2457,8 @@ paths:
                         limits: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Create a key for your programs; it expires
-      description: It replaces the key of the same name. A key cannot make another one
+      summary: Create an expiring key for your programs
+      description: Replaces any key with the same name. You cannot use a key to create another key
       operationId: createKey
       tags: [Logins]
       x-caisson-right: login
@@ -2457,24 +2472,24 @@ paths:
               properties:
                 name: {type: string, description: 'Where it is used: "laptop"'}
                 expires: {type: string, description: 'How long it is valid: "12h" by default, at most "30d"'}
-                limits: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: The part of its owner's rights that it has; such a key is for /v2/ and /helm/ only}
+                limits: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: A subset of the owner's permissions. A key with this restriction works only for /v2/ and /helm/}
       responses:
         '201': {$ref: '#/components/responses/PersonKey'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/keys/{key}:
-    parameters: [{name: key, in: path, required: true, schema: {type: string}, description: 'Its whole name, "alice@laptop"; or "this", the one that the request logs in with'}]
+    parameters: [{name: key, in: path, required: true, schema: {type: string}, description: "The key's full name, such as \"alice@laptop\", or \"this\" for the key that authenticates the request"}]
     delete:
-      summary: End a key
+      summary: Revoke a key
       operationId: deleteKey
       tags: [Logins]
       x-caisson-right: login
       responses:
-        '204': {description: No node takes it any more}
+        '204': {description: No node accepts the key anymore}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/failures:
     get:
       summary: List the last failure of each kind at each directory and issuer
-      description: From the memory of all nodes that answer
+      description: Collected from the memory of all nodes that respond
       operationId: listSourceFailures
       tags: [Logins]
       x-caisson-right: admin
@@ -2502,7 +2517,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/sources:
     get:
-      summary: List the providers of single sign-on
+      summary: List the single sign-on providers
       operationId: listSignOnSources
       tags: [Logins]
       x-caisson-right: none
@@ -2516,12 +2531,12 @@ paths:
                 required: [sources, refused]
                 properties:
                   sources: {type: array, items: {type: object, required: [name], properties: {name: {type: string}}}}
-                  refused: {type: string, nullable: true, description: 'Why the last single sign-on of this browser failed, told once'}
-                  can_log_in: {type: boolean, description: 'False over plain HTTP to another machine, where a page gets no session'}
+                  refused: {type: string, nullable: true, description: Why this browser's last single sign-on failed. Reported only once}
+                  can_log_in: {type: boolean, description: "False over plain HTTP to another machine, where the web UI cannot get a session"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/start:
     get:
-      summary: Send a browser to a provider of single sign-on
+      summary: Redirect a browser to a single sign-on provider
       operationId: startSignOn
       tags: [Logins]
       x-caisson-right: none
@@ -2529,14 +2544,14 @@ paths:
         - {name: source, in: query, required: true, schema: {type: string}}
         - {name: port, in: query, schema: {type: integer}, description: "Of a program on the person's machine that waits for a code"}
         - {name: challenge, in: query, schema: {type: string}, description: SHA-256 of its verifier (RFC 7636)}
-        - {name: state, in: query, schema: {type: string}, description: Comes back to the program}
-        - {name: errors, in: query, schema: {type: string}, description: 'With any value: the program also takes error=, the reason of a failure'}
+        - {name: state, in: query, schema: {type: string}, description: Passed back to the program}
+        - {name: errors, in: query, schema: {type: string}, description: "If set to any value, the program also accepts error= with the reason for a failure"}
       responses:
-        '302': {description: "The provider's page; for a browser that cannot log in, the web page with the reason"}
+        '302': {description: "The provider's login page. If the browser cannot log in, the web UI with the reason"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/callback:
     get:
-      summary: Finish a login when the provider sends the browser back
+      summary: Finish a login when the provider redirects the browser back
       operationId: finishSignOn
       tags: [Logins]
       x-caisson-right: none
@@ -2546,11 +2561,11 @@ paths:
         - {name: iss, in: query, schema: {type: string}}
         - {name: error, in: query, schema: {type: string}}
       responses:
-        '302': {description: 'The person is logged in, or for a browser, the web page says why not'}
+        '302': {description: "The user is logged in. If the login failed in a browser, the web UI shows the reason"}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/code:
     post:
-      summary: Get a key for the code that a program received
+      summary: Exchange a login code for a key
       operationId: redeemSignOnCode
       tags: [Logins]
       x-caisson-right: none
@@ -2568,7 +2583,7 @@ paths:
   /api/v1/access/device:
     post:
       summary: Log in on another device
-      description: First with source, then again and again with device and name, until there is a key
+      description: Send source in the first request. Then poll with device and name until the response contains a key
       operationId: signOnDevice
       tags: [Logins]
       x-caisson-right: none
@@ -2592,7 +2607,7 @@ paths:
                   user_code: {type: string}
                   verification_uri: {type: string}
                   verification_uri_complete: {type: string}
-                  interval: {type: integer, description: Seconds between two questions}
+                  interval: {type: integer, description: Polling interval in seconds}
         '201': {$ref: '#/components/responses/PersonKey'}
         '202':
           description: Nobody has entered the code yet
@@ -2608,8 +2623,9 @@ paths:
         '200': {$ref: '#/components/responses/Session'}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Log a page in
-      description: Sets a cookie that every node takes, for 12 hours after its last use and at most a week
+      summary: Log in to the web UI
+      description: >-
+        Sets a cookie that every node accepts. It expires 12 hours after its last use, and after a week at most
       operationId: beginSession
       tags: [Logins]
       x-caisson-right: none
@@ -2625,18 +2641,18 @@ paths:
         '200': {$ref: '#/components/responses/Session'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Log the page out, at all nodes
+      summary: Log out of the web UI on all nodes
       operationId: endSession
       tags: [Logins]
       x-caisson-right: none
       responses:
-        '204': {description: The cookie is worth nothing any more}
+        '204': {description: The cookie is no longer valid}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/users/{user}/password-hash:
     parameters: [{$ref: '#/components/parameters/user'}]
     put:
-      summary: Create a user with a password of another registry
-      description: The first login replaces the hash by one of Caisson
+      summary: Create a user with a password hash from another registry
+      description: At the first login, Caisson replaces the hash with its own
       operationId: importUser
       tags: [Users and rights]
       x-caisson-right: admin
@@ -2674,7 +2690,9 @@ paths:
     parameters: [{name: issuer, in: path, required: true, schema: {type: string}}]
     put:
       summary: Create or replace an issuer of tokens (OpenID Connect) or of client certificates
-      description: The answer comes when its keys were fetched, or says why they were not. An issuer of certificates has a certificate_ca and nothing else
+      description: >-
+        Responds once the issuer's keys have been fetched, or reports why they could not be. A certificate issuer has
+        only certificate_ca
       operationId: putIssuer
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2685,16 +2703,16 @@ paths:
             schema:
               type: object
               properties:
-                url: {type: string, description: 'As its tokens name it (iss), to the last slash'}
-                preset: {type: string, description: 'github, gitlab, kubernetes, buildkite, circleci, google, entra, okta or keycloak; by default the one that the issuer has the name or the url of'}
-                client_id: {type: string, description: The name of this registry there}
-                client_secret: {type: string, description: 'For logins of people; if left out, the one so far, unless the url changes'}
-                client_auth: {type: string, description: 'How secrets are sent: basic, post, or auto (the default), which finds out'}
+                url: {type: string, description: "Exactly as in the iss claim of its tokens, including any trailing slash"}
+                preset: {type: string, description: "github, gitlab, kubernetes, buildkite, circleci, google, entra, okta or keycloak. By default, it is derived from the issuer's name or url"}
+                client_id: {type: string, description: This registry's client ID at the issuer}
+                client_secret: {type: string, description: "The client secret for user logins. If omitted, the current secret is kept, unless the url changes"}
+                client_auth: {type: string, description: "How secrets are sent: basic, post, or auto (the default), which detects the method"}
                 device_client_id: {type: string, description: 'The client for logins on another device, if not the client_id'}
-                device_client_secret: {type: string, description: 'Its secret; if left out, the one so far, unless the url or that id changes'}
-                name_claim: {type: string, description: "The claim with a person's name; dots lead into objects"}
-                groups_claim: {type: string, description: The claim with their groups}
-                recheck: {type: string, description: 'Ask for refresh tokens, and use them this often; if left out, only those that come unasked, every "15m"'}
+                device_client_secret: {type: string, description: "The secret of the client for device logins. If omitted, the current secret is kept, unless the url or that client's ID changes"}
+                name_claim: {type: string, description: The claim that contains the user's name. Use dots for nested objects}
+                groups_claim: {type: string, description: The claim that contains the user's groups}
+                recheck: {type: string, description: "Request refresh tokens, and use them at this interval. If omitted, only refresh tokens that the issuer sends unrequested are used, every \"15m\""}
                 lapse: {type: string, description: 'How long access lasts without a confirmation: "30d" by default'}
                 audience: {type: string, description: 'The audience of job tokens, if not the client_id'}
                 ca: {type: string, description: 'The CA of its certificate, PEM; by default those of the nodes'}
@@ -2716,7 +2734,7 @@ paths:
   /api/v1/issuers/{issuer}/test:
     parameters: [{name: issuer, in: path, required: true, schema: {type: string}}]
     post:
-      summary: Take the steps of a login at an issuer that need no person
+      summary: Test the steps of a login at an issuer that need no user interaction
       operationId: testIssuer
       tags: [Identity providers]
       x-caisson-right: admin
@@ -2727,8 +2745,8 @@ paths:
             schema:
               type: object
               properties:
-                callback: {type: string, description: "This registry's redirect URI; without it, the page for logins is not tried"}
-                id_token: {type: string, description: Of a person; no account is made}
+                callback: {type: string, description: "This registry's redirect URI. Without it, the login page is not tested"}
+                id_token: {type: string, description: A user's token. No account is created}
                 access_token: {type: string, description: For the userinfo endpoint}
       responses:
         '200':
@@ -2751,7 +2769,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/virtuals:
     get:
-      summary: List the virtual repositories, each one name for several members
+      summary: List the virtual repositories
       operationId: listVirtuals
       tags: [Remotes]
       x-caisson-right: admin
@@ -2788,15 +2806,15 @@ paths:
               type: object
               required: [members]
               properties:
-                members: {type: array, items: {type: string}, description: 'Remotes, and first parts of repository names, in their order'}
-                claims: {type: object, description: 'For members, lists of patterns of names that are always theirs, without the member''s own name'}
-                push: {type: string, description: 'The member that receives pushes; without one, pushes are refused'}
+                members: {type: array, items: {type: string}, description: "The sources in order, each a remote or a repository name prefix"}
+                claims: {type: object, description: "For each source, patterns of names that always belong to it. The patterns omit the source's own name"}
+                push: {type: string, description: "The source that receives pushes. Without one, pushes are rejected"}
       responses:
         '200': {description: The virtual repository, content: {application/json: {schema: {$ref: '#/components/schemas/Virtual'}}}}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Remove a virtual repository; its members stay
+      summary: Remove a virtual repository without removing its sources
       operationId: deleteVirtual
       tags: [Remotes]
       x-caisson-right: admin
@@ -2807,7 +2825,7 @@ paths:
   /api/v1/virtuals/{virtual}/explain:
     parameters: [{$ref: '#/components/parameters/virtual'}]
     get:
-      summary: Say which member answers for a name, and why
+      summary: Explain which source serves a name, and why
       operationId: explainVirtual
       tags: [Remotes]
       x-caisson-right: login
@@ -2823,8 +2841,8 @@ paths:
                 required: [name, member, repository, state, since, because, members]
                 properties:
                   name: {type: string}
-                  member: {type: string, nullable: true, description: 'null: no member answers'}
-                  repository: {type: string, nullable: true, description: The name there}
+                  member: {type: string, nullable: true, description: Null if no source serves the name}
+                  repository: {type: string, nullable: true, description: The name within that source}
                   state: {type: string, enum: [claimed, decided, first, unsure, nobody]}
                   since: {type: string, format: date-time, nullable: true, description: Of a decision}
                   because: {type: string}
@@ -2837,7 +2855,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/remotes:
     get:
-      summary: List the remotes, other registries that are cached here
+      summary: List the remotes (pull-through caches of other registries)
       operationId: listRemotes
       tags: [Remotes]
       x-caisson-right: admin
@@ -2878,7 +2896,7 @@ paths:
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Remove a remote with all that it has
+      summary: Remove a remote and all its cached content
       operationId: deleteRemote
       tags: [Remotes]
       x-caisson-right: admin
@@ -2900,18 +2918,18 @@ paths:
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Let the tags of a remote follow their registry again
+      summary: Unfreeze the tags of a remote
       operationId: thawRemote
       tags: [Remotes]
       x-caisson-right: admin
       responses:
-        '204': {description: Lifted}
+        '204': {description: The freeze was lifted}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/remotes/{remote}/gone:
     parameters: [{$ref: '#/components/parameters/remote'}]
     get:
-      summary: List cached tags that their registry no longer has
+      summary: List cached tags that no longer exist upstream
       operationId: listGoneTags
       tags: [Remotes]
       x-caisson-right: admin
@@ -2938,7 +2956,7 @@ paths:
   /api/v1/remotes/{remote}/drops:
     parameters: [{$ref: '#/components/parameters/remote'}]
     get:
-      summary: List the digests that a remote must not have
+      summary: List the digests that are blocked in a remote
       operationId: listDrops
       tags: [Remotes]
       x-caisson-right: admin
@@ -2959,7 +2977,7 @@ paths:
                       properties: {digest: {type: string}, time: {type: string, format: date-time}, by: {type: string}, reason: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Remove a digest from a remote, and keep it out
+      summary: Remove a digest from a remote and block it
       operationId: dropDigest
       tags: [Remotes]
       x-caisson-right: admin
@@ -2969,7 +2987,7 @@ paths:
           application/json:
             schema: {type: object, required: [digest], properties: {digest: {type: string}, reason: {type: string, maxLength: 400}}}
       responses:
-        '204': {description: Gone from all repositories of the remote}
+        '204': {description: The digest was removed from all repositories of the remote}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/remotes/{remote}/drops/{digest}:
@@ -2977,18 +2995,18 @@ paths:
     - {$ref: '#/components/parameters/remote'}
     - {name: digest, in: path, required: true, schema: {type: string}}
     delete:
-      summary: Let a digest into a remote again
+      summary: Unblock a digest in a remote
       operationId: allowDigest
       tags: [Remotes]
       x-caisson-right: admin
       responses:
-        '204': {description: It may come in}
+        '204': {description: The digest is unblocked}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/remotes/{remote}/wanted:
     parameters: [{$ref: '#/components/parameters/remote'}]
     get:
-      summary: List attempts to pull from a remote that is not for direct use
+      summary: List attempts to pull from a remote that does not allow direct pulls
       operationId: listWanted
       tags: [Remotes]
       x-caisson-right: admin
@@ -3018,7 +3036,7 @@ paths:
   /api/v1/remotes/{remote}/refresh:
     parameters: [{$ref: '#/components/parameters/remote'}]
     post:
-      summary: Ask the registry now for the image of a tag
+      summary: Refresh a tag from the upstream registry now
       operationId: refreshTag
       tags: [Remotes]
       x-caisson-right: admin
@@ -3042,7 +3060,7 @@ paths:
   /api/v1/remotes/{remote}/check:
     parameters: [{$ref: '#/components/parameters/remote'}]
     post:
-      summary: Test each step of a pull from the registry, and keep nothing
+      summary: Test each step of a pull from the upstream registry, without caching anything
       operationId: checkRemote
       tags: [Remotes]
       x-caisson-right: admin
@@ -3066,7 +3084,7 @@ paths:
   /api/v1/webhooks/{webhook}/test:
     parameters: [{name: webhook, in: path, required: true, schema: {type: string}, description: The webhook's name}]
     post:
-      summary: Send one event of the type webhook.test from this node, and keep nothing
+      summary: Send a webhook.test event from this node, without storing it
       operationId: testWebhook
       tags: [Records]
       x-caisson-right: admin
@@ -3086,7 +3104,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/mirrors:
     get:
-      summary: List the mirrors, which fetch images of remotes by schedule
+      summary: List the mirrors, which fetch images from remotes on a schedule
       operationId: listMirrors
       tags: [Remotes]
       x-caisson-right: admin
@@ -3123,7 +3141,7 @@ paths:
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Remove a mirror; its images stay
+      summary: Remove a mirror and keep its images
       operationId: deleteMirror
       tags: [Remotes]
       x-caisson-right: admin
@@ -3133,23 +3151,23 @@ paths:
   /api/v1/mirrors/{mirror}/run:
     parameters: [{$ref: '#/components/parameters/mirror'}]
     post:
-      summary: Let a mirror look for new images now
+      summary: Sync a mirror now
       operationId: runMirror
       tags: [Remotes]
       x-caisson-right: admin
       responses:
-        '204': {description: It begins within seconds}
+        '204': {description: The sync starts within seconds}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/mirrors/{mirror}/status:
     parameters: [{$ref: '#/components/parameters/mirror'}]
     get:
-      summary: Get the results of a mirror's last look at each repository
+      summary: Get the result of a mirror's last sync for each repository
       operationId: getMirrorStatus
       tags: [Remotes]
       x-caisson-right: admin
       responses:
         '200':
-          description: The last look at each repository
+          description: The last sync of each repository
           content:
             application/json:
               schema:
@@ -3164,17 +3182,17 @@ paths:
                       type: object
                       required: [repository, tags, images, time, complete, trouble]
                       properties:
-                        repository: {type: string, nullable: true, description: 'null: the registry''s list of repositories'}
+                        repository: {type: string, nullable: true, description: Null for the upstream registry's repository list}
                         tags: {type: integer}
                         images: {type: integer, description: New ones}
-                        time: {type: string, format: date-time, nullable: true, description: 'null: it is next'}
+                        time: {type: string, format: date-time, nullable: true, description: Null if it is next to be synced}
                         complete: {type: string, format: date-time, nullable: true}
                         trouble: {type: string, nullable: true, description: Why it failed}
                   quarantines: {type: array, items: {$ref: '#/components/schemas/Hold'}, description: Taken over from the followed site}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/trust:
     get:
-      summary: List the rules by which jobs log in
+      summary: List the trust rules with which jobs log in
       operationId: listTrust
       tags: [Identity providers]
       x-caisson-right: admin
@@ -3189,7 +3207,7 @@ paths:
                 properties: {rules: {type: array, items: {$ref: '#/components/schemas/TrustRule'}}}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Find the rule that a token or a certificate matches
+      summary: Find the trust rule that a token or certificate matches
       operationId: testTrust
       tags: [Identity providers]
       x-caisson-right: admin
@@ -3201,7 +3219,7 @@ paths:
               type: object
               properties:
                 token: {type: string}
-                certificate: {type: string, description: 'Instead of a token: a client''s certificate, PEM, with those between it and its CA'}
+                certificate: {type: string, description: "A client certificate in PEM, with its intermediate certificates. Use instead of a token"}
       responses:
         '200':
           description: Each rule of the token's issuer, and why it does not match
@@ -3212,7 +3230,7 @@ paths:
                 required: [rules]
                 properties:
                   issuer: {type: string}
-                  rule: {type: string, description: The one that counts}
+                  rule: {type: string, description: The rule that applies}
                   problem: {type: string, description: Why nobody can log in with it}
                   rules:
                     type: array
@@ -3224,7 +3242,7 @@ paths:
   /api/v1/trust/{rule}:
     parameters: [{name: rule, in: path, required: true, schema: {type: string}}]
     put:
-      summary: Create or replace a rule by which jobs log in
+      summary: Create or replace a trust rule
       operationId: putTrust
       tags: [Identity providers]
       x-caisson-right: admin
@@ -3238,7 +3256,7 @@ paths:
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Remove a rule; the keys of its jobs end at once
+      summary: Remove a trust rule and immediately revoke the keys of its jobs
       operationId: deleteTrust
       tags: [Identity providers]
       x-caisson-right: admin
@@ -3272,7 +3290,7 @@ paths:
       tags: [Users and rights]
       x-caisson-right: admin
       parameters:
-        - {name: n, in: query, description: At most so many; all without it, schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
       responses:
         '200':
@@ -3300,7 +3318,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Create a robot with its first key
-      description: Its grants change as those of a user
+      description: Change its grants in the same way as a user's
       operationId: putRobot
       tags: [Users and rights]
       x-caisson-right: admin
@@ -3330,7 +3348,7 @@ paths:
   /api/v1/robots/{robot}/keys:
     parameters: [{$ref: '#/components/parameters/robot'}]
     post:
-      summary: Create a new key; the old ones work for a while
+      summary: Rotate a robot's key, and keep the old keys valid for a grace period
       operationId: rotateRobotKey
       tags: [Users and rights]
       x-caisson-right: admin
@@ -3340,17 +3358,17 @@ paths:
             schema:
               type: object
               properties:
-                overlap: {type: string, description: 'How long the old keys still work: "24h" by default, "0" ends them now'}
-                expires: {type: string, description: How long the new key is valid; by default as long as the one before}
+                overlap: {type: string, description: "How long the old keys remain valid. Defaults to \"24h\", and \"0\" revokes them immediately"}
+                expires: {type: string, description: How long the new key is valid. Defaults to the lifetime of the previous key}
       responses:
         '201': {$ref: '#/components/responses/RobotKey'}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens/{token}:
     parameters:
-      - {name: token, in: path, required: true, schema: {type: string}, description: "The token's id, or a start that only one id has"}
+      - {name: token, in: path, required: true, schema: {type: string}, description: "The token's ID, or a unique prefix of it"}
     delete:
-      summary: Delete a join token, so that no further node joins with it
+      summary: Revoke a join token
       operationId: deleteJoinToken
       tags: [Cluster]
       x-caisson-right: admin
@@ -3359,7 +3377,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens:
     get:
-      summary: List the join tokens that still work, without their secrets
+      summary: List the valid join tokens, without their secrets
       operationId: listJoinTokens
       tags: [Cluster]
       x-caisson-right: admin
@@ -3433,7 +3451,7 @@ paths:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Set a pipeline
+      summary: Create or replace a pipeline
       operationId: putPipeline
       tags: [Pipelines]
       x-caisson-right: admin
@@ -3448,8 +3466,8 @@ paths:
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Delete a pipeline; its repositories keep their images, and take pushes like any other
-      description: Open promotions are cancelled. It is refused while a hold names the pipeline
+      summary: Delete a pipeline, and turn its repositories into ordinary repositories that keep their images
+      description: Open promotions are cancelled. The request is rejected while a hold refers to the pipeline
       operationId: deletePipeline
       tags: [Pipelines]
       x-caisson-right: admin
@@ -3460,7 +3478,7 @@ paths:
   /api/v1/pipelines/{pipeline}/revisions:
     parameters: [{$ref: '#/components/parameters/pipeline'}]
     get:
-      summary: List all versions of a pipeline document, newest first; get one with ?number= of the pipeline
+      summary: List all versions of a pipeline document, newest first (to get one, request the pipeline with ?number=)
       operationId: listPipelineRevisions
       tags: [Pipelines]
       x-caisson-right: login
@@ -3485,7 +3503,7 @@ paths:
   /api/v1/pipelines/{pipeline}/change:
     parameters: [{$ref: '#/components/parameters/pipeline'}]
     get:
-      summary: Get a change of the pipeline that waits for approval
+      summary: Get a pipeline change that is waiting for approval
       description: >-
         A new document, or else an import, a retention setting or a change of a scanner. These are shown only
         to administrators and to the people in "changes".
@@ -3493,7 +3511,7 @@ paths:
       tags: [Pipelines]
       x-caisson-right: login
       parameters:
-        - {name: revision, in: query, schema: {type: string}, description: Of one of the changes in waiting}
+        - {name: revision, in: query, schema: {type: string}, description: The revision of one of the changes in waiting}
       responses:
         '200':
           description: The change and its approvals
@@ -3508,7 +3526,7 @@ paths:
                   agreed: {type: integer}
                   wanted: {type: integer}
                   may: {type: array, items: {type: string, enum: [approve, reject]}, description: The decisions that the caller can make}
-                  waiting: {type: array, items: {type: string}, description: 'The revisions of all changes that wait, unless one was asked for'}
+                  waiting: {type: array, items: {type: string}, description: "The revisions of all pending changes, unless a specific one was requested"}
                   document: {type: object, description: The pipeline's document after the change}
                   subject: {type: string, description: 'import REPOSITORY, retention RULE, untagged PATTERN or scanner NAME; missing for a new document'}
                   warnings: {type: array, items: {type: string}, description: 'How many images would lose their receipts; missing if none would'}
@@ -3516,7 +3534,7 @@ paths:
                   after: {type: object, description: 'With subject: the new setting, empty for a deletion; or from and tags of an import, with tags null if they or their attachments have changed since'}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Approve or reject a waiting change
+      summary: Approve or reject a pending change
       operationId: decidePipelineChange
       tags: [Pipelines]
       x-caisson-right: login
@@ -3536,10 +3554,10 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/imports:
     post:
-      summary: Fill a repository of a promotion-only stage with its images from another registry
+      summary: Import images from another registry into a repository of a promotion-only stage
       description: >-
-        Gives the repository all tags of another one of the cluster, as one revision of the stage. Only
-        for a repository that never had a tag. Freezes, quarantines (both 412) and the stage's rules for tags apply.
+        Copies all tags from another repository in the cluster, as one revision of the stage. The target repository must
+        never have had a tag. Freezes and quarantines (both 412) apply, as do the stage's rules for tags.
       operationId: importIntoStage
       tags: [Transfers]
       x-caisson-right: admin
@@ -3575,8 +3593,8 @@ paths:
       parameters:
         - {name: pipeline, in: query, schema: {type: string}}
         - {name: state, in: query, description: 'A state of Promotion, or open: any state but the final ones', schema: {type: string}}
-        - {name: waits_for, in: query, description: 'me: open ones that the caller may approve and has not yet decided', schema: {type: string, enum: [me]}}
-        - {name: repository, in: query, description: One from which or to which an image goes, schema: {type: string}}
+        - {name: waits_for, in: query, description: "With me, only open promotions that the caller can approve and has not yet decided on", schema: {type: string, enum: [me]}}
+        - {name: repository, in: query, description: A source or target repository of one of the images, schema: {type: string}}
         - {name: requester, in: query, schema: {type: string}}
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest], default: oldest}}
         - {name: n, in: query, schema: {type: integer, maximum: 1000}}
@@ -3676,7 +3694,7 @@ paths:
   /api/v1/promotions/{id}/overrides:
     parameters: [{$ref: '#/components/parameters/id'}]
     post:
-      summary: Bypass gates, together with other people named in the stage's override (break-glass)
+      summary: Override gates, together with other users listed in the stage's override (break-glass)
       operationId: overridePromotion
       tags: [Promotions]
       x-caisson-right: approve
@@ -3737,8 +3755,8 @@ paths:
     get:
       summary: Get the images of a pipeline with the newest tag and the waiting promotions of each stage
       description: >-
-        Only images that the caller may see count. The first answer also has the images that an open promotion is
-        about, whatever their names.
+        Includes only images that the caller can see. The first page also includes all images with an open promotion,
+        regardless of their names.
       operationId: getBoard
       tags: [Promotions]
       x-caisson-right: pull
@@ -3746,10 +3764,10 @@ paths:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
         - {name: q, in: query, description: Only images with this text in the name of a repository, schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 500}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
-          description: Images down, stages across
+          description: A table with one row per image and one column per stage
           content:
             application/json:
               schema:
@@ -3765,21 +3783,23 @@ paths:
                       required: [name, from, freezes]
                       properties:
                         name: {type: string}
-                        from: {type: string, nullable: true, description: The stage before}
+                        from: {type: string, nullable: true, description: The previous stage}
                         freezes: {type: array, items: {$ref: '#/components/schemas/Hold'}}
                   moving:
                     type: array
-                    description: Images with an open promotion, the latest request first, at most n; only without last. They are in images, too, where their turn comes
+                    description: >-
+                      Up to n images with an open promotion, most recent request first. Present only if last is not
+                      given. They also appear in images, in their normal position
                     items: {$ref: '#/components/schemas/BoardImage'}
                   images:
                     type: array
                     description: All images; first those of the first stage by name, then those that only later stages have
                     items: {$ref: '#/components/schemas/BoardImage'}
-                  last: {type: string, nullable: true, description: Ask with it for the next images; null at the end}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/event-log:
     get:
-      summary: List or follow the events that the caller may see, oldest first
+      summary: List or follow the events that the caller can see, oldest first
       description: >-
         A request examines a bounded part of the log, so a page may be empty while more is true. A cursor of another
         cluster, or from before a restore or a recovery, is answered with 410.
@@ -3787,13 +3807,13 @@ paths:
       tags: [Records]
       x-caisson-right: login
       parameters:
-        - {name: after, in: query, description: 'The id of an event, the last of the answer before, or now; without it, from the oldest event that is kept', schema: {type: string}}
-        - {name: events, in: query, description: 'Patterns of types, joined by commas: image.tagged,promotion.*', schema: {type: string}}
-        - {name: repositories, in: query, description: 'Patterns of repositories, joined by commas', schema: {type: string}}
-        - {name: limit, in: query, description: Of a page, schema: {type: integer, default: 100, minimum: 1, maximum: 1000}}
+        - {name: after, in: query, description: "An event ID, the `last` field of the previous response, or now. By default, the list starts at the oldest stored event", schema: {type: string}}
+        - {name: events, in: query, description: "Patterns of types, separated by commas: image.tagged,promotion.*", schema: {type: string}}
+        - {name: repositories, in: query, description: "Patterns of repositories, separated by commas", schema: {type: string}}
+        - {name: limit, in: query, description: Maximum number of events per page, schema: {type: integer, default: 100, minimum: 1, maximum: 1000}}
         - {name: n, in: query, description: The same as limit, schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: watch, in: query, description: '1: server-sent events, each with its cursor as id and the CloudEvent as data', schema: {type: string}}
-        - {name: Last-Event-ID, in: header, description: In place of after, schema: {type: string}}
+        - {name: Last-Event-ID, in: header, description: Instead of after, schema: {type: string}}
       responses:
         '200':
           description: The events
@@ -3805,12 +3825,12 @@ paths:
                 properties:
                   events: {type: array, items: {type: object, description: A CloudEvent 1.0; its id is its cursor}}
                   last: {type: string, description: The cursor to continue after}
-                  more: {type: boolean, description: The log goes on after last}
+                  more: {type: boolean, description: There are more events after last}
             text/event-stream: {schema: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/webhooks:
     get:
-      summary: List the webhooks, with how far each is behind
+      summary: List the webhooks and their delivery lag
       operationId: listWebhooks
       tags: [Records]
       x-caisson-right: admin
@@ -3839,7 +3859,7 @@ paths:
       operationId: putWebhook
       tags: [Records]
       x-caisson-right: admin
-      description: A new webhook begins at the end of the event log; a replaced one keeps its place
+      description: A new webhook starts at the end of the event log. A replaced webhook keeps its position
       requestBody:
         required: true
         content:
@@ -3847,12 +3867,12 @@ paths:
             schema:
               type: object
               properties:
-                url: {type: string, description: 'The receiver. As GET shows it, ending with "/ (hidden)", it stands for the stored URL'}
-                url_secret: {type: string, description: 'In place of url: a file with it in the nodes'' webhook_secrets'}
+                url: {type: string, description: "The receiver's URL. If you send the value that GET returns, which ends with \"/ (hidden)\", the stored URL is kept"}
+                url_secret: {type: string, description: A file in the nodes' webhook_secrets that contains the URL. Use instead of url}
                 format: {type: string, enum: [cloudevents, docker-registry, slack, teams], default: cloudevents}
-                events: {type: array, items: {type: string}, description: 'Patterns of types; none: all'}
-                repositories: {type: array, items: {type: string}, description: 'Patterns of repositories; none: all'}
-                min_severity: {type: string, enum: [critical, high, medium, low, unknown], description: No events about less severe vulnerabilities}
+                events: {type: array, items: {type: string}, description: Patterns of types; by default all}
+                repositories: {type: array, items: {type: string}, description: Patterns of repositories; by default all}
+                min_severity: {type: string, enum: [critical, high, medium, low, unknown], description: Omit events about less severe vulnerabilities}
                 registry: {type: string, description: The name that clients pull from}
                 secret: {type: string, description: A file in webhook_secrets that signs the requests}
                 secret_header: {type: string, description: A header in which that secret is also sent}
@@ -3861,7 +3881,7 @@ paths:
         '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Delete a webhook; what waits is not sent
+      summary: Delete a webhook and discard its undelivered events
       operationId: deleteWebhook
       tags: [Records]
       x-caisson-right: admin
@@ -3871,7 +3891,7 @@ paths:
   /api/v1/webhooks/{webhook}/resend:
     parameters: [{name: webhook, in: path, required: true, schema: {type: string}}]
     post:
-      summary: Let a webhook go on after an earlier or a later event
+      summary: Resume a webhook's deliveries after an earlier or later event
       operationId: resendWebhook
       tags: [Records]
       x-caisson-right: admin
@@ -3892,13 +3912,14 @@ paths:
     get:
       summary: Follow changes, as server-sent events
       description: >-
-        An event "changed" names the kinds of objects that changed, not their content: request them again. The first
-        one comes at once, with an empty list. At most one comes in a second. An event "end" is the last one.
+        A "changed" event lists the kinds of objects that changed, but not their content, so request those objects
+        again. The first event is sent immediately, with an empty list. At most one event is sent per second. The last
+        event is "end".
       operationId: followChanges
       tags: [Records]
       x-caisson-right: login
       parameters:
-        - {name: repository, in: query, description: Of the tags only those of this repository count, schema: {type: string}}
+        - {name: repository, in: query, description: Report tag changes only for this repository, schema: {type: string}}
       responses:
         '200':
           description: 'The data of an event: {"raft_index": 7, "changed": ["tags"]}, with promotions, tags, pipelines, holds, statuses, evidence, leases, members, quotas, access or scans'
@@ -3916,14 +3937,14 @@ paths:
       parameters:
         - {name: q, in: query, description: Only those with this text in their name, schema: {type: string}}
         - {name: repositories, in: query, description: 'Only those that match this pattern, or the one with this name', schema: {type: string}}
-        - {name: stage, in: query, description: Only those of this stage; takes pipeline, schema: {type: string}}
-        - {name: pipeline, in: query, description: 'That of the stage', schema: {type: string}}
-        - {name: folder, in: query, description: 'Only those directly in this folder, such as dev/shop, or / for the top. Deeper ones are summed up in folders, which come first and count for n', schema: {type: string}}
+        - {name: stage, in: query, description: Only repositories in this stage. Requires pipeline, schema: {type: string}}
+        - {name: pipeline, in: query, description: The stage's pipeline, schema: {type: string}}
+        - {name: folder, in: query, description: "Only repositories directly in this folder, such as dev/shop, or / for the top level. Deeper repositories are summarized in folders, which are listed first and count toward n", schema: {type: string}}
         - {name: kind, in: query, description: Only those whose newest tag is of this kind, schema: {type: string, enum: [image, chart, artifact]}}
-        - {name: order, in: query, description: 'newest: by the time of the newest tag; pulled: of the last pull. All but name begin with the largest or latest', schema: {type: string, enum: [name, newest, size, tags, pulls, pulled], default: name}}
-        - {name: reverse, in: query, description: Turn the order round, schema: {type: boolean}}
+        - {name: order, in: query, description: "newest sorts by the time of the newest tag, and pulled by the time of the last pull. All orders except name start with the largest or latest", schema: {type: string, enum: [name, newest, size, tags, pulls, pulled], default: name}}
+        - {name: reverse, in: query, description: Reverse the order, schema: {type: boolean}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: The repositories that the caller may pull from
@@ -3940,14 +3961,14 @@ paths:
                       required: [name, tags, bytes, newest, pipeline, stage, may_promote]
                       properties:
                         name: {type: string}
-                        tags: {type: integer, description: With those of attachments}
-                        bytes: {type: integer, description: 'Of its content, also where other repositories have it, too'}
+                        tags: {type: integer, description: Including the tags of attachments}
+                        bytes: {type: integer, description: "The size of its content, including content shared with other repositories"}
                         newest: {allOf: [{$ref: '#/components/schemas/NewestTag'}], nullable: true}
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
-                        may_promote: {type: boolean, description: May the caller ask for promotions of its images}
+                        may_promote: {type: boolean, description: Whether the caller can request promotions of its images}
                         kind: {type: string, nullable: true, description: 'Of the newest tag: image, chart or artifact'}
-                        description: {type: string, nullable: true, description: 'The annotation org.opencontainers.image.description of the newest tag, cut after 200 bytes'}
+                        description: {type: string, nullable: true, description: "The annotation org.opencontainers.image.description of the newest tag, truncated after 200 bytes"}
                         pulls: {type: integer}
                         pulled: {type: string, format: date-time, nullable: true, description: The last pull}
                   folders:
@@ -3965,29 +3986,29 @@ paths:
                         pushed: {type: string, format: date-time, nullable: true}
                         pulls: {type: integer}
                         pulled: {type: string, format: date-time, nullable: true}
-                        may_push: {type: boolean, description: 'May the caller push, restore and set expiries here, now'}
-                        may_delete: {type: boolean, description: 'May the caller delete here, now'}
+                        may_push: {type: boolean, description: "Whether the caller can currently push, restore and set expiry times here"}
+                        may_delete: {type: boolean, description: Whether the caller can currently delete here}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}
-                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/tags:
     parameters:
       - {name: name, in: path, required: true, schema: {type: string}}
     get:
       summary: List the tags of a repository with their images
-      description: Tags that name signatures and other attachments are left out
+      description: Tags that name signatures and other attachments are omitted
       operationId: listTags
       tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: tag, in: query, description: 'Only this tag, even that of an attachment', schema: {type: string}}
-        - {name: history, in: query, description: 'With tag, also a deleted one: add its history, to which n and last then apply', schema: {type: boolean}}
+        - {name: history, in: query, description: "With tag, add the tag's history, even if the tag was deleted. n and last then apply to the history", schema: {type: boolean}}
         - {name: q, in: query, description: Only tags with this text, schema: {type: string}}
         - {name: type, in: query, description: 'Only image, or a part of an artifact''s type, such as helm. There may be fewer than n tags before the end: continue with last', schema: {type: string}}
         - {name: order, in: query, description: 'version: the highest first, then tags without a version', schema: {type: string, enum: [newest, name, version], default: newest}}
         - {name: vulnerabilities, in: query, description: 'Add them to each tag. There may be fewer than n tags before the end', schema: {type: string, enum: [counts]}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: The tags
@@ -4018,7 +4039,7 @@ paths:
                         also_in: {type: array, items: {type: string}, maxItems: 20, description: 'Other tags that name the same image, as REPOSITORY:TAG, in this repository and in others that the caller may pull from'}
                   history:
                     type: array
-                    description: The images that the tag has named, newest first
+                    description: The images that the tag has pointed to, newest first
                     items:
                       type: object
                       required: [digest, version, is_present, since, by, promotion, until, deleted_by]
@@ -4031,12 +4052,13 @@ paths:
                         promotion: {type: string, nullable: true}
                         until: {type: string, format: date-time, nullable: true}
                         deleted_by: {type: string, nullable: true, description: 'Like by; null unless the tag was deleted then'}
-                  history_cut_until: {type: string, format: date-time, description: 'Only if what ended until then may be missing'}
-                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+                  history_cut_until: {type: string, format: date-time, description: Present only if history up to this time may be missing}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Give an image of the repository a further tag, or move a tag to it
-      description: Judged like a push of the manifest. Takes the actions pull and add, or with replaces pull and retag
+      summary: Add a tag to an image in the repository, or move a tag to it
+      description: >-
+        Checked like a push of the manifest. Requires the actions pull and add, or pull and retag if replaces is set
       operationId: putTag
       tags: [Images]
       x-caisson-right: push
@@ -4050,20 +4072,20 @@ paths:
               properties:
                 tag: {type: string}
                 digest: {type: string}
-                replaces: {type: string, description: 'The digest that the tag names now. Without it, the tag must not exist. Otherwise 409'}
+                replaces: {type: string, description: "The digest that the tag must currently point to. If omitted, the tag must not exist. Otherwise the response is 409"}
       responses:
         '200':
           description: The tag
           content: {application/json: {schema: {type: object, required: [repository, tag, digest]}}}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Delete one tag; its image stays
+      summary: Delete a tag and keep its image
       operationId: deleteTag
       tags: [Images]
       x-caisson-right: delete
       parameters:
         - {name: tag, in: query, required: true, schema: {type: string}}
-        - {name: digest, in: query, description: 'Only if it names this image; otherwise 409', schema: {type: string}}
+        - {name: digest, in: query, description: Delete the tag only if it points to this image. Otherwise the response is 409, schema: {type: string}}
       responses:
         '204': {description: It is deleted}
         default: {$ref: '#/components/responses/Errors'}
@@ -4105,7 +4127,8 @@ paths:
       - {name: name, in: path, required: true, schema: {type: string}}
     delete:
       summary: Delete a repository with all its tags, images and blobs
-      description: A request works for some seconds. Repeat it until is_done. Refused if an image has a lease
+      description: >-
+        Each request deletes for a few seconds. Repeat it until is_done is true. Rejected if an image has a lease
       operationId: deleteRepository
       tags: [Images]
       x-caisson-right: delete
@@ -4116,15 +4139,15 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/images:
     get:
-      summary: List the images of a repository, also those without a tag
-      description: Platforms of an index and attachments are left out, unless they have a tag of their own
+      summary: List the images in a repository, including untagged images
+      description: Platforms of an index and attachments are omitted, unless they have a tag of their own
       operationId: listImages
       tags: [Images]
       x-caisson-right: pull
       parameters:
         - {name: repository, in: query, required: true, schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: 'The images, by digest. There may be fewer than n before the end: continue with last'
@@ -4142,7 +4165,7 @@ paths:
                       required: [digest, tags, since, by, type, bytes, platforms]
                       properties:
                         tags: {type: array, items: {type: string}, maxItems: 50}
-                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/images/{digest}:
     parameters:
@@ -4155,7 +4178,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: platform, in: query, description: 'Such as linux/arm64; default: linux/amd64 if there is one, else the first', schema: {type: string}}
-        - {name: vulnerabilities, in: query, description: 'Add their numbers, or also their list', schema: {type: string, enum: [counts, list]}}
+        - {name: vulnerabilities, in: query, description: "Add the counts, or the counts and the list", schema: {type: string, enum: [counts, list]}}
         - {name: compare, in: query, description: 'The image before, as a digest, a tag, or REPOSITORY@DIGEST', schema: {type: string}}
       responses:
         '200':
@@ -4204,7 +4227,7 @@ paths:
         - {name: platform, in: query, description: 'As the image names it; leaves out the attachments of its other platforms', schema: {type: string}}
         - {name: q, in: query, description: 'Only items with this text in a member, ignoring case', schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 10000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: The attachment, with its content or a problem
@@ -4212,16 +4235,16 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/usage:
     get:
-      summary: Get the space that repositories use, alone and together
+      summary: Get the space that repositories use, both exclusive and shared
       description: >-
-        Counting looks at each blob: an answer may end before n repositories, even without any. Continue with last
+        Counting examines every blob, so a response can have fewer than n repositories, or none. Continue with last
       operationId: getUsage
       tags: [Images]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, description: 'A pattern such as dev/**; default: all', schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: The repositories, by name
@@ -4238,13 +4261,13 @@ paths:
                       required: [name, bytes, alone, together, tags, pushed, pulled]
                       properties:
                         name: {type: string}
-                        bytes: {type: integer, description: All that it holds}
+                        bytes: {type: integer, description: The size of all its content}
                         alone: {type: integer, description: Content that no other repository has}
-                        together: {type: integer, description: 'Content that only repositories of the pattern have, counted in the first of them: the sum is the content that no repository outside the pattern has'}
+                        together: {type: integer, description: "Content that exists only in repositories that match the pattern, counted in the first of them. The sum is the content that no repository outside the pattern has"}
                         tags: {type: integer}
                         pushed: {type: string, format: date-time, nullable: true, description: The last push of a new image}
                         pulled: {type: string, format: date-time, nullable: true, description: 'The last pull, as known within an hour'}
-                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
   /helm/index.yaml:
     get:
@@ -4274,7 +4297,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/caches:
     get:
-      summary: List cache repositories and their usage
+      summary: List build caches and their usage
       operationId: getCaches
       tags: [Storage]
       x-caisson-right: admin
@@ -4300,10 +4323,10 @@ paths:
                         since: {type: string, format: date-time}
         default: {$ref: '#/components/responses/Errors'}
     put:
-      summary: Make the repositories of a pattern caches, or change their size
+      summary: Turn the repositories that match a pattern into build caches, or change their size limit
       description: >-
-        Their content has one copy. When they are full, the least recently used images go. Repositories of pipelines
-        and remotes never become caches
+        A cache's content is stored as a single copy. When a cache is full, its least recently used images are evicted.
+        Repositories of pipelines and remotes never become caches
       operationId: putCache
       tags: [Storage]
       x-caisson-right: admin
@@ -4316,8 +4339,8 @@ paths:
               required: [repositories, max_bytes]
               properties:
                 repositories: {type: string}
-                max_bytes: {allOf: [{$ref: '#/components/schemas/Size'}], description: Of all of them together}
-                force: {type: boolean, description: Also if there are repositories that match}
+                max_bytes: {allOf: [{$ref: '#/components/schemas/Size'}], description: The limit for all matching repositories together}
+                force: {type: boolean, description: Proceed even if matching repositories already exist}
       responses:
         '200':
           description: The cache
@@ -4326,19 +4349,21 @@ paths:
               schema: {type: object, required: [repositories, max_bytes]}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: Turn the repositories of a cache into ordinary ones again
+      summary: Turn build caches back into ordinary repositories
       operationId: deleteCache
       tags: [Storage]
       x-caisson-right: admin
       parameters:
         - {name: repositories, in: query, required: true, schema: {type: string}}
       responses:
-        '204': {description: It is no cache}
+        '204': {description: The repositories are no longer caches}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/renames:
     post:
       summary: Rename a repository
-      description: Its tags and images come along in one step. The answer waits up to ten seconds for a long history
+      description: >-
+        The repository's tags and images move atomically. The response waits up to ten seconds for a long history to
+        move
       operationId: renameRepository
       tags: [Images]
       x-caisson-right: admin
@@ -4352,17 +4377,17 @@ paths:
               properties:
                 from: {type: string}
                 to: {type: string}
-                alias_for: {type: string, description: 'How long the old name still answers, with a Warning: 90d'}
+                alias_for: {type: string, description: "How long the old name continues to work, with a Warning header. Defaults to 90d"}
       responses:
         '200':
-          description: It has the new name
+          description: The repository was renamed
           content:
             application/json:
               schema: {type: object, required: [from, to]}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/aliases:
     get:
-      summary: List old names of repositories that still answer
+      summary: List aliases (old repository names that still work)
       operationId: getAliases
       tags: [Images]
       x-caisson-right: admin
@@ -4386,19 +4411,20 @@ paths:
                         until: {type: string, format: date-time}
         default: {$ref: '#/components/responses/Errors'}
     delete:
-      summary: End an old name
+      summary: Remove an alias
       operationId: deleteAlias
       tags: [Images]
       x-caisson-right: admin
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:
-        '204': {description: It does not answer any more}
+        '204': {description: The old name no longer works}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/overlaps:
     get:
-      summary: List what overlaps a promotion-only stage
-      description: Only data of earlier versions has overlaps, and the stage wins. At most 1,000 are listed
+      summary: List the virtual repositories, remotes and aliases that overlap a promotion-only stage
+      description: >-
+        Overlaps exist only in data from earlier versions, and the stage takes precedence. At most 1,000 are listed
       operationId: getOverlaps
       tags: [Images]
       x-caisson-right: admin
@@ -4422,7 +4448,7 @@ paths:
                         pipeline: {type: string}
                         stage: {type: string}
                         repositories: {type: string, description: The pattern of the stage}
-                        remedy: {type: string, description: The command that ends the overlap}
+                        remedy: {type: string, description: The command that removes the overlap}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/unmatched-patterns:
     get:
@@ -4464,7 +4490,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: q, in: query, required: true, description: 'A part of a repository''s name, or of an old name that still works; the beginning of a tag, also as REPOSITORY:TAG, with a host or without the folders; at least 6 digits of a digest or a commit; the id of a vulnerability', schema: {type: string, minLength: 2, maxLength: 300}}
-        - {name: n, in: query, description: Of each kind, schema: {type: integer, default: 20, maximum: 100}}
+        - {name: n, in: query, description: Maximum number of results of each kind, schema: {type: integer, default: 20, maximum: 100}}
       responses:
         '200':
           description: The matches that the caller may see
@@ -4510,10 +4536,10 @@ paths:
           in: query
           description: >-
             With package alone: also list the versions without a known vulnerability, from the package lists of the
-            registry's scanners. The group of a Java package may then be left out
+            registry's scanners. The group of a Java package may then be omitted
           schema: {type: boolean, default: false}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
-        - {name: last, in: query, description: The last of the answer before, schema: {type: string}}
+        - {name: last, in: query, description: The `last` field of the previous response, schema: {type: string}}
       responses:
         '200':
           description: >-
@@ -4526,7 +4552,7 @@ paths:
                 properties:
                   findings: {type: array, items: {$ref: '#/components/schemas/Finding'}}
                   coverage: {$ref: '#/components/schemas/SearchCoverage'}
-                  last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+                  last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/candidates:
     get:
@@ -4551,7 +4577,7 @@ paths:
                   last: {$ref: '#/components/schemas/NextPage'}
         default: {$ref: '#/components/responses/Errors'}
     post:
-      summary: Name a set of images before its promotion
+      summary: Create a candidate (a set of images to promote together)
       operationId: createCandidate
       tags: [Promotions]
       x-caisson-right: promote
@@ -4605,8 +4631,8 @@ paths:
         - {name: revision, in: query, schema: {type: integer}}
         - {name: index, in: query, schema: {type: integer}}
         - {name: at, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
-        - {name: changed, in: query, schema: {type: boolean}, description: Only tags that name another image now or are gone}
-        - {name: repository, in: query, schema: {type: string}, description: Only this repository of the stage; 404 if it has none such}
+        - {name: changed, in: query, schema: {type: boolean}, description: Only tags that now point to another image or have been deleted}
+        - {name: repository, in: query, schema: {type: string}, description: Only this repository of the stage. Returns 404 if the stage has no such repository}
         - name: rollback
           in: query
           schema: {type: boolean}
@@ -4662,7 +4688,7 @@ paths:
                 required: [pipeline, stage, revisions]
                 properties:
                   last: {type: integer, nullable: true, description: 'For the next page, as its parameter before; null at the end'}
-                  cut_until: {type: string, description: 'Until this time, promotions whose images are gone were cut'}
+                  cut_until: {type: string, description: "Up to this time, promotions whose images were deleted have been removed from the history"}
                   revisions:
                     type: array
                     items:
@@ -4705,7 +4731,7 @@ paths:
                 type: object
                 required: [pipeline, stage, revision, raft_index, registry, images]
                 properties:
-                  revision: {type: integer, nullable: true, description: 'The revision at the requested time; null if it was cut'}
+                  revision: {type: integer, nullable: true, description: "The revision at the requested time, or null if it was removed from the history"}
                   images:
                     type: array
                     items:
@@ -4717,7 +4743,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/digests:
     get:
-      summary: Find the images whose digest begins with some digits
+      summary: Find images by digest prefix
       operationId: findDigests
       tags: [Images]
       x-caisson-right: pull
@@ -4737,7 +4763,7 @@ paths:
                   images:
                     type: array
                     items: {type: object, required: [repository, digest]}
-                  digests: {type: integer, description: 'How many different digests match. If the list is cut, only 1 is exact'}
+                  digests: {type: integer, description: "The number of different digests that match. If the list is truncated, only the value 1 is exact"}
                   is_cut: {type: boolean, description: There are more}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/digests/{digest}:
@@ -4769,10 +4795,10 @@ paths:
                       type: object
                       required: [promotion, remote, cluster, key, known_key, pipeline, to, requester, reason, committed, approvals]
                       properties:
-                        promotion: {type: string, description: Its receipt can be asked for here}
+                        promotion: {type: string, description: Its receipt can be requested from this registry}
                         remote: {type: string}
                         key: {type: string, description: The public key that signed the receipt}
-                        known_key: {type: string, nullable: true, description: 'Its name, if an administrator has made it known'}
+                        known_key: {type: string, nullable: true, description: "The cluster's name, if an administrator has added its key"}
                         approvals: {type: array, items: {type: object, required: [actor, decision, comment, time]}}
                   origins:
                     type: array
@@ -4799,7 +4825,7 @@ paths:
                           items: {type: object, required: [evidence, pipeline, state]}
                   is_platform_evidence_cut:
                     type: boolean
-                    description: 'Some images are left out: the search ends after about 2,000 manifests and attachments'
+                    description: "Some images are omitted: the search ends after about 2,000 manifests and attachments"
                   evidence:
                     type: array
                     description: Attachments, as verified with the keys of each pipeline
@@ -4814,7 +4840,7 @@ paths:
   /api/v1/promotions/{id}/receipt:
     parameters: [{$ref: '#/components/parameters/id'}]
     get:
-      summary: Get the signed statement about a committed promotion
+      summary: Get the signed receipt of a committed promotion
       operationId: getReceipt
       tags: [Promotions]
       x-caisson-right: pull
@@ -4911,7 +4937,8 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Report the result of a check, with the caller as reporter
-      description: The digest is that of a manifest. For that of a config or a layer, the message of the 404 names the image.
+      description: >-
+        The digest must be a manifest's. For the digest of a config or layer, the 404 message identifies the image.
       operationId: createStatus
       tags: [Promotions]
       x-caisson-right: pull
@@ -4956,9 +4983,9 @@ paths:
                       type: object
                       required: [fingerprint, mode, hops]
                       properties:
-                        fingerprint: {type: string, description: The digest of the quarantined digest's text}
+                        fingerprint: {type: string, description: "The hash of the quarantined digest's string form"}
                         mode: {type: string, enum: [block-promotion, block-pull]}
-                        hops: {type: integer, description: The number of sites that it has followed through}
+                        hops: {type: integer, description: The number of sites through which the quarantine has propagated}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Freeze a stage, a pipeline, some repositories or everything
@@ -4992,7 +5019,7 @@ paths:
       parameters:
         - {name: reason, in: query, schema: {type: string}}
       responses:
-        '204': {description: Lifted}
+        '204': {description: The hold was lifted}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/quarantines:
     post:
@@ -5040,9 +5067,9 @@ paths:
       responses:
         '200':
           description: >-
-            The records in order; each contains the hash of the previous one. There may be fewer than n before the
-            end: continue with after=last until there are none. If the newest come first, continue with before=last
-            until last is 0. If records after the given one were cut, the answer is 404
+            The records in order. Each contains the hash of the previous record. A page can have fewer than n records
+            before the end, so continue with after=last until a page is empty. If the newest come first, continue with
+            before=last until last is 0. Returns 404 if records after the given one were removed from the history
           content:
             application/json:
               schema:
@@ -5050,18 +5077,18 @@ paths:
                 required: [entries, last]
                 properties:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
-                  last: {type: integer, description: Number of the last record that was looked at}
+                  last: {type: integer, description: Number of the last record that was examined}
                   cut:
                     type: object
-                    description: The last record that was cut, if the request reaches back to it
+                    description: The last record that was removed from the history, if the request reaches back that far
                     required: [number, time, digest]
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/activity:
     get:
-      summary: List the activity that the caller may see, newest first
+      summary: List the activity that the caller can see, newest first
       description: >-
-        Records of the audit trail. Callers with the right audit on the cluster see all of them. Others see their own
-        actions, and those on promotions and repositories that they may see, without addresses and jobs.
+        Records of the audit trail. Callers with the audit permission on the cluster see all of them. Others see their
+        own actions, and those on promotions and repositories that they may see, without addresses and jobs.
       operationId: listActivity
       tags: [Records]
       x-caisson-right: login
@@ -5087,28 +5114,28 @@ paths:
                 required: [entries, last]
                 properties:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
-                  last: {type: integer, description: Number of the last record that was looked at; 0 at the end}
+                  last: {type: integer, description: Number of the last record that was examined; 0 at the end}
                   actions: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
 components:
   securitySchemes:
     basic: {type: http, scheme: basic}
   parameters:
-    pageSize: {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 1000}, description: The most items of a page}
-    pageAfter: {name: last, in: query, schema: {type: string}, description: That of the page before}
+    pageSize: {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 1000}, description: Maximum number of items per page}
+    pageAfter: {name: last, in: query, schema: {type: string}, description: The value from the previous page}
     id: {name: id, in: path, required: true, schema: {type: string, minLength: 26, maxLength: 26}}
     user: {name: user, in: path, required: true, description: "A new one has 1 to 64 ASCII letters, digits and ._-@~, the first a letter or digit", schema: {type: string}}
     robot: {name: robot, in: path, required: true, schema: {type: string}}
     pipeline: {name: pipeline, in: path, required: true, schema: {type: string}}
     remote: {name: remote, in: path, required: true, schema: {type: string}}
-    nodes: {name: nodes, in: query, description: 'The nodes whose requests to registries count in "up", "trouble", "limit_remaining" and "answered": all of them; by default the one that is asked', schema: {type: string, enum: [all]}}
+    nodes: {name: nodes, in: query, description: "Whose upstream requests are reflected in \"up\", \"trouble\", \"limit_remaining\" and \"answered\". Use all for all nodes. The default is the queried node", schema: {type: string, enum: [all]}}
     virtual: {name: virtual, in: path, required: true, schema: {type: string}}
     mirror: {name: mirror, in: path, required: true, schema: {type: string}}
     retention: {name: retention, in: path, required: true, schema: {type: string}}
   responses:
     Text: {description: Plain text}
     Waiting:
-      description: Nothing has changed yet; the people in a pipeline's "changes" have to agree
+      description: Nothing has changed yet. The users in a pipeline's "changes" must approve first
       content:
         application/json:
           schema:
@@ -5116,7 +5143,7 @@ components:
             required: [state, pipeline, revision, agreed, wanted, message]
             properties:
               state: {type: string, enum: [waiting]}
-              pipeline: {type: string, description: The first one whose people have not agreed}
+              pipeline: {type: string, description: The first pipeline whose approvers have not yet approved}
               revision: {type: string, description: 'For POST /api/v1/pipelines/{pipeline}/change'}
               agreed: {type: integer}
               wanted: {type: integer}
@@ -5132,9 +5159,9 @@ components:
               name: {type: string}
               person: {type: string, description: The owner of the account}
               groups: {type: array, items: {type: string}}
-              has_password: {type: boolean, description: 'One of this registry, which can be changed here'}
+              has_password: {type: boolean, description: "The account has a password in this registry, which can be changed here"}
               administrator: {type: boolean}
-              expires: {type: string, format: date-time, description: 'The end of the session, unless it is used'}
+              expires: {type: string, format: date-time, description: When the session expires unless it is used}
               key: {type: object, description: The key that the caller logged in with, properties: {name: {type: string}, expires: {type: string, format: date-time}}}
               job: {type: object, description: The origin of the job that logged in with its token}
     PersonKey:
@@ -5177,13 +5204,13 @@ components:
         storage_class: {type: string}
         encryption: {type: string, description: "Server-side, for new objects: AES256, aws:kms or aws:kms:dsse; default: the bucket's"}
         kms_key: {type: string, description: 'The id, alias or ARN of the key for aws:kms and aws:kms:dsse'}
-        keep_deleted: {type: string, description: 'How long collected content stays; default: 7d'}
+        keep_deleted: {type: string, description: How long garbage-collected content is kept. Defaults to 7d}
         read_only: {type: boolean}
         redirect_networks: {type: array, items: {type: string}}
         public_endpoint: {type: string}
         adopt_prefix: {type: string}
-        delete_adopted: {type: boolean, description: 'Once true, it stays'}
-        force: {type: boolean, description: 'Use the place, whatever its owner.json says, and even if objects may be missing there'}
+        delete_adopted: {type: boolean, description: "Once true, it cannot be reset"}
+        force: {type: boolean, description: "Use this location regardless of its owner.json, and even if objects may be missing there"}
     Bucket:
       type: object
       required: [url, endpoint, region]
@@ -5203,7 +5230,7 @@ components:
         delete_adopted: {type: boolean}
         state:
           type: object
-          description: Reasons are those of the node that answers
+          description: Reasons are those of the node that responds
           properties:
             owned: {type: boolean, description: False for a restored or recovered cluster}
             why_down: {type: string, nullable: true}
@@ -5266,15 +5293,15 @@ components:
               kind: {type: string, description: A noun of the command line}
               name: {type: string, description: '"(new)" if the request would make an id'}
               action: {type: string, enum: [add, change, remove]}
-              before: {type: object, nullable: true, description: "The members that differ, as texts for people"}
+              before: {type: object, nullable: true, description: "The fields that differ, as texts for people"}
               after: {type: object, nullable: true}
-        more: {type: boolean, description: "Not all is listed: there is too much, the request takes further steps, or the caller may not see the rest"}
+        more: {type: boolean, description: "The list is incomplete, because it is too long, the request needs further steps, or the caller cannot see the rest"}
         warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass, and the images that would lose their receipts'}
         withdraws_receipts: {type: boolean, description: 'Only if images would lose the receipts of their stage'}
-        waits: {type: object, description: "The request would only wait for a pipeline's vote: its answer 202. For /config, its member changes lists all that would wait, each with what and pipeline"}
+        waits: {type: object, description: "The request would only wait for a pipeline's vote, and this is its 202 response. For /config, the changes field lists all changes that would wait, each with what and pipeline"}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}
-    PastTime: {type: string, description: 'RFC 3339, or a duration such as 2h for so long ago'}
-    NextPage: {type: string, nullable: true, description: 'For the next page, as its parameter last; null at the end'}
+    PastTime: {type: string, description: "An RFC 3339 time, or a duration such as 2h that means that long ago"}
+    NextPage: {type: string, nullable: true, description: Pass this value as the last parameter to get the next page. Null on the last page}
     SomeTags:
       type: object
       required: [count, tags]
@@ -5315,9 +5342,9 @@ components:
              UNAVAILABLE, UNKNOWN, UNKNOWN_OR_HIDDEN, UNSUPPORTED]
     Origin:
       type: object
-      description: A job as described by the issuer of its token; fields that the token lacks are left out
+      description: A job as described by the issuer of its token; fields that the token lacks are omitted
       properties:
-        issuer: {type: string, description: Its name here}
+        issuer: {type: string, description: The issuer's name in Caisson}
         rule: {type: string, description: The trust rule by which the job logged in}
         person: {type: string, description: The user who started the job}
         repository: {type: string}
@@ -5329,19 +5356,19 @@ components:
       type: object
       properties:
         remote: {type: string, description: The remote whose images it gets}
-        follow: {type: string, description: 'Instead of a remote: the URL of another Caisson, whose receipts come, too'}
+        follow: {type: string, description: "The URL of another Caisson registry, whose receipts are also copied. Use instead of a remote"}
         credentials: {type: string, description: 'With follow: a file in the nodes'' directory remote_credentials'}
         repositories: {type: array, items: {type: string}, description: 'Names as the registry has them, and patterns such as team/**'}
         tags:
           type: object
-          description: Which tags; left out, all
+          description: The tags to mirror. Defaults to all tags
           properties:
             match: {type: array, items: {type: string}, description: 'Patterns, with # for digits'}
-            deny: {type: array, items: {type: string}, description: 'Patterns of tags that are left out, even if they match'}
+            deny: {type: array, items: {type: string}, description: "Patterns of tags that are omitted, even if they match"}
             from: {description: 'Only this version and higher ones, such as "1.27"'}
-            newest: {type: integer, minimum: 1, maximum: 1000, description: Only so many of the highest versions}
-        platforms: {type: array, items: {type: string}, description: 'Such as linux/amd64; left out, all'}
-        every: {type: string, description: 'How often it looks for new images, such as 6h; by default that, and 1m with follow'}
+            newest: {type: integer, minimum: 1, maximum: 1000, description: Only this number of the highest versions}
+        platforms: {type: array, items: {type: string}, description: "Such as linux/amd64; omitted, all"}
+        every: {type: string, description: "How often the mirror syncs. Defaults to 6h, or to 1m with follow"}
         budget: {type: integer, minimum: 1, description: Pulls that it may make in 6 hours}
     MirrorState:
       type: object
@@ -5349,31 +5376,31 @@ components:
       properties:
         repositories: {type: integer}
         tags: {type: integer}
-        failed: {type: integer, description: Repositories whose last look failed}
-        is_empty: {type: boolean, description: 'No look found an image to take, so all count as failed'}
-        complete: {type: string, format: date-time, nullable: true, description: 'All images that the registry had then and the mirror selects are here'}
-        lag_seconds: {type: integer, description: 'Since then, or since the settings changed'}
+        failed: {type: integer, description: Repositories whose last sync failed}
+        is_empty: {type: boolean, description: "No sync found an image to copy, so all are counted as failed"}
+        complete: {type: string, format: date-time, nullable: true, description: All selected images that the upstream registry had at this time have been copied}
+        lag_seconds: {type: integer, description: "The time since then, or since the settings changed"}
         pulls: {type: integer, description: Since the last reset of the budget}
-        waits: {type: string, enum: [frozen, offline], description: 'The state of its remote that keeps the mirror from looking for new images; absent if it looks'}
+        waits: {type: string, enum: [frozen, offline], description: The state of the remote that prevents the mirror from syncing. Absent if nothing prevents it}
     Mirror:
       type: object
       required: [name, remote, repositories, tags, platforms, every, state]
       properties:
         name: {type: string}
         remote: {type: string, description: The remote whose images it gets}
-        follow: {type: string, description: 'Instead of a remote: the URL of another Caisson, whose receipts come, too'}
+        follow: {type: string, description: "The URL of another Caisson registry, whose receipts are also copied. Use instead of a remote"}
         credentials: {type: string, description: 'With follow: a file in the nodes'' directory remote_credentials'}
         repositories: {type: array, items: {type: string}, description: 'Names as the registry has them, and patterns such as team/**'}
         tags:
           type: object
-          description: Which tags; left out, all
+          description: The tags to mirror. Defaults to all tags
           properties:
             match: {type: array, items: {type: string}, description: 'Patterns, with # for digits'}
-            deny: {type: array, items: {type: string}, description: 'Patterns of tags that are left out, even if they match'}
+            deny: {type: array, items: {type: string}, description: "Patterns of tags that are omitted, even if they match"}
             from: {description: 'Only this version and higher ones, such as "1.27"'}
-            newest: {type: integer, minimum: 1, maximum: 1000, description: Only so many of the highest versions}
-        platforms: {type: array, items: {type: string}, description: 'Such as linux/amd64; left out, all'}
-        every: {type: string, description: 'How often it looks for new images, such as 6h; by default that, and 1m with follow'}
+            newest: {type: integer, minimum: 1, maximum: 1000, description: Only this number of the highest versions}
+        platforms: {type: array, items: {type: string}, description: "Such as linux/amd64; omitted, all"}
+        every: {type: string, description: "How often the mirror syncs. Defaults to 6h, or to 1m with follow"}
         budget: {type: integer, minimum: 1, description: Pulls that it may make in 6 hours}
         state: {$ref: '#/components/schemas/MirrorState'}
     RemoteSettings:
@@ -5384,21 +5411,21 @@ components:
         serves: {type: array, items: {type: string}, description: 'Hosts whose images it mirrors, such as docker.io'}
         credentials: {type: string, description: A file in the nodes' directory remote_credentials}
         auth_hosts: {type: array, items: {type: string}, description: 'Other hosts that may get the login, or to which the registry redirects'}
-        fresh: {type: string, description: 'How long a tag counts without another question to the registry, such as 1m'}
-        fixed: {type: array, items: {type: string}, description: 'Patterns of tags that never move; #: digits'}
-        allow: {type: array, items: {type: string}, description: 'Patterns of names in the registry that may be pulled; none: all'}
+        fresh: {type: string, description: "How long a cached tag is served before it is checked upstream again, such as 1m"}
+        fixed: {type: array, items: {type: string}, description: "Patterns of immutable tags, in which # matches digits"}
+        allow: {type: array, items: {type: string}, description: Patterns of names in the registry that may be pulled; by default all}
         deny: {type: array, items: {type: string}, description: 'Patterns of names that may not be pulled, even if allow has them'}
-        rate: {description: 'Bytes a second from the registry, also as 50MB; 0: no limit'}
-        copies: {type: integer, minimum: 1, description: Of its content in the cluster}
-        direct: {type: boolean, description: 'May people pull from it? Otherwise only promotions do'}
-        offline: {type: boolean, description: Ask the registry nothing}
+        rate: {description: "Download limit in bytes per second, or a size such as 50MB. 0 means no limit"}
+        copies: {type: integer, minimum: 1, description: The number of copies of its content in the cluster}
+        direct: {type: boolean, description: "Whether users can pull from it directly. If false, only promotions can"}
+        offline: {type: boolean, description: Never contact the upstream registry}
         keep:
           type: object
-          description: Limits that are left out do not apply
+          description: Limits that are omitted do not apply
           properties:
-            unused: {type: string, description: 'Images that were not pulled for this time go, such as 30d'}
-            bytes: {description: 'Above this size, the least recently pulled images go; also as 200GiB'}
-            gone: {type: string, description: 'How long a tag stays that the registry no longer has; 0s: not at all'}
+            unused: {type: string, description: "Images that have not been pulled for this long are evicted, such as 30d"}
+            bytes: {description: "Above this size, the least recently pulled images are evicted. Also accepts a size such as 200GiB"}
+            gone: {type: string, description: "How long a tag is kept after it was deleted upstream. With 0s, it is not kept"}
     Retention:
       type: object
       required: [retention, repositories, tags, stages, keep, changed, by]
@@ -5418,20 +5445,20 @@ components:
       properties:
         retention: {type: string, description: 'The rule''s name, as in the address; a preview needs it'}
         repositories: {type: array, items: {type: string}, description: 'Patterns such as dev/**'}
-        tags: {type: array, items: {type: string}, description: 'Patterns such as pr-*; none: all tags'}
-        kinds: {type: array, items: {type: string}, description: 'image, chart, or artifact types; none: all kinds'}
-        stages: {type: array, items: {type: string}, description: 'Only in promotion-only repositories of these stages; none: only in others'}
+        tags: {type: array, items: {type: string}, description: Patterns such as pr-*; by default all tags}
+        kinds: {type: array, items: {type: string}, description: "image, chart, or artifact types; by default all kinds"}
+        stages: {type: array, items: {type: string}, description: "Apply only to promotion-only repositories of these stages. If omitted, apply only to repositories that are not promotion-only"}
         keep:
           type: object
-          description: A tag stays if one of these wants it
+          description: A tag is kept if any of these conditions applies
           properties:
-            newest: {type: integer, description: 'So many tags, those pushed last; 1 if it is left out'}
-            images: {type: integer, description: 'In place of newest: all tags of so many images, those pushed last'}
-            versions: {type: integer, description: 'So many of the highest releases of each variant'}
-            within: {type: string, description: 'Tags pushed since then, such as 30d'}
-            pulled: {type: string, description: 'Tags pushed or pulled since then, such as 90d'}
+            newest: {type: integer, description: Keep this number of the most recently pushed tags. Defaults to 1}
+            images: {type: integer, description: Keep all tags of this number of the most recently pushed images. Use instead of newest}
+            versions: {type: integer, description: Keep this number of the highest releases of each variant}
+            within: {type: string, description: "Keep tags pushed within this time, such as 30d"}
+            pulled: {type: string, description: "Keep tags pushed or pulled within this time, such as 90d"}
             all: {type: boolean}
-        undo: {type: string, description: 'How long an image can come back after its last tag went; 3d'}
+        undo: {type: string, description: How long an image can be restored after its last tag was removed. Defaults to 3d}
     RetentionPreview:
       type: object
       description: The totals of the first page are those of all pages; later pages count only their own
@@ -5446,23 +5473,24 @@ components:
               repository: {type: string}
               tag: {type: string}
               retention: {type: string}
-              is_unranked: {type: boolean, description: 'The rule keeps versions, and the tag is none'}
+              is_unranked: {type: boolean, description: "The rule keeps versions, and the tag is not a version"}
         last: {type: string, nullable: true, description: 'For the next page; null: this is the last'}
         tags: {type: integer, description: How many there are}
         removes: {type: integer, description: How many of them the rule in the body removes}
-        bytes: {type: integer, description: 'Content that nothing else refers to, once'}
+        bytes: {type: integer, description: "The size of content that nothing else refers to, counted once"}
         is_complete: {type: boolean, description: 'False: the totals are too low, or there are more pages and no n was sent'}
         unranked: {$ref: '#/components/schemas/Unranked'}
     Unranked:
       type: object
-      description: Tags that are no versions, under rules that keep versions; with a rule in the body, under that one
+      description: >-
+        Tags that are not versions, under rules that keep versions. If the body contains a rule, only under that rule
       required: [tags, removed, examples]
       properties:
         tags: {type: integer}
         removed: {type: integer}
         examples:
           type: array
-          description: Up to ten that stay, and ten that go
+          description: Up to ten tags that are kept, and ten that are removed
           items:
             type: object
             required: [repository, tag, stays]
@@ -5479,9 +5507,9 @@ components:
         issuers: {type: array, items: {type: object}, description: 'As PUT /api/v1/issuers/{issuer}'}
         users: {type: array, items: {type: object}, description: 'name, bindings, deny, person; a new one has no password yet'}
         links: {type: array, items: {type: object}, description: 'link: a directory or an issuer, and a user whom it knows: corp:ann'}
-        robots: {type: array, items: {type: object}, description: 'The same; a new one has no key yet'}
+        robots: {type: array, items: {type: object}, description: The same fields as for users. A new robot has no key yet}
         trust: {type: array, items: {type: object}, description: 'As PUT /api/v1/trust/{rule}'}
-        groups: {type: array, items: {type: object}, description: 'As PUT /api/v1/groups/{group}; fields that are left out are empty'}
+        groups: {type: array, items: {type: object}, description: "As PUT /api/v1/groups/{group}; fields that are omitted are empty"}
         everybody: {type: array, items: {type: object}, description: 'One entry, anonymous, with bindings and deny'}
         remotes: {type: array, items: {type: object}, description: 'As PUT /api/v1/remotes/{remote}'}
         virtuals: {type: array, items: {type: object}, description: 'As PUT /api/v1/virtuals/{virtual}'}
@@ -5500,7 +5528,8 @@ components:
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
     Scanner:
       type: object
-      description: Without a tool it has only a name, and gets no jobs. With one, it needs key and database.
+      description: >-
+        A scanner without a tool has only a name and gets no jobs. A scanner with a tool requires key and database.
       properties:
         name: {type: string, description: Its account}
         tool: {type: string, enum: [trivy, grype]}
@@ -5531,17 +5560,17 @@ components:
           properties:
             condition: {type: string, enum: [current, sending, failing, paused]}
             recovered: {type: boolean, description: It is paused because the cluster was restored or recovered}
-            cursor: {type: string, description: The events up to this one are done}
+            cursor: {type: string, description: Events up to this one have been processed}
             newest: {type: string, description: The cursor of the newest event in the log}
-            waiting: {type: integer, description: The events that it has yet to get}
-            partial: {type: boolean, description: 'The count ended early: there may be more'}
+            waiting: {type: integer, description: The number of events that are waiting for delivery}
+            partial: {type: boolean, description: "Counting stopped early, so there may be more"}
             oldest: {type: string, format: date-time, nullable: true, description: The time of the first of them}
             error: {type: string, nullable: true, description: Why the next event is not delivered}
             failing_since: {type: string, format: date-time, nullable: true}
-            dropped: {type: integer, description: Events that left the log before their turn}
+            dropped: {type: integer, description: Events that were removed from the log before they could be delivered}
             skipped:
               type: array
-              description: The last 20 events that the receiver refused for good
+              description: The last 20 events that the receiver rejected permanently
               items: {type: object, required: [id, time, why]}
     Virtual:
       type: object
@@ -5562,32 +5591,32 @@ components:
         serves: {type: array, items: {type: string}, description: 'Hosts whose images it mirrors, such as docker.io'}
         credentials: {type: string, description: A file in the nodes' directory remote_credentials}
         auth_hosts: {type: array, items: {type: string}, description: 'Other hosts that may get the login, or to which the registry redirects'}
-        fresh: {type: string, description: 'How long a tag counts without another question to the registry, such as 1m'}
-        fixed: {type: array, items: {type: string}, description: 'Patterns of tags that never move; #: digits'}
-        allow: {type: array, items: {type: string}, description: 'Patterns of names in the registry that may be pulled; none: all'}
+        fresh: {type: string, description: "How long a cached tag is served before it is checked upstream again, such as 1m"}
+        fixed: {type: array, items: {type: string}, description: "Patterns of immutable tags, in which # matches digits"}
+        allow: {type: array, items: {type: string}, description: Patterns of names in the registry that may be pulled; by default all}
         deny: {type: array, items: {type: string}, description: 'Patterns of names that may not be pulled, even if allow has them'}
-        rate: {description: 'Bytes a second from the registry, also as 50MB; 0: no limit'}
-        copies: {type: integer, minimum: 1, description: Of its content in the cluster}
-        direct: {type: boolean, description: 'May people pull from it? Otherwise only promotions do'}
-        offline: {type: boolean, description: Ask the registry nothing}
+        rate: {description: "Download limit in bytes per second, or a size such as 50MB. 0 means no limit"}
+        copies: {type: integer, minimum: 1, description: The number of copies of its content in the cluster}
+        direct: {type: boolean, description: "Whether users can pull from it directly. If false, only promotions can"}
+        offline: {type: boolean, description: Never contact the upstream registry}
         keep:
           type: object
-          description: Limits that are left out do not apply
+          description: Limits that are omitted do not apply
           properties:
-            unused: {type: string, description: 'Images that were not pulled for this time go, such as 30d'}
-            bytes: {description: 'Above this size, the least recently pulled images go; also as 200GiB'}
-            gone: {type: string, description: 'How long a tag stays that the registry no longer has; 0s: not at all'}
+            unused: {type: string, description: "Images that have not been pulled for this long are evicted, such as 30d"}
+            bytes: {description: "Above this size, the least recently pulled images are evicted. Also accepts a size such as 200GiB"}
+            gone: {type: string, description: "How long a tag is kept after it was deleted upstream. With 0s, it is not kept"}
         state:
           type: object
           required: [bytes, tags, anonymous]
           properties:
             bytes: {type: integer}
             tags: {type: integer}
-            anonymous: {type: boolean, description: 'May everybody pull from it, as clients of a mirror do?'}
-            up: {type: boolean, description: 'Was the last answer that this node, or with nodes=all any node, got from the registry good? Missing if it was not asked in the last hour'}
-            barred: {type: string, description: 'Why this node would not connect to the upstream, if that is an address and no name'}
-            trouble: {type: string, description: 'The last failure, if no good answer followed'}
-            answered: {type: string, format: date-time, description: The last good answer}
+            anonymous: {type: boolean, description: "Whether everyone can pull from it, as clients of a registry mirror need to"}
+            up: {type: boolean, description: "Whether the last upstream response to this node, or with nodes=all to any node, was successful. Absent if there was no request in the last hour"}
+            barred: {type: string, description: "Why this node would not connect to the upstream registry, if it is given as an IP address instead of a name"}
+            trouble: {type: string, description: "The last failure, if no successful response followed"}
+            answered: {type: string, format: date-time, description: The last successful response}
             limit_remaining: {type: integer, description: 'Pulls that the registry still allows, if it says so'}
             frozen:
               type: object
@@ -5619,7 +5648,7 @@ components:
         ca: {type: string, description: 'The CA of its certificate, PEM'}
         jwks: {type: object, description: 'Its keys, if they were given and not fetched'}
         has_secret: {type: boolean}
-        keys: {type: integer, description: 'Those that are known, or the certificates in certificate_ca'}
+        keys: {type: integer, description: "The known keys, or the certificates in certificate_ca"}
         fetched: {type: string, format: date-time, description: When they last changed}
         problem: {type: string, description: Why this node could not fetch them}
     TrustRule:
@@ -5651,7 +5680,7 @@ components:
               version: {type: string}
               build: {type: string, description: The commit it was built from; absent if it is not known}
               kept_free_bytes: {type: integer, description: Its free_space_mark; absent until it has reported}
-              witness: {type: boolean, description: It holds content only in place of other members; absent for those}
+              witness: {type: boolean, description: "The node is a witness, which stores content only as a substitute for other nodes. Absent for other nodes"}
               held_blobs: {type: integer, description: What a witness holds now}
               held_bytes: {type: integer}
               health:
@@ -5662,12 +5691,12 @@ components:
               out_of_inodes: {type: boolean, description: Present if its disk has no room for more files}
               certificates:
                 type: object
-                description: Times at which its certificates end; absent if they are not known
+                description: When the node's certificates expire. Absent if unknown
                 properties:
                   peers: {type: string, description: Shown to other members}
                   clients: {type: string, description: Shown to clients; absent without TLS}
         under_replicated: {type: integer, description: Blobs with fewer copies than they should have}
-        under_replicated_seconds: {type: integer, description: 'Age of the oldest of them; of more than 100, it is that of some'}
+        under_replicated_seconds: {type: integer, description: "The age of the oldest such blob. If there are more than 100, it is based on a sample"}
         can_lose_a_node:
           type: object
           required: ['yes', why]
@@ -5687,7 +5716,7 @@ components:
               node: {type: string, description: The name of the node that has it; absent if it is the whole cluster's}
               other: {type: string, description: 'For a link, the name of the node at its other end'}
               text: {type: string}
-              remedy: {type: string, description: Absent if it ends by itself}
+              remedy: {type: string, description: Absent if the problem resolves automatically}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
         last_backup: {type: string, format: date-time, nullable: true, description: When the last complete backup ended}
         bucket:
@@ -5712,7 +5741,7 @@ components:
             missing_objects: {type: integer, description: 'Objects that are lost, and not written again yet'}
             unreadable_objects: {type: integer, description: Those of the missing objects that the bucket does not return}
             lifecycle: {type: string, enum: [none, rule_found, unchecked], description: What the last verify learned about lifecycle rules; absent before the first}
-            cache_bytes: {type: integer, description: This node's copies that may leave its disk}
+            cache_bytes: {type: integer, description: "This node's cached copies, which can be evicted from its disk"}
             cache_limit_bytes: {type: integer}
         collection:
           type: object
@@ -5740,7 +5769,7 @@ components:
         blobs: {type: integer}
         bytes: {type: integer}
         key: {type: string, description: 'The cluster''s public key (Ed25519), in hex'}
-        copies: {type: integer, description: Number of proven copies of the blob with the fewest}
+        copies: {type: integer, description: The lowest number of proven copies of any blob}
         cold_blobs: {type: integer, description: Blobs that are in the bucket and may leave the disks; absent if there are none}
         waiting: {type: array, items: {type: string}, description: Nodes that have not responded}
         statements:
@@ -5759,7 +5788,7 @@ components:
       properties:
         name: {type: string}
         bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
-        deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Refused even if another grant allows it}
+        deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Denied even if another grant allows it}
         person: {type: string, description: "The person who owns this account; absent if it has no other owner"}
         person_removed: {type: boolean, description: 'In lists, as for a robot'}
         disabled: {type: boolean, description: 'In lists; present if its directory or issuer no longer confirms the person'}
@@ -5787,7 +5816,9 @@ components:
               ends_soon: {type: boolean, description: Present if it is the newest key and should be replaced now}
     Inherited:
       type: object
-      description: In lists; what a subject has through groups or as everybody, each with "through". Absent if nothing
+      description: >-
+        Only in lists. The permissions that a subject has through groups or that everyone has, each with "through".
+        Absent if there are none
       properties:
         grants: {type: array, items: {type: object}}
         deny: {type: array, items: {type: object}}
@@ -5813,7 +5844,7 @@ components:
       required: [name, state, has_password, url]
       properties:
         name: {type: string}
-        state: {type: string, enum: [answers, silent, lost], description: 'lost: silent for a day, and its groups count no more'}
+        state: {type: string, enum: [answers, silent, lost], description: "lost means that the directory or issuer has not responded for a day, and its groups no longer apply"}
         silent_since: {type: string, format: date-time}
         has_password: {type: boolean}
         url: {type: string}
@@ -5927,7 +5958,9 @@ components:
               version: {$ref: '#/components/schemas/Version'}
               tags:
                 type: array
-                description: 'Each tag that it sets, with the image that the tag leaves; expect is null for a new tag'
+                description: >-
+                  Each tag that the promotion sets, with the image that the tag pointed to before. expect is null for a
+                  new tag
                 items:
                   type: object
                   required: [name, expect]
@@ -5940,8 +5973,8 @@ components:
         revision: {type: integer}
         raft_index: {type: integer}
         end_reason: {type: string, description: Why it ended without a commit}
-        is_fetching: {type: boolean, description: 'Only while it waits for nothing but layers from the bucket, and this node knows of no outage or full disk'}
-        receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}
+        is_fetching: {type: boolean, description: "Present only while the promotion waits solely for layers from the bucket, and this node knows of no outage or full disk"}
+        receipts_pending: {type: boolean, description: Present only while the stage's receipts have not been stored yet}
         you:
           type: object
           description: The actions that the caller may take; only while it is open
@@ -5950,7 +5983,7 @@ components:
             may: {type: array, items: {type: string, enum: [approve, reject, override, cancel]}}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
-        is_repeat: {type: boolean, description: "The answer to a request whose Idempotency-Key was used before"}
+        is_repeat: {type: boolean, description: This is the response to a request whose Idempotency-Key was used before}
         brings_nothing: {type: boolean, description: "Only in the dry run of a sync: the stage has every attachment"}
     Gate:
       type: object
@@ -5961,15 +5994,15 @@ components:
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
-        have: {description: 'The current value, a number or a text; absent if the gate does not count'}
+        have: {description: "The current value, as a number or text. Absent if the gate has nothing to count"}
         want: {description: 'The required value, likewise'}
         people:
           type: array
-          description: The people who can let it pass, if it needs any; "group:NAME" stands for the people in a group
+          description: The users who can make the gate pass, if it needs any. "group:NAME" means the people in a group
           items: {type: string}
         code: {type: string}
         fix: {type: string}
-        remedy: {type: string, description: The fix with today's spelling of its command; absent if that is the same}
+        remedy: {type: string, description: The fix with the current command name. Absent if it is the same as fix}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion
@@ -5981,10 +6014,10 @@ components:
           properties:
             scanner: {type: string}
             is_running: {type: boolean}
-            position: {type: integer, description: '1: it is next; 0: it is running, or waits for a newer database'}
+            position: {type: integer, description: "1 if the scan is next. 0 if it is running, or is waiting for a newer database"}
             wait_seconds: {type: integer, nullable: true, description: An estimate}
-            absent_since: {type: string, nullable: true, description: 'No worker has asked since this time'}
-        by_scanner: {type: boolean, description: 'It fails by the verdict of one of the registry''s scanners'}
+            absent_since: {type: string, nullable: true, description: No worker has requested a job since this time}
+        by_scanner: {type: boolean, description: The gate fails because of a result from one of the registry's scanners}
         ready_at: {type: string, format: date-time}
         evidence:
           type: array
@@ -5999,12 +6032,12 @@ components:
         since: {type: string, format: date-time}
         by: {type: string}
         version: {$ref: '#/components/schemas/Version'}
-        has_version_tag: {type: boolean, description: Is the version a tag of this repository}
+        has_version_tag: {type: boolean, description: Whether the version is a tag in this repository}
         channels:
           type: array
           description: >-
-            Those that the stage declares, otherwise tags without a digit. Outside of promotion-only stages, only those
-            of this image
+            The channels that the stage declares, or else tags without a digit. Outside promotion-only stages, only this
+            image's channels
           items:
             type: object
             required: [tag, digest, version]
@@ -6013,8 +6046,8 @@ components:
       type: string
       nullable: true
       description: >-
-        The tag that names the version of an image best. If it has only channels, such as stable: its version in an
-        earlier stage that the caller may pull from, or null
+        The tag that best identifies an image's version. If the image has only channels, such as stable, this is its
+        version in an earlier stage that the caller can pull from, or null
     Severities:
       type: object
       description: Numbers of vulnerabilities
@@ -6023,8 +6056,9 @@ components:
     SearchCoverage:
       type: object
       description: >-
-        The images that this page of a search for a vulnerability or a package has passed, of those that the caller may
-        pull. Add up the numbers of all pages. Each platform of an index is an image. Attached SBOMs are not searched
+        The images that this page of a vulnerability or package search has covered, among those that the caller can
+        pull. Add up the numbers from all pages. Each platform of an index is counted as an image. Attached SBOMs are
+        not searched
       required: [complete, incomplete, unreadable, not_scanned]
       properties:
         complete: {type: integer, description: Searched in full}
@@ -6035,7 +6069,7 @@ components:
     ScanOutcome:
       type: string
       enum: [clean, findings, incomplete]
-      description: What is incomplete may have findings too, and is never clean
+      description: An incomplete result can also have findings, and is never reported as clean
     Vulnerabilities:
       type: object
       nullable: true
@@ -6048,7 +6082,7 @@ components:
         counts: {$ref: '#/components/schemas/Severities'}
         reports:
           type: array
-          description: 'Without any, the counts say nothing'
+          description: If there are no reports, the counts are meaningless
           items:
             type: object
             required: [platform, scanner, signer, time, is_deleted]
@@ -6056,11 +6090,11 @@ components:
               signer: {type: string, description: 'A key of the pipeline, or a scanner of the registry'}
               is_attached: {type: boolean, description: False for the result of a scanner of the registry}
               counts: {$ref: '#/components/schemas/Severities'}
-              nothing: {type: string, nullable: true, description: Why the scanner had nothing to look at}
+              nothing: {type: string, nullable: true, description: Why the scanner found nothing to scan}
               outcome: {$ref: '#/components/schemas/ScanOutcome'}
               incomplete:
                 type: array
-                description: What the scanner could not judge
+                description: What the scanner could not check
                 items:
                   type: object
                   required: [reason, text]
@@ -6069,7 +6103,7 @@ components:
                     text: {type: string}
               database_time: {type: string, format: date-time, nullable: true}
               system: {type: string, nullable: true, description: 'Such as debian 12.1; not of attached reports'}
-              packages: {type: integer, description: Not of attached reports}
+              packages: {type: integer, description: Absent for attached reports}
         failures: {type: array, items: {type: object, required: [platform, signer, time, cause]}, description: Scans whose last tries failed}
         waiting: {type: integer, description: Scans of its platforms that have no result or failure yet}
         unscanned: {type: array, items: {type: string}, description: Platforms without a report}
@@ -6079,7 +6113,7 @@ components:
         is_unreadable: {type: boolean, description: 'The findings of a result could not be loaded now, so the list and the counts may be short; is_cut is set too'}
         list:
           type: array
-          description: The worst first. Long reports count more than they name
+          description: Most severe first. For long reports, the counts include findings that are not listed
           items:
             type: object
             required: [vulnerability, package, version, severity, is_fixable, fixed_in]
@@ -6102,14 +6136,14 @@ components:
               newest: {allOf: [{$ref: '#/components/schemas/NewestTag'}], nullable: true}
               promotions:
                 type: array
-                description: Open ones that lead here, the latest request first
+                description: Open promotions into this stage, most recent request first
                 items:
                   type: object
                   required: [id, kind, tag, digest, state, short, requester, since, waits_for_you]
                   properties:
                     id: {type: string}
                     kind: {type: string}
-                    tag: {type: string, nullable: true, description: The first of those that it sets}
+                    tag: {type: string, nullable: true, description: The first of the tags that it sets}
                     tags: {type: array, items: {type: string}, description: All of them}
                     version: {$ref: '#/components/schemas/Version'}
                     digest: {type: string}
@@ -6118,7 +6152,7 @@ components:
                     requester: {type: string}
                     since: {type: string, format: date-time}
                     waits_for_you: {type: boolean}
-              may_promote: {type: boolean, description: May the caller ask for promotions of its images into the next stages}
+              may_promote: {type: boolean, description: Whether the caller can request promotions of its images into the next stages}
     Readme:
       type: object
       required: [source, text, tree, is_cut]
@@ -6139,10 +6173,12 @@ components:
             "level"), a (with "href": http, https or mailto), ol (with "start"), and p, blockquote, ul, li, hr, br, pre,
             code, em, strong, s, table, thead, tbody, tr, th, td. Of HTML and pictures only the text stays
           items: {}
-        is_cut: {type: boolean, description: 'It has more than 64 KiB or 5,000 elements, and the rest is left out'}
+        is_cut: {type: boolean, description: "It has more than 64 KiB or 5,000 elements, and the rest is omitted"}
     Attachment:
       type: object
-      description: The members from facts on are its content, which the list leaves out. Texts are cut after 500 bytes
+      description: >-
+        The fields from facts onward are the attachment's content, which the list omits. Text is truncated after 500
+        bytes
       required: [id, kind, subject, platform, state, signers]
       properties:
         id: {type: string, description: 'The digest of the layer, or SCANNER@DIGEST'}
@@ -6166,7 +6202,7 @@ components:
               identity: {type: string, nullable: true}
         refusal: {type: string, description: Why a layer of its manifest was refused}
         problem: {type: string, description: Why the content cannot be read}
-        facts: {type: object, additionalProperties: {type: string}, description: 'Those that it names of format, tool, created; or of source, ref, builder, build_type, run, started, finished'}
+        facts: {type: object, additionalProperties: {type: string}, description: "Whichever of these the document contains: format, tool and created, or source, ref, builder, build_type, run, started and finished"}
         items:
           type: array
           description: Packages, or the inputs of the build, in the document's order
@@ -6183,7 +6219,7 @@ components:
         total: {type: integer}
         found: {type: integer, description: The items that match q}
         is_cut: {type: boolean, description: It has more items than total}
-        last: {type: string, nullable: true, description: Ask with it for the next ones; null at the end}
+        last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
     Image:
       type: object
       required: [repository, digest, media_type, tags, annotations, platforms, platform, bytes, layers, config, commit]
@@ -6203,7 +6239,7 @@ components:
             type: object
             required: [platform, digest, bytes]
             properties: {platform: {type: string, nullable: true}, digest: {type: string}, bytes: {type: integer}}
-        platform: {type: string, nullable: true, description: The one that the members from here on are about}
+        platform: {type: string, nullable: true, description: The platform that the following fields describe}
         bytes: {type: integer, description: Of its layers}
         layers:
           type: array
@@ -6213,7 +6249,7 @@ components:
             properties:
               digest: {type: string}
               bytes: {type: integer}
-              command: {type: string, nullable: true, description: 'The line that made it, as the image''s history has it'}
+              command: {type: string, nullable: true, description: "The instruction that created the layer, from the image's history"}
         config:
           type: object
           nullable: true
@@ -6237,7 +6273,7 @@ components:
           required: [repository, digest, commits, bytes, platforms, layers, settings]
           properties:
             repository: {type: string}
-            digest: {type: string, description: Of the image before}
+            digest: {type: string, description: The digest of the previous image}
             version: {$ref: '#/components/schemas/Version'}
             commits: {type: array, items: {type: string, nullable: true}, minItems: 2, maxItems: 2, description: Before and after}
             bytes: {type: integer, description: By how much its layers are larger}
@@ -6254,7 +6290,7 @@ components:
                 removed: {type: array, items: {type: object, required: [digest, bytes, command]}}
             settings:
               type: array
-              description: Members of config that differ; each variable and label by itself
+              description: Config fields that differ. Each variable and label is listed separately
               items:
                 type: object
                 required: [name, before, after]
@@ -6280,7 +6316,7 @@ components:
         version: {type: string, nullable: true}
         severity: {type: string, nullable: true, description: Null only with installed}
         is_fixable: {type: boolean}
-        is_cut: {type: boolean, description: 'With installed: the list of packages was cut, so the image may have it'}
+        is_cut: {type: boolean, description: "With installed: the list of packages was truncated, so the image may have it"}
         fixed_in: {type: string, nullable: true, description: 'The version of the package with the fix, if it is known'}
         repository: {type: string}
         digest: {type: string, description: Of the image that was scanned}
@@ -6289,13 +6325,13 @@ components:
         stage: {type: string, nullable: true}
         runs_in: {type: array, items: {type: string}, description: The holders of leases on it}
         found_by: {type: string, description: 'A scanner of the registry, or else the signer of a report'}
-        rank: {type: integer, description: 'The lower, the more urgent: first what is in a last stage or runs'}
+        rank: {type: integer, description: Lower values are more urgent. Images in a final stage and running images come first}
         mended_by:
           type: object
           nullable: true
           description: >-
-            The first later release in which found_by did not find it, with a database at least as new. Among the 20
-            newest images of the repository, then of each earlier stage
+            The first later release in which found_by did not find the vulnerability, using a database at least as new.
+            The search covers the 20 newest images of the repository, and then those of each earlier stage
           required: [repository, tag, digest, stage]
     Quota:
       type: object
@@ -6330,7 +6366,7 @@ components:
       type: object
       required: [number, time, raft_index, actor, kind, details, previous, from, action, object, before, after, origin]
       properties:
-        from: {description: 'IP address of the client, a string; null if a node acted by itself'}
+        from: {description: "The client's IP address as a string, or null if a node acted automatically"}
         digest: {description: 'The hash that the next record has as previous; null if parts of this one are hidden'}
         action: {type: string, description: The same as kind}
         object: {type: string, description: 'The changed object, or the promotion or pipeline'}
