@@ -21,8 +21,9 @@ _Noreturn void assert_failed(const char *kind, const char *text, const char *fil
 #define ERGO(a, b)    CAISSON_ASSERT("check", !(a) || (b), #a " implies " #b)
 #define IMPOSSIBLE(s) assert_failed("impossible", s, __FILE__, __LINE__)
 
-/* For failures of the disk under the log, the catalog or a snapshot; for bugs use CHECK. Only
- * stopping keeps the promises already made (exit code 70; a supervisor restarts the process). */
+/* Stops the process with exit code 70, so that a supervisor restarts it. Use this when the disk
+ * fails under the log, the catalog or a snapshot, because a node that continued could lose
+ * acknowledged writes. For bugs, use CHECK. */
 _Noreturn void fail_stop(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #define EXIT_FAIL_STOP 70

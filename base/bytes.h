@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* A borrowed run of bytes; not NUL-terminated. */
+/* A borrowed sequence of bytes. It is not NUL-terminated. */
 struct bytes {
     const uint8_t *data;
     size_t size;
@@ -17,7 +17,7 @@ struct bytes {
 /* A byte string that grows up to a fixed limit. An append over the limit is ignored and remembered,
  * so that a series of appends needs only one check at its end, buffer_status(). */
 struct buffer {
-    uint8_t *data; /* NUL-terminated whenever not NULL, the NUL not counted in size. */
+    uint8_t *data; /* NUL-terminated unless it is NULL. size does not include the NUL. */
     size_t size;
     /* Private. */
     size_t capacity;
@@ -45,28 +45,29 @@ static inline bool bytes_equal(struct bytes a, struct bytes b)
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
-/* Order of memcmp, shorter first on a tie: the order of LMDB's keys. */
+/* Compares like memcmp(). If one is a prefix of the other, the shorter sorts first, as keys do
+ * in LMDB. */
 int bytes_compare(struct bytes a, struct bytes b);
 bool bytes_equal_string(struct bytes a, const char *text);
 bool bytes_starts_with(struct bytes a, struct bytes prefix);
 bool bytes_ends_with(struct bytes a, struct bytes suffix);
-/* The part from offset on, at most size long; clamped to the end of a. */
+/* Returns at most size bytes of a, starting at offset. The range is clamped to the end of a. */
 struct bytes bytes_slice(struct bytes a, size_t offset, size_t size);
-/* First position of byte, or -1. */
+/* Returns the first position of byte, or -1 if it does not occur. */
 ptrdiff_t bytes_find(struct bytes a, uint8_t byte);
-/* A NUL-terminated copy that the caller free()s. Text with a NUL inside is cut there. */
+/* Returns a NUL-terminated copy, which the caller must free(). An embedded NUL ends the string. */
 char *bytes_to_string(struct bytes a) __attribute__((malloc, returns_nonnull));
-/* Decimal digits only, no sign; ERROR_INVALID for other bytes or none, ERROR_RANGE over UINT64_MAX.
- */
+/* Parses decimal digits without a sign. Returns ERROR_INVALID if a is empty or contains other
+ * bytes, and ERROR_RANGE if the number exceeds UINT64_MAX. */
 enum error bytes_to_uint(struct bytes a, uint64_t *out) MUST_USE;
 
-/* An empty buffer that will never hold more than limit bytes. */
+/* Initializes an empty buffer that never holds more than limit bytes. */
 void buffer_init(struct buffer *buffer, size_t limit);
 void buffer_release(struct buffer *buffer);
-/* Empty it, keep memory and limit, forget an overrun. */
+/* Empties the buffer and clears an overrun. The buffer keeps its memory and its limit. */
 void buffer_clear(struct buffer *buffer);
-/* Allocate room for n more bytes at once, within the limit, so that appending them in pieces does
- * not allocate. */
+/* Allocates space for n more bytes in advance, within the limit, so that appending them in
+ * pieces does not allocate. */
 void buffer_reserve(struct buffer *buffer, size_t n);
 void buffer_append(struct buffer *buffer, struct bytes bytes);
 void buffer_append_string(struct buffer *buffer, const char *text);
@@ -75,12 +76,13 @@ void buffer_print(struct buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Drop the first n bytes. */
 void buffer_skip(struct buffer *buffer, size_t n);
-/* ERROR_TOO_LARGE if any append since init or clear ran over the limit, else OK. */
+/* Returns ERROR_TOO_LARGE if an append exceeded the limit since the buffer was initialized or
+ * cleared, and OK otherwise. */
 enum error buffer_status(const struct buffer *buffer) MUST_USE;
 struct bytes buffer_view(const struct buffer *buffer);
-/* The content as a C string, "" when empty; valid until the next change. */
+/* Returns the content as a C string ("" if empty), which is valid until the buffer changes. */
 const char *buffer_string(const struct buffer *buffer);
-/* Hand the memory over: the caller free()s it, the buffer is empty afterwards. */
+/* Transfers the memory to the caller, who must free() it. The buffer is empty afterwards. */
 uint8_t *buffer_take(struct buffer *buffer, size_t *size);
 
 #endif

@@ -1,10 +1,11 @@
 #ifndef BASE_ERROR_H
 #define BASE_ERROR_H
 
-/* The one error type of the tree. A function that can fail because of a client or the environment
- * returns an enum error (OK is 0) and, where a sentence helps, fills the struct reason that its
- * last parameter points to (may be NULL). The first failure is kept and reported once. Bugs are not
- * errors: they stop the process (base/assert.h). */
+/* The error type of the whole program. A function that can fail because of a client or the
+ * environment returns an enum error, where OK is 0. If an explanation helps, the function also
+ * fills the struct reason that its last parameter points to, which may be NULL. Callers keep the
+ * first failure and report it once. A bug is not returned as an error, but stops the process
+ * (base/assert.h). */
 
 #define ERROR_LIST(X)                                                                              \
     X(OK, "ok")                                                                                    \
@@ -48,22 +49,22 @@ enum error {
 
 /* Why something failed. Programs must decide by the code, because the wording may change. */
 struct reason {
-    char text[512]; /* For a person: what was wrong and what to do about it. */
+    char text[512]; /* Tells the user what was wrong and what to do about it. */
     unsigned code;  /* An enum reason_code (base/reason_code.h), or 0. fail() resets it. */
 };
 
 #define MUST_USE __attribute__((warn_unused_result))
 
-/* "ERROR_IO", for logs and wire formats. */
+/* Returns the name for logs and wire formats, such as "ERROR_IO". */
 const char *error_name(enum error error);
-/* "input/output error", for people. */
+/* Returns the description for users, such as "input/output error". */
 const char *error_text(enum error error);
 
 /* Fill why (may be NULL) and return error: `return fail(why, ERROR_INVALID, "n is %d", n);`. */
 enum error fail(struct reason *why, enum error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Like fail(), for a failed system call: appends strerror(errnum), and maps errnum to an error.
- * errnum: negative (libuv's) or positive (libc's), not 0. */
+/* Like fail(), but for a failed system call. Appends strerror(errnum) and maps errnum to an
+ * error. errnum may be negative (libuv) or positive (libc), but must not be 0. */
 enum error fail_errno(struct reason *why, int errnum, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #ifdef __clang_analyzer__

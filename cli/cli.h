@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The command line: tables of commands (cli/program/tables.c), and the types that they share. A
- * command is `caisson NOUN VERB` (docs/decisions/0062-grammar.md). It prints its results on stdout
- * and errors on stderr, each as one sentence, and returns an exit code of this list. */
+/* The types that the tables of CLI commands share (cli/program/tables.c). A command has the form
+ * `caisson NOUN VERB` (docs/decisions/0062-grammar.md). It prints results on stdout and errors
+ * on stderr, one sentence for each error, and returns an exit code from enum cli_exit. */
 
 struct cli_client;
 struct cli_setting;
@@ -15,9 +15,9 @@ struct cli_setting;
 enum cli_exit {
     CLI_OK = 0,
     CLI_FAILED = 1,    /* Any failure without its own code. */
-    CLI_BLOCKED = 2,   /* Refused by a gate, a rule or a missing right. */
+    CLI_BLOCKED = 2,   /* Denied by a gate, a rule or a missing permission. */
     CLI_WAITING = 3,   /* Accepted, but not finished yet. */
-    CLI_CONFLICT = 4,  /* Changed meanwhile, or exists already. */
+    CLI_CONFLICT = 4,  /* The object was changed concurrently, or already exists. */
     CLI_NO_QUORUM = 5, /* The cluster has no majority, or no node answered. */
     CLI_UNSAFE = 6,    /* A drill saw a lost write or a stale read. */
     CLI_USAGE = 64,    /* The command line, or a file that it names, is wrong. */
@@ -37,15 +37,16 @@ enum cli_option_kind { CLI_FLAG = 1, CLI_TEXT, CLI_LIST };
 
 /* One option of a command; tables end with a row of zeros. */
 struct cli_option {
-    const char *name; /* "--grant"; a short form such as "-o" is a row of its own. */
+    const char *name; /* Such as "--grant". A short form such as "-o" has its own row. */
     enum cli_option_kind kind;
     void *target;
-    bool is_old; /* Still works, but only the name that replaced it is offered. */
+    bool is_old; /* The option still works, but only the name that replaced it is suggested. */
 };
 
-/* The variable's type decides the kind: bool for a flag, const char * for a value that may be given
- * once, struct cli_list for one that may repeat. A process runs one command, so the variables are
- * static: by custom they are the members of a struct `given` in the command's file. */
+/* The type of the variable determines the kind of option: bool for a flag, const char * for a
+ * value that may be given once, and struct cli_list for a value that may be repeated. The
+ * variables are static, because a process runs only one command. By convention, they are fields
+ * of a struct named `given` in the command's file. */
 /* clang-format off */
 #define CLI_OPTION_KIND(variable)                                                                  \
     _Generic(variable, bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST)
@@ -55,23 +56,29 @@ struct cli_option {
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-/* The arguments that a command accepts beside its options. All zero: none. */
+/* The positional arguments that a command accepts. If all fields are zero, it accepts none. */
 struct cli_arity {
     size_t least, most;
-    const char *hint;                    /* The message for wrong ones: "name one mirror". */
-    bool (*is_valid)(const char *first); /* Checks the first, if there is one; NULL: any. */
-    bool shows_first;                    /* The message ends with the first. */
+    /* The message for wrong arguments, such as "name one mirror". */
+    const char *hint;
+    /* Validates the first argument, if there is one. NULL accepts any value. */
+    bool (*is_valid)(const char *first);
+    bool shows_first; /* Append the first argument to the message. */
 };
 
-#define CLI_ANY SIZE_MAX /* For most: no limit. */
+#define CLI_ANY SIZE_MAX /* As the value of most, this means no limit. */
 /* No arguments, with the message "WHO takes no argument 'x'". */
 #define CLI_NONE(who) {.hint = who " takes no argument", .shows_first = true}
 
-/* Scripts rely on what was released, so only new spellings may ask, or follow newer conventions. */
+/* How a command name behaves. Scripts rely on released names, so only new names may prompt for
+ * confirmation or follow newer conventions. */
 enum cli_spelling {
-    CLI_NEW,  /* Asks before it destroys, and exits with CLI_USAGE for all that is invalid. */
-    CLI_KEPT, /* Was released, and fits the grammar. Keeps its exit codes, and never asks. */
-    CLI_OLD,  /* The same, but another has replaced it: help and completion leave it out. */
+    /* It prompts before destructive changes, and exits with CLI_USAGE for all invalid input. */
+    CLI_NEW,
+    /* It was released and fits the grammar. It keeps its exit codes and never prompts. */
+    CLI_KEPT,
+    /* Like CLI_KEPT, but another name has replaced it, so help and completion omit it. */
+    CLI_OLD,
 };
 
 /* A command line that has passed the checks of its action. */
@@ -79,12 +86,12 @@ struct cli_args {
     char *const *items; /* The arguments, without options. */
     size_t n;
     size_t n_options;                  /* How many of the action's own options were given. */
-    const struct cli_client *client;   /* Ready for requests; NULL if the action is standalone. */
-    const char *hint;                  /* Of the arity, for cli_usage(). */
-    const struct cli_setting *setting; /* Of the action. */
+    const struct cli_client *client;   /* Ready for requests, or NULL for a standalone action. */
+    const char *hint;                  /* The hint of the action's arity, for cli_usage(). */
+    const struct cli_setting *setting; /* The action's setting. */
     enum cli_spelling spelling;
     bool is_dry_run; /* --dry-run: show what would change, and change nothing. */
-    bool is_sure;    /* --yes. */
+    bool is_sure;    /* --yes was given. */
 };
 
 /* What a command does. cli_start() sets its options, checks its arguments, prepares the client, and
@@ -92,31 +99,33 @@ struct cli_args {
 struct cli_action {
     int (*run)(const struct cli_args *args);
     struct cli_arity arity;
-    const struct cli_option *options; /* Beside those of the client; NULL: none. */
-    /* It gets no client and none of its options: it needs no server, or prepares a client of its
-     * own. */
+    const struct cli_option *options; /* In addition to those of the client. May be NULL. */
+    /* The action gets neither a client nor the client's options, because it needs no server or
+     * prepares its own client. */
     bool is_standalone;
-    bool changes; /* It takes --dry-run and --yes, and must heed them (cli/change.h). */
+    bool changes; /* It accepts --dry-run and --yes, and must honor them (cli/change.h). */
     const struct cli_setting *setting; /* For the steps of cli/config/setting.h. */
-    bool has_no_results;               /* It takes neither -o nor -q. */
-    bool is_hidden;                    /* Only programs call it, so no list names it. */
+    bool has_no_results;               /* It accepts neither -o nor -q. */
+    bool is_hidden;                    /* Only programs call it, so no list shows it. */
 };
 
-/* An action that only one row leads to. */
+/* Defines an action inline, for use by a single row. */
 #define CLI_ACTION(...) (&(const struct cli_action){__VA_ARGS__})
 
-/* A row of a table of commands: a spelling of an action, and its help. Several rows may lead to one
- * action. Tables end with a row of zeros. */
+/* A row in a table of commands gives an action a name and a help text. Several rows may share
+ * one action. Each table ends with a row of zeros. */
 struct cli_command {
     const char *name; /* One or two words: "serve", "cluster init". */
     enum cli_spelling spelling;
-    const char *summary; /* One line without a full stop. CLI_OLD: the name of its successor. */
-    const char *usage;   /* For `caisson X --help`: synopsis, options, examples. Ends with \n. */
+    /* One line without a final period. For CLI_OLD, the name of the successor. */
+    const char *summary;
+    /* The synopsis, options and examples for `caisson X --help`. It ends with \n. */
+    const char *usage;
     const struct cli_action *action;
 };
 
-/* The row of an old spelling. Its help names the successor, and the options of the action. remark:
- * for exit codes of its own, ending with \n; or "". */
+/* Defines the row of a replaced command name. Its help shows the successor and the options of
+ * the action. remark describes any exit codes of its own and ends with \n, or is "". */
 #define CLI_OLD_SPELLING(name, successor, remark, ...)                                             \
     {name, CLI_OLD, successor, remark, __VA_ARGS__}
 

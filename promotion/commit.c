@@ -32,21 +32,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* promotion.commit: [id]. From LEVEL_VERIFIED on, nodes send [id, checked plan hash] instead, which
- * commits only that plan, or [id, code, text], which only notes what their check waits for.
+/* Applies the command promotion.commit, whose body is [id]. From LEVEL_VERIFIED on, nodes send
+ * one of two other bodies. [id, checked plan hash] commits only that plan, and [id, code, text]
+ * only records what the node's check is waiting for.
  *
- * A commit trusts no earlier result: the plan is made again from the state at this entry and must
- * have the same plan hash, each tag must name the image that the plan expects, and the gates are
- * decided at the entry's time. Then all items are linked and tagged, or none:
+ * A commit relies on no earlier result. The plan is computed again from the state at this log
+ * entry and must have the same plan hash. Each tag must point to the image that the plan
+ * expects, and the gates are evaluated at the entry's time. Then either all items are linked and
+ * tagged, or none are. The promotion ends up as follows:
  *
- *   ready            link and tag --> committed
- *   layers are cold  stays open, and reserves them: promotion/storage.h
- *   a gate refuses   stays open, with the reason
- *   another plan     stays open with the new plan, which needs its own approvals
- *   a tag moved      superseded
- *   it has lapsed    cancelled: its requester is gone, or has lost the right
+ *   it is ready          committed, with all items linked and tagged
+ *   layers are cold      stays open, and reserves the layers (promotion/storage.h)
+ *   a gate fails         stays open, with the reason
+ *   the plan changed     stays open with the new plan, which needs its own approvals
+ *   a tag moved          superseded
+ *   it has lapsed        cancelled, because its requester was deleted or lost the permission
  *
- * Repeating the command is harmless: for a promotion that has ended, it answers how it ended. */
+ * Repeating the command is harmless. For a closed promotion, it returns the final outcome. */
 
 /* The gates' outcomes for the record, and the overridden ones for the audit trail. */
 static char *keep_gates(const struct command_context *context, struct promotion *promotion,

@@ -12,17 +12,19 @@
 #include <jansson.h>
 #include <uv.h>
 
-/* Authentication and authorization: identifies the caller and decides on access. Default deny.
+/* Authentication and authorization. This module identifies the caller and decides on access,
+ * which is denied by default. node/access/logins.h checks passwords, and node/access/decision.h
+ * checks permissions.
  *
- * node/access/logins.h checks passwords; node/access/decision.h decides on rights. If this node's
- * catalog refuses a request, the decision is repeated after a read through the log: another node
- * may just have acknowledged the user, password or right. */
+ * If this node's catalog denies a request, the node catches up with the log and decides again,
+ * because another node may just have acknowledged the user, password or permission. */
 
 struct catalog_txn;
 struct logins;
 struct worker;
 
-#define ACCESS_REFRESHES_MAX 64 /* Concurrent reads; further refusals are final. */
+/* The limit of concurrent refreshes. Beyond it, a denial is final. */
+#define ACCESS_REFRESHES_MAX 64
 
 struct access_cache; /* One per node, shared by its workers. */
 
@@ -37,40 +39,45 @@ struct wanted *access_wanted(struct access_cache *cache);
 struct signature_cache;
 struct signature_cache *access_signature_cache(struct access_cache *cache);
 struct logins *access_logins(struct access_cache *cache); /* Borrowed. */
-/* Only when no check is in progress. */
+/* Call this only when no check is in progress. */
 void access_cache_close(struct access_cache *cache);
 
-/* IDENTITY_TRUSTED: an anonymous caller to whom the configuration allows everything; also named
- * "anonymous". */
+/* IDENTITY_TRUSTED is an anonymous caller whom the configuration allows to do everything. Its
+ * name is also "anonymous". */
 enum identity_kind { IDENTITY_ANONYMOUS, IDENTITY_TRUSTED, IDENTITY_USER, IDENTITY_NODE };
 
 struct identity {
     enum identity_kind kind;
     size_t size; /* Of name. */
     char name[ACTOR_MAX + 1];
-    bool is_offline;         /* The user's directory does not answer: see access_decide(). */
-    const json_t *scope;     /* Limits of the token (node/access/token.h); NULL: none. Borrowed. */
-    const uint8_t *key;      /* Hash of the key whose limits apply; NULL: none. Borrowed. */
-    struct catalog_txn *txn; /* Decide by this view; NULL: by the current catalog. Borrowed. */
-    /* Decisions add each right that they grant (store/catalog/access/auth_context.h); NULL: they do
-     * not. Borrowed. */
+    bool is_offline; /* The user's directory does not answer: see access_decide(). */
+    /* The limits of the token (node/access/token.h), or NULL. Borrowed. */
+    const json_t *scope;
+    const uint8_t *key; /* The hash of the key whose limits apply, or NULL. Borrowed. */
+    /* The transaction that decisions read (borrowed). If it is NULL, they read the current
+     * catalog. */
+    struct catalog_txn *txn;
+    /* Unless this is NULL, decisions append each permission that they grant
+     * (store/catalog/access/auth_context.h). The buffer is borrowed. */
     struct buffer *rights;
 };
 
-/* Set to "anonymous". Like the two functions below, sets no scope and no view. */
+/* Sets the identity to "anonymous". This function and the next two set no scope and no
+ * transaction. */
 void identity_clear(struct identity *identity);
-/* Read the identity that a peer sent in X-Caisson-Actor. ERROR_INVALID: empty, too long, or with
- * control bytes; identity is then unchanged. */
+/* Reads the identity that a peer sent in X-Caisson-Actor. Returns ERROR_INVALID and leaves
+ * identity unchanged if actor is empty, is too long, or contains control characters. */
 enum error identity_from_actor(struct identity *identity, struct bytes actor) MUST_USE;
 void identity_node(struct identity *identity, uint64_t node);
 
-/* Lets this node catch up with the log before a second decision; embedded in its owner. False: too
- * many refreshes are in progress, and the callback is not called. Otherwise it is called on the
- * worker's loop, even if the cluster cannot answer in time; the catalog is then unchanged. */
+/* access_refresh() lets this node catch up with the log before a second decision. The caller
+ * embeds the struct. If too many refreshes are in progress, the function returns false and does
+ * not call the callback. Otherwise the callback runs on the worker's loop, even if the cluster
+ * does not respond in time and the catalog is unchanged. */
 struct access_refresh;
 typedef void (*access_refresh_cb)(struct access_refresh *refresh);
 struct access_refresh {
-    void *data;        /* The owner's. */
+    void *data;        /* For the caller's use. */
     enum error status; /* For the callback: OK, or why this node may still be behind. */
     /* Private. */
     struct control_read read;
@@ -78,9 +85,9 @@ struct access_refresh {
 };
 bool access_refresh(struct worker *worker, struct access_refresh *refresh, access_refresh_cb cb);
 
-/* Limits guesses of join tokens. False if too many recent joins had an unknown token: the caller
- * then refuses without asking the cluster. Allows a burst, then one attempt every
- * ACCESS_JOIN_MS. */
+/* Limits the rate at which join tokens can be guessed. access_join_attempt() returns false if
+ * too many recent joins had an unknown token. The caller then rejects the join without
+ * contacting the cluster. After a burst, one attempt is allowed every ACCESS_JOIN_MS. */
 #define ACCESS_JOIN_BURST 20
 #define ACCESS_JOIN_MS    3000
 bool access_join_attempt(struct access_cache *cache);

@@ -7,8 +7,8 @@
 #include "node/core/route.h"
 #include "store/catalog/access/rights.h"
 
-/* Decides whether a caller may do something, for requests and for explanations, by a table of steps
- * in their order. Default deny. */
+/* Decides whether a caller may do something, both for requests and for explanations of access.
+ * It checks a table of steps in order, and denies by default. */
 
 struct catalog_txn;
 struct identity;
@@ -18,9 +18,9 @@ enum decision_step {
     STEP_CALLER,       /* The caller is known, or everybody may do this. */
     STEP_ACCOUNT,      /* The account exists, and is not blocked by its directory. */
     STEP_SCOPE,        /* The scope of the token or the key allows it. */
-    STEP_DENY,         /* No grant refuses the action. */
+    STEP_DENY,         /* No deny rule applies to the action. */
     STEP_GRANTS,       /* A grant allows it. */
-    STEP_STAGE,        /* People may write there, not only promotions. */
+    STEP_STAGE,        /* Users may write there, not only promotions. */
     STEP_READ_ONLY,    /* The repository is not read-only. */
     STEP_FREEZE,       /* Promotions from there are not stopped. */
     STEP_IMMUTABILITY, /* The tag may be set, and an image to delete is not in use. */
@@ -28,11 +28,12 @@ enum decision_step {
     DECISION_STEPS     /* All passed: allowed. */
 };
 
-/* An identity's rights, to decide on many repositories. Everything is borrowed. */
+/* The permissions of an identity, for decisions about many repositories. All fields are
+ * borrowed. */
 struct access_view {
     /* Private. */
     const struct identity *identity;
-    struct catalog_txn *txn; /* NULL: there is no catalog, or it is not needed. */
+    struct catalog_txn *txn; /* NULL if there is no catalog, or if it is not needed. */
     bool is_everything;
 };
 void access_view_open(struct access_view *view, struct worker *worker,
@@ -40,14 +41,17 @@ void access_view_open(struct access_view *view, struct worker *worker,
 
 struct decision {
     const struct access_view *view;
-    unsigned action; /* Of enum action; if several are set, one of them is enough. */
+    /* Bits of enum action. If several are set, permission for one of them is enough. */
+    unsigned action;
     struct bytes repository;
-    /* For the steps from STEP_STAGE on, which need a catalog. */
+    /* The next fields are for the steps from STEP_STAGE on, which need a catalog. */
     uint64_t now_ms; /* agreed_time_ms() */
-    /* The image concerned; algorithm 0: none. tag: the tag that named it, or empty. */
+    /* The image concerned. Its algorithm is 0 if there is none. tag is the tag that referred to
+     * the image, or empty. */
     struct digest digest;
     struct bytes tag;
-    /* "tag 1.0": named by the caller, but not found. Empty: nothing is missing. */
+    /* What the caller specified but was not found, such as "tag 1.0". Empty if nothing is
+     * missing. */
     struct bytes missing;
     /* Private. */
     struct rights rights;
@@ -56,19 +60,21 @@ struct decision {
 /* Check the steps from first to last. Returns the first that refuses, else DECISION_STEPS. */
 enum decision_step decision_take(struct decision *decision, enum decision_step first,
                                  enum decision_step last);
-/* Is a quota that applies to the repository full? Its pattern is borrowed from the catalog. */
+/* Returns true if a quota that applies to the repository is full. glob receives its pattern,
+ * which is borrowed from the catalog. */
 bool decision_is_full(const struct decision *decision, struct bytes *glob);
 
 /* May the identity do one of these actions, by the steps up to STEP_GRANTS? */
 bool access_view_may(const struct access_view *view, unsigned action, struct bytes repository);
-/* The same for an identity, by this node's current catalog. */
+/* Like access_view_may(), using this node's current catalog. */
 bool access_may(struct worker *worker, const struct identity *identity, unsigned action,
                 struct bytes repository);
-/* May identity use a route of this class? repository: the route's, or empty. OK, ERROR_UNAUTHORIZED
- * (log in), ERROR_DENIED (logged in, not allowed). */
+/* Checks whether identity may use a route of this access class. repository is that of the route,
+ * or empty. Returns OK, ERROR_UNAUTHORIZED if the caller must log in, or ERROR_DENIED if the
+ * caller is logged in but lacks permission. */
 enum error access_decide(struct worker *worker, const struct identity *identity, enum access access,
                          struct bytes repository, struct reason *why) MUST_USE;
-/* The same for actions; if several are set, one of them is enough. */
+/* Like access_decide(), for actions. If several are set, permission for one of them is enough. */
 enum error access_check_action(struct worker *worker, const struct identity *identity,
                                unsigned action, struct bytes repository,
                                struct reason *why) MUST_USE;

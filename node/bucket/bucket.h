@@ -6,10 +6,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A node's use of the bucket: worker->bucket. It exists on every node, follows the bucket's record
- * in the catalog, and does nothing while there is none. It owns the client, knows whether the
- * bucket answers and whose it is, and runs the jobs of this folder. Everything is for the home
- * worker's thread, unless a comment says otherwise. */
+/* Manages a node's use of the bucket, as worker->bucket. It exists on every node, follows the
+ * bucket's record in the catalog, and does nothing while there is no record. It owns the S3
+ * client, tracks whether the bucket responds and which cluster owns it, and runs the jobs of
+ * this folder. Call all functions on the home worker's thread, unless their comment says
+ * otherwise. */
 
 struct bucket;
 struct bucket_record;
@@ -19,56 +20,59 @@ struct s3_request;
 struct worker;
 
 struct bucket *bucket_open(struct worker *home);
-/* Ends the jobs and the client. Afterwards all functions answer as without a bucket. */
+/* Stops the jobs and the client. Afterwards, all functions behave as if there were no bucket. */
 void bucket_close(struct bucket *bucket, void (*closed_cb)(void *data), void *data);
-/* End the requests that are under way, for handlers that a stop cannot wait for any longer. */
+/* Fails the requests in progress. A shutdown uses this when it cannot wait for their handlers
+ * any longer. */
 void bucket_fail_all(struct bucket *bucket);
-/* After all workers have ended. */
+/* Call this after all workers have stopped. */
 void bucket_release(struct bucket *bucket);
-/* Bytes per second for writing; 0: no limit. */
+/* Limits the rate of writes to the bucket. 0 means no limit. */
 void bucket_set_rate(struct bucket *bucket, uint64_t bytes_per_second);
 
-/* The record as the catalog has it now, NULL: no bucket. Its texts also end with a NUL, and change
- * in place with the next call of this module. */
+/* Returns the bucket's current record from the catalog, or NULL if there is no bucket. Its
+ * strings are also NUL-terminated. The next call into this module may overwrite them. */
 const struct bucket_record *bucket_current(struct bucket *bucket);
-/* The client for that record; NULL: no bucket. It stays the same until bucket_close(). */
+/* Returns the client for that record, or NULL if there is no bucket. The client remains the same
+ * until bucket_close(). */
 struct s3 *bucket_s3(struct bucket *bucket);
-/* Another client, on any worker's loop, for a record that need not be the catalog's. The caller
- * closes it. */
+/* Opens another client on the loop of any worker. record need not be the one in the catalog. The
+ * caller must close the client. */
 struct s3 *bucket_client_open(struct worker *worker, const struct bucket_record *record);
-/* What all clients of this node count in. Any thread. */
+/* Returns the counters that all S3 clients of this node share. Any thread may call it. */
 struct s3_counts *bucket_counts(struct bucket *bucket);
-/* A time of this folder: ms, or a thirtieth while tests let the failpoint bucket.short_times fail.
- * Any thread. */
+/* Scales a duration that this folder uses. Returns ms, or a thirtieth of it while a test has
+ * enabled the failpoint bucket.short_times. Any thread may call it. */
 uint64_t bucket_time_ms(uint64_t ms);
 
-/* --- up or down ---
- *
- * Only reads of owner.json decide that the bucket is down, so that a bad object cannot: three
- * failures in a row, or one read that it let wait in vain. A node reads the file as soon as another
- * request fails or is slow, and then probes until the bucket answers. */
+/* --- availability ---
+ * Only reads of owner.json can mark the bucket as down, so that a single bad object cannot. That
+ * takes three consecutive failures, or one read that times out. A node reads the file as soon as
+ * another request fails or is slow, and then repeats the read until the bucket responds. */
 
-/* May a read be sent? ERROR_UNAVAILABLE: there is no bucket, or it is down, with its own reason. */
+/* Checks whether a read may be sent. Returns ERROR_UNAVAILABLE if there is no bucket, or if it
+ * is down, in which case the reason includes the bucket's own message. */
 enum error bucket_check_up(struct bucket *bucket, struct reason *why) MUST_USE;
-/* The same, with a reason for people who may only pull. */
+/* Like bucket_check_up(), with a reason that is safe to show to users who may only pull. */
 enum error bucket_check_up_public(struct bucket *bucket, struct reason *why) MUST_USE;
-/* A request's reason for such people: without the server's own message, which may name accounts and
- * policies. */
+/* Returns a request's reason for users who may only pull. It omits the server's own message,
+ * which may name accounts and policies. */
 struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why);
-/* The bucket has answered a read, if only with "no such key". */
+/* Records that the bucket has responded to a read, even if only with "no such key". */
 void bucket_note_answer(struct bucket *bucket);
-/* A read of owner.json has failed. */
+/* Records that a read of owner.json has failed. */
 void bucket_note_failure(struct bucket *bucket, const struct s3_request *request,
                          const struct reason *why);
 
-/* --- whose it is (node/bucket/owner.h) --- */
+/* --- ownership (node/bucket/owner.h) --- */
 
-/* May this cluster write and delete objects now? The record and a recent read of owner.json must
- * name it, and the bucket must be up and not read-only. why (may be NULL) says what is against
- * it. */
+/* Returns true if this cluster may write and delete objects now. Both the record and a recent
+ * read of owner.json must name this cluster, and the bucket must be up and not read-only.
+ * Otherwise why, which may be NULL, receives the reason. */
 bool bucket_may_write(struct bucket *bucket, struct reason *why);
-/* May copies that have an object leave the disk? The record and the last answer about owner.json
- * must name this cluster. The bucket may be down: see bucket_check_up(). */
+/* Returns true if local copies of blobs that are in the bucket may be removed from the disk.
+ * Both the record and the last response for owner.json must name this cluster. The bucket may be
+ * down, which bucket_check_up() checks. */
 bool bucket_may_evict(struct bucket *bucket, struct reason *why);
 
 /* --- for status and metrics --- */
@@ -76,24 +80,25 @@ bool bucket_may_evict(struct bucket *bucket, struct reason *why);
 enum bucket_owner {
     BUCKET_OWNER_UNKNOWN, /* owner.json was not read yet. */
     BUCKET_OWNER_SELF,
-    BUCKET_OWNER_OTHER,   /* It names another cluster, or makes no sense. */
-    BUCKET_OWNER_MISSING, /* The bucket says that there is no such key. */
+    BUCKET_OWNER_OTHER,   /* It names another cluster, or is malformed. */
+    BUCKET_OWNER_MISSING, /* The bucket reports that there is no such key. */
 };
 
 struct bucket_status {
     bool exists; /* The catalog has a bucket. */
     bool is_up;
-    bool is_slow; /* A request has waited in vain, and is being tried again. */
+    bool is_slow; /* A request has timed out and is being retried. */
     struct reason why_down;
     enum bucket_owner owner;
     bool may_write;
     struct reason why_no_writes;
-    /* Why the last write, delete or renewal of credentials failed; "": it did not. */
+    /* Why the last write, delete or renewal of credentials failed. The text is "" if it did not
+     * fail. */
     struct reason write_failure, delete_failure, renewal_failure;
 };
 
-/* What a node tells the other members of its status, as a sum. Other versions read these numbers.
- */
+/* The flags with which a node reports its status to the other members. Other versions read these
+ * values, so do not change them. */
 enum bucket_sign {
     BUCKET_SIGN_EXISTS = 1,
     BUCKET_SIGN_DOWN = 2,
@@ -105,18 +110,18 @@ enum bucket_sign {
     BUCKET_SIGN_SLOW = 128,
 };
 
-/* The sum for this status; 0: there is no bucket. Pure. */
+/* Returns the flags for this status, or 0 if there is no bucket. It has no side effects. */
 uint64_t bucket_signs(const struct bucket_status *status);
 
-/* At most a second old. Any thread. */
+/* Copies the status, which is at most a second old. Any thread may call it. */
 void bucket_status(struct bucket *bucket, struct bucket_status *out);
 
 /* --- for the jobs of this folder --- */
 
 struct setback;
 
-/* Pause a job after a failure; what: "writing to", for the log. A failed write need not mean that
- * reads fail, so it only causes a probe. */
+/* Pauses a job after a failure. what describes the operation for the log, such as "writing to".
+ * Reads may still work when a write fails, so the failure only triggers a probe of the bucket. */
 void setback_note(struct bucket *bucket, struct setback *setback, const char *what,
                   const struct reason *why);
 bool setback_is_over(const struct bucket *bucket, const struct setback *setback);

@@ -7,17 +7,19 @@
 
 #include <stdbool.h>
 
-/* A node's identity on its disk: the cluster and member id of this data directory, with its key and
- * certificates. Blocking; for start-up and the command line.
+/* Reads and writes a node's identity in its data directory: the cluster id, the member id, the
+ * key and the certificates. The functions block, so they are for startup and for CLI commands.
+ * The directory contains:
  *
  *   node.json          the identity; written last, so a directory with it is complete
  *   tls/               node.key (0600, the owner's alone), node.crt, ca.crt; they are renewed while
  *                      the node runs (node/cluster/tls_identity.h)
  *   bootstrap.msgpack  commands that the node proposes at its next start. Those of a cluster's
- *                      first node hold the CA's key, so it is removed once they were applied
- *   restoring          during a restore (node/cluster/restore.h)
+ *                      first node contain the CA's key, so the file is removed once applied
+ *   restoring          exists during a restore (node/cluster/restore.h)
  *   joining.json       during a join: the key and the request (node/cluster/join_request.h)
- *   preparing.json     until a new cluster is in the secret of Kubernetes (cli/prepare/volume.h)
+ *   preparing.json     exists until a new cluster is in its Kubernetes secret
+ *                      (cli/prepare/volume.h)
  *   recovered.json     the report of `caisson cluster recover` (node/cluster/recover.h)
  *   lock               held by the process that uses the directory
  *   log/ snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
@@ -28,18 +30,21 @@
 #define RESTORING_FILE "restoring"
 
 struct node_identity {
-    char cluster[33];      /* 32 hex digits. */
-    uint64_t member;       /* Random, never 0, never reused. */
-    char name[64];         /* "node-1". */
-    char raft_address[80]; /* host:port, as the other members reach it; the host may be a name. */
-    char data_address[80]; /* Internal HTTPS, likewise. */
-    /* Where the node listened for other members when it got these two addresses; "": written by an
-     * earlier version. */
+    char cluster[33]; /* 32 hex digits. */
+    uint64_t member;  /* Random, never 0, never reused. */
+    char name[64];    /* "node-1". */
+    /* The host:port at which other members reach it. The host may be a name. */
+    char raft_address[80];
+    char data_address[80]; /* The same for the internal HTTPS port. */
+    /* The addresses on which the node listened for other members when it got the two addresses
+     * above. They are "" if an earlier version wrote the file. */
     char raft_listen[80], data_listen[80];
-    /* raft_address before it was a name; kept until all members support names. */
+    /* The value of raft_address before it became a host name. It is kept until all members
+     * support names. */
     char raft_before[80];
-    char client_address[80]; /* Also as other members reach it. */
-    /* Without a configuration, it listens for clients at client_address, not on loopback. */
+    char client_address[80]; /* The address for clients, as other members reach it. */
+    /* Without a configuration, the node listens for clients at client_address instead of on
+     * loopback. */
     bool listens_at_address;
     char created[CLOCK_TEXT_MAX];
 };
@@ -48,57 +53,66 @@ struct cluster_files {
     char directory[256];
     struct node_identity identity;
     struct buffer key, certificate, ca; /* PEM. */
-    int lock;                           /* File descriptor; -1: none. */
-    bool gives_up;                      /* create: replace the damaged member that lives there. */
-    bool is_restored;                   /* create: a restore has already filled the directory. */
+    int lock;                           /* A file descriptor, or -1. */
+    /* For cluster_files_create(): replace the damaged member in the directory. */
+    bool gives_up;
+    /* For cluster_files_create(): a restore has already filled the directory. */
+    bool is_restored;
 };
 
 enum cluster_files_state {
-    /* Missing, empty, or left by an interrupted init or join, or by a member that was given up
-     * (node/cluster/damaged_member.h): available for a new node. */
+    /* The directory is available for a new node. It is missing or empty, or was left by an
+     * interrupted init or join, or by a member that was given up
+     * (node/cluster/damaged_member.h). */
     CLUSTER_FILES_EMPTY,
-    CLUSTER_FILES_MEMBER, /* Complete. */
+    CLUSTER_FILES_MEMBER, /* It contains a complete member. */
 };
 
-/* Set empty buffers, and no lock. Call it before create; open calls it itself. */
+/* Initializes files with empty buffers and no lock. Call this before cluster_files_create().
+ * cluster_files_open() calls it itself. */
 void cluster_files_init(struct cluster_files *files);
-/* Examine a directory without changing it. ERROR_FOREIGN: it contains files that do not belong to a
- * node. */
+/* Examines a directory without changing it. Returns ERROR_FOREIGN if it contains files that do
+ * not belong to a node. */
 enum error cluster_files_state(const char *directory, enum cluster_files_state *state,
                                struct reason *why) MUST_USE;
-/* Did a restore begin there without ending? */
+/* Returns true if a restore into the directory has started but not finished. */
 bool cluster_files_is_restoring(const char *directory);
-/* Read only node.json, without the lock: the node may be running. ERROR_NOT_FOUND,
- * ERROR_CORRUPT. */
+/* Reads only node.json. It does not take the lock, so the node may be running. Returns
+ * ERROR_NOT_FOUND if the file is missing, and ERROR_CORRUPT if it is damaged. */
 enum error cluster_files_identity(const char *directory, struct node_identity *out,
                                   struct reason *why) MUST_USE;
-/* Take the lock and read everything. Call cluster_files_release() in any case. ERROR_NOT_FOUND: no
- * member lives here; ERROR_BUSY: another process uses the directory; ERROR_FOREIGN: incomplete, or
- * certificates of another node or cluster; ERROR_DENIED: others may read the key; ERROR_CORRUPT:
- * node.json or tls/ is damaged. */
+/* Takes the lock and reads all files. Call cluster_files_release() afterwards, even after one of
+ * these errors:
+ * - ERROR_NOT_FOUND: the directory contains no member.
+ * - ERROR_BUSY: another process uses the directory.
+ * - ERROR_FOREIGN: it is incomplete, or has the certificates of another node or cluster.
+ * - ERROR_DENIED: other users can read the key.
+ * - ERROR_CORRUPT: node.json or tls/ is damaged. */
 enum error cluster_files_open(const char *directory, struct cluster_files *out,
                               struct reason *why) MUST_USE;
 /* Create the directory if necessary, and take its lock. */
 enum error cluster_files_lock(struct cluster_files *files, struct reason *why) MUST_USE;
-/* Write a new member into an empty or missing directory. files has the directory, identity and PEM
- * texts, and afterwards the lock, which the caller may have taken before. bootstrap: the content of
- * bootstrap.msgpack, or empty. */
+/* Writes a new member into an empty or missing directory. files must contain the directory, the
+ * identity and the PEM texts. Afterwards it also holds the lock, which the caller may have taken
+ * before. bootstrap is the content of bootstrap.msgpack, or empty. */
 enum error cluster_files_create(struct cluster_files *files, struct bytes bootstrap,
                                 struct reason *why) MUST_USE;
 void cluster_files_release(struct cluster_files *files);
-/* The member has moved: write its identity again with the new addresses. files is open, so the node
- * is not running; it announces itself at its next start. */
+/* Writes the identity again after the member's addresses have changed. files must be open, which
+ * means that the node is not running. The node announces the new addresses at its next start. */
 enum error cluster_files_move(const struct cluster_files *files, struct reason *why) MUST_USE;
 
-/* Read the commands of bootstrap.msgpack in order; each is borrowed from text (initialized here;
- * call buffer_release() in any case). *n is 0 if there is no such file. */
+/* cluster_files_bootstrap() reads the commands of bootstrap.msgpack in order. They are borrowed
+ * from text, which the function initializes. Call buffer_release() on text even after an error.
+ * *n is 0 if the file does not exist. */
 #define BOOTSTRAP_COMMANDS_MAX 8
 enum error cluster_files_bootstrap(const struct cluster_files *files, struct buffer *text,
                                    struct bytes commands[BOOTSTRAP_COMMANDS_MAX], size_t *n,
                                    struct reason *why) MUST_USE;
-/* Is there a bootstrap.msgpack? Needs no lock, so the node may be running. */
+/* Returns true if bootstrap.msgpack exists. This needs no lock, so the node may be running. */
 bool cluster_files_has_bootstrap(const char *directory);
-/* Add a command for the next start, after existing ones. ERROR_TOO_LARGE: too many. */
+/* Adds a command for the next start, after any existing commands. Returns ERROR_TOO_LARGE if
+ * there are too many. */
 enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct bytes command,
                                        struct reason *why) MUST_USE;
 /* Remove bootstrap.msgpack, after all its commands were applied. */

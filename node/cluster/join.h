@@ -7,42 +7,51 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* How a node joins a cluster. It makes a key, connects to a member without a certificate of its
- * own, checks the cluster's CA against the digest in its token, and sends
+/* Joins a node to a cluster. The node creates a key and connects to a member without a client
+ * certificate. It checks the cluster's CA against the digest in its token, and sends this
+ * request:
  *   POST /internal/v1/join {"secret", "csr", "name", "raft_address", "data_address",
  *                           "client_address", "level"}
  *   201 {"cluster", "member", "certificate", "ca"}, and perhaps a "warning" to log
- * A witness asks at /internal/v1/join/witness: an older member would ignore a new field.
- * The new member is a learner, and a voter once it has caught up. It replaces a member of the same
- * name: that is how a wiped node comes back, under a new member id. If the answer is lost or the
- * node restarts, it repeats the request (node/cluster/join_request.h): until that member has run,
- * it gets the same member id and spends nothing more of the token. */
+ * A witness uses /internal/v1/join/witness instead, because an older member would ignore a new
+ * field.
+ *
+ * The new member starts as a learner, and becomes a voter once it has caught up. It replaces any
+ * member of the same name, which is how a wiped node returns under a new member id. If the
+ * response is lost or the node restarts, the node repeats the request
+ * (node/cluster/join_request.h). Until the new member has run, a repeated request gets the same
+ * member id and does not count as another use of the token. */
 
 struct blocking;
 struct cluster_files;
 struct tls_expected;
 
 struct join_options {
-    /* The first of these three that is not NULL is used. With the shared secret, each peer is first
-     * asked for a token (node/cluster/discovery.h); one that gives none is passed over. */
+    /* The first of these three that is not NULL is used. With the shared secret, the node first
+     * requests a token from each peer (node/cluster/discovery.h), and skips a peer that provides
+     * none. */
     const char *token, *secret, *secret_file;
-    const char *cluster; /* With the shared secret: join only this one. NULL: any that knows it. */
-    const char (*peers)[80]; /* Data addresses of members, asked in turn. */
+    /* With the shared secret, join only the cluster with this id. NULL allows any cluster that
+     * knows the secret. */
+    const char *cluster;
+    const char (*peers)[80]; /* The data addresses of members, which are tried in turn. */
     size_t n_peers;
     uint64_t timeout_ms; /* For the whole join, with all peers and rounds. */
     bool is_witness;
 };
 
-/* The new node's side, blocking; node/api/cluster/join.c has the member's. Initially, files has the
- * directory and the identity's name and addresses; afterwards it is open and locked (call
- * cluster_files_release() in any case). ERROR_BUSY: another process joins or runs there;
- * ERROR_UNAVAILABLE: no peer answered, or knew the shared secret; ERROR_DENIED: the token is wrong,
- * used up or expired. */
+/* Joins a cluster, and blocks until that is done. This is the new node's side, and
+ * node/api/cluster/join.c is the member's side. On entry, files must contain the directory and
+ * the identity's name and addresses. Afterwards files is open and locked. Call
+ * cluster_files_release() even after one of these errors:
+ * - ERROR_BUSY: another process is joining or running in the directory.
+ * - ERROR_UNAVAILABLE: no peer responded, or none knew the shared secret.
+ * - ERROR_DENIED: the token is wrong, used up or expired. */
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,
                         struct reason *why) MUST_USE;
 
-/* After blocking_begin(): accept only a member's certificate from the pinned CA of expected, which
- * is borrowed until the request has run. */
+/* Makes the request accept only a member's certificate from the CA that expected pins. Call this
+ * after blocking_begin(). expected is borrowed until the request has run. */
 void join_trust_only_members(struct blocking *http, struct tls_expected *expected);
 
 #endif

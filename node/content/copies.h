@@ -5,20 +5,22 @@
 #include "base/digest.h"
 #include "base/error.h"
 
-/* Makes durable copies of one content: here and, at the same time, on as many other members as an
- * acknowledgement needs. Members that already have the bytes (node/content/relay.h) are asked to
- * commit them; if too few do, the whole content is sent to others.
+/* Creates durable copies of one blob or manifest, in parallel on this node and on as many other
+ * members as an acknowledgment requires. Members that already have the bytes
+ * (node/content/relay.h) are asked to commit them. If too few of them do, the whole content is
+ * sent to other members.
  *
- * A job owns itself: it calls back once and lives on until the last member has answered. Later
- * copies are reported to node/content/repair.h. At most COPIES_LATE_MAX bytes per worker wait for
- * slow members after the answer; beyond that, members fetch their copies themselves, by repair. */
+ * A job frees itself. It calls its callback once, and continues until the last member has
+ * responded. Copies that finish after the callback are reported to node/content/repair.h. After
+ * the callback, each worker keeps at most COPIES_LATE_MAX bytes for slow members. Beyond that
+ * limit, repair makes the members fetch their copies themselves. */
 
 struct upload;
 struct worker;
 
-/* Content of an upload up to this size is sent at once to all members that should have it. Of
- * larger content, this node sends only as many copies as the answer needs while the client waits;
- * the other members fetch theirs (node/content/fetch_call.h). */
+/* Uploaded content of up to this many bytes is sent immediately to all members that should store
+ * it. For larger content, this node sends only as many copies as the acknowledgment requires
+ * while the client waits. The other members fetch their copies (node/content/fetch_call.h). */
 #define COPIES_AT_ONCE    (64u * 1024)
 #define COPIES_LATE_MAX   (32u * 1024 * 1024)
 #define COPIES_MANY       128
@@ -27,23 +29,24 @@ struct worker;
 struct copies_options {
     struct digest digest;
     struct bytes repository; /* Repository whose settings apply. */
-    /* The source of the bytes. An upload is committed here first, unless this node need not store
-     * the content, and all members that should store it have its bytes. The caller owns the upload
-     * again from the callback on. content is copied and stored here. Without either, this node
-     * already has the blob. */
+    /* The source of the bytes is either upload or content. If neither is set, this node already
+     * has the blob. An upload is first committed on this node, unless this node need not store
+     * the content and all members that should store it have the bytes. The caller owns the
+     * upload again once the callback runs. content is copied and stored on this node. */
     struct upload *upload;
     struct bytes content;
-    /* Id of the client's upload; the staged members have all its bytes under this id. NULL: the
-     * digest was computed here. */
+    /* The id of the client's upload. The members in staged have all of its bytes under this id.
+     * NULL means that the digest was computed here. */
     const char *uuid;
     const uint64_t *staged;
     size_t n_staged;
-    /* The caller's command names no holders: report all of them to node/content/repair.h. */
+    /* Set this if the caller's command lists no holders. All holders are then reported to
+     * node/content/repair.h. */
     bool is_unnamed;
 };
 
-/* status and holders as in node/content/replicate.h. The copies of holders are durable even after
- * an error. */
+/* error and holders have the same meaning as in node/content/replicate.h. The copies on holders
+ * are durable even after an error. */
 typedef void (*copies_cb)(void *data, enum error error, const uint64_t *holders, size_t n_holders,
                           const struct reason *why);
 

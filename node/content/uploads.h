@@ -10,16 +10,18 @@
 
 #include <uv.h>
 
-/* The upload sessions of this node: one table for all workers, with a lock. A request checks out
- * the session that it works on (a second request gets ERROR_BUSY) and checks it in afterwards, so
- * that its fields belong to one thread at a time; its disk work runs on the loop of that request.
- * Idle sessions are swept; node/content/upload_table.h has the rules. */
+/* The upload sessions of this node, in one table that all workers share under a lock. A request
+ * checks out the session that it works on and checks it in afterwards, so the session's fields
+ * belong to one thread at a time. A second request for the session gets ERROR_BUSY. The
+ * session's disk operations run on the loop of the request that has it. Idle sessions are
+ * removed periodically, by the rules in node/content/upload_table.h. */
 
 struct blob_store;
 struct upload_account;
 struct uploads;
 
-#define UPLOAD_UUID_SIZE     49 /* 16 hex digits of the owner's id, '-', 32 random ones. */
+/* An upload id is 16 hex digits of the owning member's id, '-', and 32 random hex digits. */
+#define UPLOAD_UUID_SIZE     49
 #define UPLOAD_TARGETS_MAX   8
 #define UPLOAD_USER_HEADER   "X-Caisson-Uploader" /* The user who owns the upload. */
 #define UPLOADS_PER_ACTOR    100
@@ -28,29 +30,32 @@ struct uploads;
 #define UPLOADS_FINISHED_MS  (10u * 60 * 1000)
 #define UPLOADS_FREE_MIN     (256u * 1024 * 1024)
 #define UPLOADS_NOTE_MAX     288
-/* Space above free_min that content from other registries must leave for uploads. */
+/* The bytes above free_min that content from other registries must leave free for uploads. */
 #define UPLOADS_ROOM(free_min) ((free_min) / 4)
-/* Bytes that may stay in memory: of one upload, and of all uploads on this node. */
+/* The number of bytes that may be kept in memory for one upload, and for all uploads on this
+ * node. */
 #define UPLOAD_KEPT_MAX  (1024u * 1024)
 #define UPLOADS_KEPT_MAX (64u * 1024 * 1024)
 
 struct uploads_options {
-    uv_loop_t *loop; /* Runs the sweep. */
+    uv_loop_t *loop; /* The loop on which idle sessions are removed. */
     struct blob_store *blobs;
     uint64_t self;    /* This member's id. */
     const char *name; /* Its name, for messages. */
-    uint64_t idle_ms; /* 0: UPLOADS_IDLE_MS. */
-    /* After this idle time an upload is abandoned, and dropped earlier if its user begins more
-     * uploads or space is short; 0: UPLOADS_ABANDONED_MS. */
+    uint64_t idle_ms; /* 0 means UPLOADS_IDLE_MS. */
+    /* An upload that is idle for this long is considered abandoned. It is then removed early if
+     * its user starts more uploads or disk space is low. 0 means UPLOADS_ABANDONED_MS. */
     uint64_t abandoned_ms;
-    uint64_t free_min; /* Free space required for new uploads; 0: UPLOADS_FREE_MIN. */
-    /* Open uploads of a user before abandoned ones are dropped; 0: UPLOADS_PER_ACTOR. */
+    uint64_t free_min; /* The free bytes that new uploads require. 0 means UPLOADS_FREE_MIN. */
+    /* The number of open uploads that a user may have before abandoned ones are removed. 0 means
+     * UPLOADS_PER_ACTOR. */
     unsigned per_actor;
-    /* Bytes of one user's unfinished uploads on this disk; 0: three quarters of the space that
-     * would be free without them, so that other users always find some. */
+    /* The limit in bytes for one user's unfinished uploads on this disk. 0 means three quarters
+     * of the space that would be free without them, so that some space always remains for other
+     * users. */
     uint64_t bytes_per_actor;
-    /* Open uploads of all users; 0: 10,000. Each has a file. If there are more, the user with the
-     * most uploads loses the one that was idle longest. */
+    /* The limit for the open uploads of all users, each of which has a file. 0 means 10,000.
+     * Above the limit, the user with the most uploads loses the one that has been idle longest. */
     size_t total;
 };
 
@@ -58,10 +63,12 @@ struct uploads_options {
  *     `--a write fails, a quota refuses, or it is canceled--> SPENT */
 enum session_state {
     SESSION_OPEN, /* Receives data. */
-    /* Content durable here under digest, but not in the log yet (a failed finish). */
+    /* The content is durable here under its digest, but is not in the log yet, because an
+     * attempt to finish the upload failed. */
     SESSION_STORED,
-    SESSION_FINISHED, /* In the log; kept so that a repeated PUT gets its 201. */
-    SESSION_SPENT,    /* Failed: dropped at check-in. */
+    /* The content is in the log. The session is kept so that a repeated PUT also gets 201. */
+    SESSION_FINISHED,
+    SESSION_SPENT, /* The upload failed. The session is removed at check-in. */
 };
 
 /* A node that receives a copy as the bytes arrive (node/content/relay.h). */
@@ -74,29 +81,32 @@ struct session {
     char uuid[UPLOAD_UUID_SIZE + 1];
     enum session_state state;
     struct upload *upload; /* NULL once the content is stored. */
-    /* All bytes so far, if there are few: the upload's file is then empty. */
+    /* All bytes received so far, while they are few enough to keep in memory. The upload's file
+     * is then empty. */
     struct piece_queue kept;
     struct digest digest;
     uint64_t size;
     struct session_target targets[UPLOAD_TARGETS_MAX];
     size_t n_targets;
     bool is_own;                   /* This node should have the content. */
-    uint64_t holders[HOLDERS_MAX]; /* SESSION_STORED: the members that have it durably. */
+    uint64_t holders[HOLDERS_MAX]; /* In SESSION_STORED, the members that have a durable copy. */
     size_t n_holders;
-    uint64_t as_of_ms; /* The time from which they have it, in the log's time. */
+    uint64_t as_of_ms; /* The time since which they have it, on the log's clock. */
     /* Private. */
     struct list link;
     struct uploads *uploads;
     char *repository, *actor;
-    struct upload_account *account; /* NULL: belongs to no user (whole copies from other nodes). */
-    uint64_t charged;               /* Bytes of this session in its account. */
-    size_t reserved;                /* Memory reserved for kept. */
-    uint64_t kept_free;             /* Free disk space that it must leave. */
-    uint64_t begun_ms;              /* Wall clock. */
-    uint64_t used_ms, told_size;    /* told_size: size at the last check-in. */
-    uint64_t asked_ms;              /* The last request; status requests count, too. */
+    /* NULL if the session belongs to no user, as with a whole copy from another node. */
+    struct upload_account *account;
+    uint64_t charged;            /* Bytes of this session in its account. */
+    size_t reserved;             /* Memory reserved for kept. */
+    uint64_t kept_free;          /* Free disk space that it must leave. */
+    uint64_t begun_ms;           /* Wall clock. */
+    uint64_t used_ms, told_size; /* told_size is the size at the last check-in. */
+    uint64_t asked_ms;           /* The time of the last request, including status requests. */
     bool is_busy, is_canceled;
-    /* The last request ended early; only used by the request that has the session. */
+    /* The last request was interrupted. Only the request that has checked out the session uses
+     * this field. */
     bool is_cut;
     bool is_filed; /* In the list of finished sessions. */
 };
@@ -105,75 +115,87 @@ struct uploads *uploads_open(const struct uploads_options *options);
 /* Call only when no session is checked out. */
 void uploads_close(struct uploads *uploads, void (*closed_cb)(void *data), void *data);
 
-/* The free space mark: disk space that uploads must leave free. */
+/* Returns the free space threshold, which is the number of bytes that uploads must leave free. */
 uint64_t uploads_kept_free(const struct uploads *uploads);
-/* Why the disk fills up, for the refusals below; "": for no special reason. */
+/* Sets a note that explains why the disk is filling up, for the errors of the functions below.
+ * Pass "" if there is no particular reason. */
 void uploads_set_note(struct uploads *uploads, const char *note);
-/* Append that to a sentence about full disks. False: there is none. */
+/* Appends that note to a message about a full disk. Returns false if there is no note. */
 bool uploads_add_note(struct uploads *uploads, struct reason *why);
-/* ERROR_FULL below the free space mark; the text has this node's name and the free bytes. */
+/* Returns ERROR_FULL if the free space is below the threshold. The reason contains this node's
+ * name and the free bytes. */
 enum error uploads_check_space(struct uploads *uploads, struct reason *why) MUST_USE;
-/* The same for a manifest, which completes a push: half of the mark is reserved for manifests. */
+/* Like uploads_check_space(), for a manifest. Half of the threshold is reserved for manifests,
+ * because a manifest completes a push. */
 enum error uploads_check_last_space(struct uploads *uploads, struct reason *why) MUST_USE;
-/* Call before more bytes are written to a session. ERROR_FULL as above; ERROR_DENIED: its user has
- * too many unfinished bytes on this node. */
+/* Call this before writing `more` bytes to a session. Returns ERROR_FULL like
+ * uploads_check_space(), or ERROR_DENIED if the session's user has too many bytes in unfinished
+ * uploads on this node. */
 enum error session_take_room(struct session *session, uint64_t more, struct reason *why) MUST_USE;
-/* Has a client's upload, or a copy of one, just brought a whole piece? */
+/* Returns true if a client's upload, or a copy of one, has just delivered a full piece of data. */
 bool uploads_are_streaming(struct uploads *uploads);
-/* Size of an open session. */
+/* Returns the size of an open session in bytes. */
 uint64_t session_size(const struct session *session);
-/* Reserve memory for this many bytes of the session. False, and nothing changes: more than
- * UPLOAD_KEPT_MAX, or all uploads together more than UPLOADS_KEPT_MAX. */
+/* Reserves memory for this many bytes of the session. Returns false and changes nothing if the
+ * session would exceed UPLOAD_KEPT_MAX, or if all uploads together would exceed
+ * UPLOADS_KEPT_MAX. */
 bool session_reserve(struct session *session, size_t bytes) MUST_USE;
-/* Drop the bytes in memory, once they are on the disk or not needed. */
+/* Frees the bytes in memory. Call this once they are on disk or are no longer needed. */
 void session_drop_kept(struct session *session);
-/* A new session, checked out. ERROR_FULL; ERROR_TOO_LARGE: too many uploads of the user, or too
- * many requests that write to uploads. */
+/* Creates a session and checks it out. Returns ERROR_FULL if disk space is low. Returns
+ * ERROR_TOO_LARGE if the user has too many uploads, or if too many requests are writing to
+ * uploads. */
 enum error session_create(struct uploads *uploads, struct bytes repository, struct bytes actor,
                           struct session **out, struct reason *why) MUST_USE;
-/* The same for a whole copy from another node, which does not count for a user. ends_push: it may
- * be a manifest, for which half of the mark is reserved. */
+/* Like session_create(), for a whole copy from another node, which is not charged to a user. Set
+ * ends_push if the content may be a manifest, for which half of the free space threshold is
+ * reserved. */
 enum error session_create_copy(struct uploads *uploads, struct bytes node, bool ends_push,
                                struct session **out, struct reason *why) MUST_USE;
-/* Get the session for a copy of another node's upload, with the same uuid: created if necessary,
- * checked out. actor: the sending node; user: the upload's owner. ERROR_FULL, ERROR_BUSY. */
+/* Checks out the session for a copy of another node's upload, and creates it if necessary. It
+ * has the same uuid as that upload. actor is the sending node, and user is the upload's owner.
+ * May return ERROR_FULL or ERROR_BUSY. */
 enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct bytes actor,
                          struct bytes user, struct session **out, struct reason *why) MUST_USE;
-/* ERROR_UPLOAD_UNKNOWN: no such uuid, or the upload of another repository or actor. ERROR_BUSY. */
+/* Checks out a session. Returns ERROR_UPLOAD_UNKNOWN if the uuid does not exist or belongs to
+ * another repository or actor, and ERROR_BUSY if another request has the session. */
 enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct bytes repository,
                             struct bytes actor, struct session **out, struct reason *why) MUST_USE;
-/* Like session_checkout(), but without taking the session: for a status request while another
- * request writes. */
+/* Gets the size of a session without checking it out, so that a status request works while
+ * another request writes. The session is looked up as in session_checkout(). */
 enum error session_peek(struct uploads *uploads, struct bytes uuid, struct bytes repository,
                         struct bytes actor, uint64_t *size, struct reason *why) MUST_USE;
-/* ERROR_UPLOAD_UNKNOWN: it was canceled meanwhile. */
+/* Returns ERROR_UPLOAD_UNKNOWN if the session was cancelled while it was checked out. */
 enum error session_check(struct session *session, struct reason *why) MUST_USE;
-/* Return the session. True: it was spent or canceled, and is dropped (disk work runs on loop). The
- * caller must then tell its targets: relay_checkin() does both. */
+/* Checks the session in. Returns true if it had failed or was cancelled, in which case it is
+ * removed and the disk work runs on loop. The caller must then notify the session's targets.
+ * relay_checkin() does both. */
 bool session_checkin(struct session *session, uv_loop_t *loop);
-/* Drop another node's upload with its bytes, at once or when it is checked in. Later requests that
- * would create it again are refused. */
+/* Removes the copy of another node's upload with its bytes, immediately or when it is checked
+ * in. Later requests that would create it again are rejected. */
 void session_cancel(struct uploads *uploads, struct bytes uuid, struct bytes actor,
                     uv_loop_t *loop);
 
-/* A client's unfinished upload that began on this node, for people. */
+/* Describes a client's unfinished upload that began on this node, for display to users. */
 struct upload_view {
     const char *uuid, *repository, *user; /* Borrowed for the call. */
-    uint64_t bytes, begun_ms;             /* Since the epoch. */
-    /* Time since the last request; 0: a request is working on it. */
+    uint64_t bytes, begun_ms;             /* begun_ms is relative to the Unix epoch. */
+    /* The time since the last request, or 0 if a request is working on the upload. */
     uint64_t idle_ms;
 };
 typedef void (*uploads_visit)(void *data, const struct upload_view *upload);
 /* Visit the user's uploads, or all if user is empty, oldest first. The table is locked
  * meanwhile. */
 void uploads_list(struct uploads *uploads, struct bytes user, uploads_visit visit, void *data);
-/* Cancel such an upload. *out is checked out, for the caller to spend; NULL: a request is working
- * on it, and will end it with the next data. ERROR_UPLOAD_UNKNOWN: no such uuid, or another user's
- * upload. */
+/* Cancels an upload that uploads_list() shows. *out receives the checked-out session, which the
+ * caller must mark as spent. *out is NULL if a request is working on the session, in which case
+ * that request fails it when more data arrives. Returns ERROR_UPLOAD_UNKNOWN if the uuid does
+ * not exist or belongs to another user. */
 enum error uploads_cancel(struct uploads *uploads, struct bytes uuid, struct bytes user,
                           struct session **out, struct reason *why) MUST_USE;
 
-/* The owner's member id in a uuid. ERROR_UPLOAD_UNKNOWN: not a uuid of this cluster. */
+/* Extracts the id of the owning member from a uuid. Returns ERROR_UPLOAD_UNKNOWN if it is not a
+ * valid upload id. */
 enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner) MUST_USE;
 
 #endif

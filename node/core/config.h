@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The configuration of `caisson serve`: the defaults, overridden by a YAML file, overridden by the
- * command line. The file is parsed strictly: an unknown or repeated key, a value of the wrong type
- * or a missing directory is an error that names file, line and key. */
+/* The configuration of `caisson serve`. A YAML file overrides the defaults, and the command line
+ * overrides the file. Parsing is strict. An unknown or repeated key, a value of the wrong type,
+ * or a missing directory is an error that names the file, the line and the key. */
 
 #define CONFIG_TEXT_MAX 256
 #define CONFIG_LIST_MAX 16
@@ -23,7 +23,7 @@ enum open_access {
     OPEN_LOOPBACK   /* Programs and people on this machine. */
 };
 
-/* The log: JSON for programs, text for people. */
+/* The format of the log output. JSON is for programs, and text is for people. */
 enum log_format { LOG_FORMAT_AUTO, LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
 /* Lists. */
@@ -37,15 +37,15 @@ struct config_networks {
     unsigned n;
 };
 
-/* The field of a key, by the key's type. */
+/* These macros declare the field for a key of each type. */
 #define CONFIG_FIELD_TEXT(name)        char name[CONFIG_TEXT_MAX];
 #define CONFIG_FIELD_NAME(name)        char name[64];
 #define CONFIG_FIELD_ADDRESS(name)     char name[80];
 #define CONFIG_FIELD_PLACE(name)       char name[80];
-#define CONFIG_FIELD_HOST(name)        char name[57]; /* So it fits into Raft's configuration. */
+#define CONFIG_FIELD_HOST(name)        char name[57]; /* Short enough for Raft's configuration. */
 #define CONFIG_FIELD_DIRECTORY(name)   char name[CONFIG_TEXT_MAX];
 #define CONFIG_FIELD_FILE(name)        char name[CONFIG_TEXT_MAX];
-#define CONFIG_FIELD_SECRET_FILE(name) /* It is another key's. */
+#define CONFIG_FIELD_SECRET_FILE(name) /* It uses the field of another key. */
 #define CONFIG_FIELD_BOOL(name)        bool name;
 #define CONFIG_FIELD_OPEN(name)        enum open_access name;
 #define CONFIG_FIELD_UINT(name)        unsigned name;
@@ -64,14 +64,15 @@ struct config {
 #define KEY(key, field, type, ...) CONFIG_FIELD_##type(field)
 #include "node/core/config_keys.def"
 #undef KEY
-    bool may_init; /* An empty data directory becomes a cluster of one (never from a file: a disk
-                      that was not mounted must not turn into a new registry). */
+    bool may_init; /* Allows an empty data directory to become a single-node cluster. A file can
+                      never set this, because a disk that was not mounted must not turn into a new
+                      registry. */
 };
 
 /* Set all defaults. */
 void config_init(struct config *config);
-/* Read the file, overriding the current values. ERROR_INVALID with "file:line: key: the problem",
- * ERROR_NOT_FOUND. */
+/* Reads the file and overrides the current values. Returns ERROR_NOT_FOUND if the file is
+ * missing, or ERROR_INVALID with the reason "file:line: key: the problem". */
 enum error config_load(struct config *config, const char *path, struct reason *why) MUST_USE;
 /* Set one scalar by its name in the file ("tls.certificate"), for the command line. */
 enum error config_set(struct config *config, const char *key, const char *value,

@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <uv.h>
 
-/* A worker: one thread, one loop, its own listeners on the shared ports (SO_REUSEPORT). It reads
- * the catalog itself and sends all other requests to the control thread
- * (node/core/control/control.h). */
+/* A worker is a thread with its own event loop and its own listeners on the shared ports
+ * (SO_REUSEPORT). It reads the catalog directly, and sends all other requests to the control
+ * thread (node/core/control/control.h). */
 
 struct catalog;
 struct http_listener;
@@ -44,8 +44,9 @@ struct worker {
     uv_loop_t loop;
     struct mailbox mailbox;
     unsigned number;
-    struct node *node;       /* The running program, only for node/serve/. */
-    struct worker *first;    /* Worker 0, on whose thread some modules live. */
+    struct node *node; /* The running program, only for node/serve/. */
+    /* Worker 0, whose thread runs the modules that need a single thread. */
+    struct worker *first;
     const struct self *self; /* This member's identity: node/core/self.h. */
     struct log_time *log_time;
     struct catalog *catalog;
@@ -59,20 +60,21 @@ struct worker {
     struct remotes *remotes;
     struct traffic *traffic; /* NULL in unit tests. */
     const struct upkeep *upkeep;
-    struct upstream *upstream; /* NULL: this is not the first worker. */
+    struct upstream *upstream; /* NULL except on the first worker. */
     size_t body_bytes;         /* Memory for request bodies that are collected as a whole. */
-    /* Operations that a stop waits for, besides copies (node/content/content.h): requests to the
-     * control thread (node/core/control/control.c), and exchanges held by their handlers, with or
-     * without a connection (node/http/exchange.c). */
+    /* The operations that a shutdown waits for, in addition to copies (node/content/content.h).
+     * These are requests to the control thread (node/core/control/control.c), and exchanges that
+     * their handlers hold, with or without a connection (node/http/exchange.c). */
     unsigned control_pending, exchanges_pending;
     /* Files being sent, by a hash of the client, and the clients whose files wait for a turn. */
     struct sending sending[SENDING_CLASSES];
     struct list line;
-    unsigned n_sending;   /* Number of files being sent, without those for members. */
-    unsigned n_wide;      /* Files with a large buffer in the kernel (node/http/file.c). */
-    bool has_woken;       /* The control thread or a client, since the last turn of a file. */
-    unsigned last_client; /* The hash of the last request's client; 0: no request yet. */
-    uint64_t shared_ms;   /* When several clients were last active; 0: never. */
+    unsigned n_sending; /* The number of files being sent, excluding those for members. */
+    unsigned n_wide;    /* Files with a large buffer in the kernel (node/http/file.c). */
+    /* The control thread or a client has woken the loop since a file last had its turn. */
+    bool has_woken;
+    unsigned last_client; /* The hash of the last request's client, or 0 before any request. */
+    uint64_t shared_ms;   /* When several clients were last active, or 0 if never. */
     unsigned followers;   /* Clients that follow promotions (node/api/promotion/follow.c). */
     uint64_t drain_ms;    /* How long a stop waits for requests in progress. */
     /* Private. */
@@ -84,8 +86,8 @@ struct worker {
     struct task fail_task; /* Passed to the first worker and back while is_failing. */
     bool is_failing;
     struct http_listener *clients, *internal;
-    struct http_listener *mirror;           /* NULL: there is no such port. */
-    struct http_listener *authorities;      /* NULL: there is no such port. */
+    struct http_listener *mirror;           /* NULL if there is no such port. */
+    struct http_listener *authorities;      /* NULL if there is no such port. */
     void (*done_cb)(struct worker *worker); /* Called on the worker's thread. */
 };
 

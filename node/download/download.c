@@ -1,24 +1,25 @@
-/* The states of a download:
+/* A download moves through these states:
  *
- *   RESTING <--no clients, or an error-- RUNNING --digest right--> RECORDING --the log has it-->
- * OVER
- *      `-------- a client joins --------> |  ^                                                    ^
- *                                         v  | this member should keep it after all               |
- *                                        COMPLETE ---- unused ------------------------------------'
+ *         no clients, or an error           digest matches             recorded in the log
+ *   RESTING <------------------- RUNNING -------------------> RECORDING -----------------> OVER
+ *      `---- a client joins ----> |  ^                                                      ^
+ *                                 v  | this member should keep it after all                 |
+ *                                COMPLETE ---- unused --------------------------------------'
  *
- * Any state goes to OVER on wrong content, and when the node stops. The table (downloads.c) owns
- * the download, which owns its source and its staging file; followers hold the growing file.
+ * Every state changes to OVER if the content is wrong or the node stops. The table (downloads.c)
+ * owns the download, which owns its source and its staging file. Followers hold references to the
+ * growing file.
  *
- * Two operations may run at a time: the source, and one on the file. After each event,
+ * Two operations may run at a time, one on the source and one on the file. After each event,
  * download_next() checks both:
  *
  *   source --pieces--> pending --append--> file --(all but the last piece)--> followers
  *                                            |
  *              digest right --> the last piece, and a blob of this node --> log
- *              digest wrong --> followers are cut, the file is removed
+ *              digest wrong --> followers are disconnected, and the file is removed
  *
- * If the content only passes through, the file is in memory and holds what
- * its one follower has not read yet. */
+ * If the content only passes through this node, the file is in memory. It then holds the bytes that
+ * its single follower has not read yet. */
 
 #include "node/download/download.h"
 

@@ -10,13 +10,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Downloads of blobs from one origin (node/download/origin.h) to this node: one for each blob, into
- * a staging file that any number of clients can follow. Once it is complete and right, it becomes a
- * blob of this node if the origin says so.
+/* Downloads blobs from one origin (node/download/origin.h) to this node. Each blob has one
+ * download, which writes to a staging file. Any number of clients, called followers, can read
+ * that file while it grows. When the download is complete and its digest matches, this node
+ * stores the blob if the origin's is_kept() agrees.
  *
- * Without clients, a download continues if it is small or half done. Otherwise it stops after a
- * while, and its file is kept for clients that return. If the disk has no room, each client has a
- * separate download that passes through a window in memory. */
+ * A download without clients continues if it is small or half done. Otherwise it stops after a
+ * while, and its file is kept for clients that return. If the disk is full, each client gets a
+ * separate download that passes through a buffer in memory. */
 
 struct download;
 struct downloads;
@@ -25,27 +26,30 @@ struct origin;
 struct worker;
 
 #define DOWNLOADS_TICK_MS 250u
-/* Default Retry-After, if the origin gives none. */
+/* The Retry-After value in seconds, if the origin provides none. */
 #define DOWNLOAD_RETRY_S 5u
 
-/* What a follower needs, if no download of the blob is under way. */
+/* What a follower needs from a new download. It applies if the blob is not being downloaded yet. */
 enum follow_need {
-    FOLLOW_BYTES,   /* By a file if the disk has room, otherwise through memory. */
-    FOLLOW_PASSING, /* Through memory, if the digest can be checked that way. */
-    FOLLOW_FILE,    /* A file with all of it. */
-    FOLLOW_COPY,    /* A blob of this node, also if the follower leaves before the end. */
+    /* The bytes, from a file if the disk has space and otherwise through memory. */
+    FOLLOW_BYTES,
+    FOLLOW_PASSING, /* The bytes through memory, if the digest can be verified that way. */
+    FOLLOW_FILE,    /* A file with the whole blob. */
+    FOLLOW_COPY,    /* A stored blob on this node, even if the follower leaves early. */
 };
 
 /* A client that follows a download. */
 struct follower {
-    void *data; /* The owner's. */
-    /* OK: growing has the content. ERROR_DIGEST: the client has received wrong bytes, and must
-     * start again. ERROR_BLOB_UNKNOWN, ERROR_UNAVAILABLE. why is for the client. */
+    void *data; /* For the caller's use. */
+    /* With OK, growing provides the content. ERROR_DIGEST means that the client has received
+     * wrong bytes and must start again. The other errors are ERROR_BLOB_UNKNOWN and
+     * ERROR_UNAVAILABLE. why is the message for the client. */
     enum error error;
     struct reason why;
     unsigned retry_s;
     struct growing_file *growing; /* Valid until follower_leave(). */
-    bool is_passing;              /* Call follower_consume() after reading. */
+    /* The content passes through memory, so call follower_consume() after reading. */
+    bool is_passing;
     /* Private. */
     struct task task, consume_task;
     atomic_bool is_consume_posted;
@@ -61,33 +65,37 @@ struct follower {
 };
 
 struct follower_options {
-    struct bytes repository; /* The full name; downloads are shared by its first part. */
+    /* The full name. Repositories with the same first path component share downloads. */
+    struct bytes repository;
     struct digest digest;
-    uint64_t size;   /* From a manifest that refers to the blob; at least 1. */
+    uint64_t size;   /* In bytes and at least 1, from a manifest that refers to the blob. */
     uint64_t offset; /* The first byte that the client needs. */
     enum follow_need need;
     bool is_direct; /* Another member relies on this one to download it. */
-    /* Another member only wants content that this one has, or is receiving from the origin.
-     * Otherwise the error is ERROR_BLOB_UNKNOWN. */
+    /* Set for another member that only wants content that this member has, or is already
+     * receiving from the origin. For other content, the error is ERROR_BLOB_UNKNOWN. */
     bool only_held;
 };
 
-/* Call from any worker. cb is called on its loop, never before this returns. */
+/* Starts to follow a download. Any worker may call this. cb runs on that worker's loop, never
+ * before this function returns. */
 void follower_join(struct downloads *downloads, struct worker *worker,
                    const struct follower_options *options, void *data,
                    void (*cb)(struct follower *follower));
-/* With is_passing: everything before offset was read, so the download may continue. */
+/* For a follower with is_passing, reports that all bytes before offset were read, so that the
+ * download can continue. */
 void follower_consume(struct follower *follower, uint64_t offset);
-/* Call once after cb: frees the follower. */
+/* Frees the follower. Call this once, after its callback. */
 void follower_leave(struct follower *follower);
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-/* data: for the origin. free_min: disk space that downloads must leave free. */
+/* data is passed to the origin. free_min is the disk space in bytes that downloads must leave
+ * free. */
 struct downloads *downloads_open(struct worker *home, const struct origin *origin, void *data,
                                  uint64_t free_min);
-/* On the home worker: end all downloads. Their followers, and later ones, get an error. closed_cb
- * is called from the loop, after the last call of the origin. */
+/* Stops all downloads. Call this on the home worker. Current and later followers get an error.
+ * The loop calls closed_cb after the last call to the origin. */
 void downloads_close(struct downloads *downloads, void (*closed_cb)(void *data), void *data);
 /* Call after downloads_close(), when the workers' threads have ended. */
 void downloads_release(struct downloads *downloads);

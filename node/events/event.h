@@ -9,17 +9,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Events as readers and receivers get them, made from the rows of the event log
- * (store/catalog/events/event_log.h). The members of their data; those without a value are null:
+/* Builds the events that readers and receivers get from the rows of the event log
+ * (store/catalog/events/event_log.h). The data of each type has the following fields, which are
+ * null if they have no value:
  *
  *   image.tagged, image.untagged   repository, tag, digest, previous, actor, promotion.
  *                                  An untagged image's digest is in digest and in previous.
- *   events.dropped                 count: so many events, up to this one's number, are gone.
+ *   events.dropped                 count, the number of events lost up to this one's number.
  *   an action of the audit trail   actor, audit (the record's number), object, repository,
  *                                  pipeline, stage, promotion, details, before, after.
- *   the same, of a promotion       also kind, from (a stage), requester, reason, and images:
+ *   an action on a promotion       the fields of an action, plus kind, from (a stage), requester,
+ *                                  reason, and images:
  *                                  [{repository (the target), from, digest, tags: [name]}].
- *                                  Its details lack the plan's items. */
+ *                                  Its details omit the plan's items. */
 
 struct catalog_txn;
 struct webhook_record;
@@ -34,68 +36,72 @@ struct webhook_record;
 #define EVENT_MEDIA_TYPE_SIZE 256
 #define EVENT_SUBJECT_SIZE    400
 
-/* It borrows nothing, so it may outlive the transaction. */
+/* An event borrows nothing, so it may outlive the transaction. Free it with event_release(). */
 struct event {
     uint64_t number, time_ms;
     char id[EVENT_CURSOR_SIZE]; /* Its cursor. */
-    char type[EVENT_TYPE_SIZE]; /* Without "caisson.". */
+    char type[EVENT_TYPE_SIZE]; /* Without the prefix "caisson.". */
     /* "repository:tag", a promotion's id, or the object of the audit record; may be empty. */
     char subject[EVENT_SUBJECT_SIZE];
     json_t *data;
-    /* Of a tagged image that still exists, for docker-registry's envelope; else empty and 0. */
+    /* These describe a tagged image that still exists, for the docker-registry format. Otherwise
+     * they are empty and 0. */
     char media_type[EVENT_MEDIA_TYPE_SIZE];
     uint64_t size;
 };
 
 void event_release(struct event *event);
 
-/* The first two are packed arrays of strings (NAME_FOR_EACH). All is borrowed. No bytes, or no
- * strings: all events. */
+/* Selects events. types and repositories are packed arrays of strings (see NAME_FOR_EACH). All
+ * fields are borrowed. An empty field or an empty array matches all events. */
 struct event_filter {
-    struct bytes types;        /* '*' matches anything: "promotion.*". */
+    struct bytes types;        /* '*' matches anything, as in "promotion.*". */
     struct bytes repositories; /* For repository_glob_match(). */
-    struct bytes min_severity; /* Of vulnerabilities: one of severity_names. */
+    struct bytes min_severity; /* For vulnerabilities. One of severity_names. */
 };
 
-/* Borrowed from the webhook. */
+/* Returns the webhook's filter, which borrows from the record. */
 struct event_filter event_filter_of(const struct webhook_record *webhook);
 /* Does the filter want vulnerabilities of this severity? */
 bool event_wants_severity(const struct event_filter *filter, struct bytes severity);
 
-/* An event about a vulnerability may stand for several repositories ("other_places" in its
- * details). Leave only the wanted ones, the first of them as the event's own. False, and nothing is
- * changed: none is wanted. */
+/* An event about a vulnerability may cover several repositories ("other_places" in its details).
+ * This function keeps only those that is_wanted() accepts, and makes the first of them the
+ * event's own repository. If it accepts none, the function returns false and changes nothing. */
 bool event_keep_places(struct event *event,
                        bool (*is_wanted)(const void *data, struct bytes repository),
                        const void *data);
 
-/* An event matches a repository pattern by its repository, or by the source or target of any of its
- * images; one without either matches none. events.dropped matches every filter. */
+/* Returns true if the event passes the filter. A repository pattern is compared with the event's
+ * repository, and with the source and target of each of its images. An event that has neither
+ * matches no pattern. events.dropped matches every filter. */
 bool event_matches(const struct event *event, const struct event_filter *filter);
-/* OK if the pattern matches a type that exists; otherwise ERROR_INVALID, with a near one. */
+/* Returns OK if the pattern matches an existing event type. Otherwise returns ERROR_INVALID, and
+ * the reason suggests a similar type. */
 enum error event_pattern_check(struct bytes pattern, struct reason *why) MUST_USE;
-/* Does the pattern match an event of a tag? */
+/* Returns true if the pattern matches an event about a tag. */
 bool event_pattern_takes_tags(struct bytes pattern);
 
-/* A walk holds no resources, and may continue in another transaction. */
+/* An iterator over events. It holds no resources, and may continue in another transaction. */
 struct event_walk {
-    uint64_t after; /* The number of the last event that was examined, wanted or not. */
+    /* The number of the last event that was examined, whether or not it matched. */
+    uint64_t after;
     struct event_filter filter;
-    /* The work that it may still do: a row counts 1, and 1 more for each KiB of its audit record
-     * and each image of its promotion. */
+    /* The remaining work budget. A row costs 1, plus 1 for each KiB of its audit record and for
+     * each image of its promotion. */
     size_t left;
 };
 
-/* The next event that matches; the caller releases it. False: left is used up, or else after has
- * reached event_log_last(). */
+/* Gets the next matching event, which the caller must release. Returns false if the budget in
+ * left is used up, or if after has reached event_log_last(). */
 bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct event *out);
 
-/* "<cluster id>-<number>". */
+/* Writes the cursor "<cluster id>-<number>". */
 void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVENT_CURSOR_SIZE]);
-/* The number in a cursor of any cluster. False: it is no cursor. */
+/* Extracts the number from a cursor of any cluster. Returns false if text is not a valid cursor. */
 bool event_cursor_number(struct bytes text, uint64_t *out);
-/* ERROR_INVALID: it is no cursor. ERROR_CONFLICT: it is one of another cluster. The number may be
- * beyond the end of the log. */
+/* Parses a cursor of this cluster. Returns ERROR_INVALID if text is not a valid cursor, and
+ * ERROR_CONFLICT if it belongs to another cluster. The number may be beyond the end of the log. */
 enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
                               struct reason *why) MUST_USE;
 

@@ -7,32 +7,36 @@
 
 #include <jansson.h>
 
-/* What others get of an event: a CloudEvent, or the body of a webhook's request. */
+/* Formats an event for other systems, as a CloudEvent or as the body of a webhook request. */
 
 struct event;
 
-/* Where the cluster is reached. Borrowed. For a webhook without `registry`, the sender gives the
- * client address of its own node, as in the callback of a gate. */
+/* The addresses of the cluster, which are borrowed. For a webhook without `registry`, the sender
+ * uses the client address of its own node, as the callback of a gate does. */
 struct event_origin {
     struct bytes registry; /* The name that clients pull from: "registry.example:5000". */
-    struct bytes url;      /* Of the web page, without a last slash: "https://registry.example". */
+    /* The URL of the web UI without a trailing slash, such as "https://registry.example". */
+    struct bytes url;
 };
 
-/* The type of what `webhook test` sends, for which every format has a body. Its data has actor, and
- * the webhook as object. It names no image, since receivers would deploy it. */
+/* The type of the event that `webhook test` sends. Every format has a body for it. Its data
+ * contains actor, and the webhook as object. It names no image, because receivers would deploy
+ * that image. */
 #define EVENT_TEST "webhook.test"
 
-/* Room for the three documents of the largest audit record, and the images of a promotion. */
+/* In bytes. This is enough for the three documents of the largest audit record and the images of
+ * a promotion. */
 #define WEBHOOK_BODY_MAX ((size_t)4 * 1024 * 1024)
 
-/* The event as a CloudEvent 1.0 in the structured form. Its data is the event's, with "registry"
- * and "link". The caller's (json_decref). */
+/* Returns the event as a CloudEvent 1.0 in structured mode. Its data is that of the event, plus
+ * "registry" and "link". The caller must release the result with json_decref(). */
 json_t *event_cloudevent(const struct event *event, const struct event_origin *origin);
 
-/* Has the format a body for this type? Only docker-registry's lacks some. */
+/* Returns true if the format has a body for this event type. Only the docker-registry format
+ * omits some types. */
 bool webhook_format_takes(enum webhook_format format, const char *type);
-/* Append the body that tells a receiver of this format about the event, at most WEBHOOK_BODY_MAX
- * bytes, and return its content type. NULL: the format has nothing for this event. */
+/* Appends the request body for the event in this format, at most WEBHOOK_BODY_MAX bytes, and
+ * returns its content type. Returns NULL if the format has no body for this event. */
 const char *webhook_body(enum webhook_format format, const struct event *event,
                          const struct event_origin *origin, struct buffer *out);
 

@@ -7,16 +7,17 @@
 
 #include <jansson.h>
 
-/* The HTTP/1.1 server's interface for handlers. One exchange is one request and its response, on
- * the loop of one worker. A handler is called once the header is complete and access was granted;
- * it then asks for the body (whole or streamed) and answers, now or later.
+/* The interface of the HTTP/1.1 server for handlers. An exchange is one request and its
+ * response, on the loop of one worker. The server calls a handler once the headers are complete
+ * and access is granted. The handler then reads the body, whole or as a stream, and responds
+ * immediately or later.
  *
- * Lifetime: a handler that waits for something (the log, the disk, a peer) holds the exchange
- * (exchange_hold) and releases it afterwards. If the client disconnects meanwhile,
- * exchange_is_gone() becomes true, answers are silently dropped, and the last release frees the
- * exchange. Do not hold it across exchange_read_body(): if the body does not arrive, the callback
- * is not called. A streamed body always ends with the sink's end(), unless the handler answered
- * before. */
+ * A handler that waits for something, such as the log, the disk or a peer, calls exchange_hold()
+ * before and exchange_release() afterwards. If the client disconnects meanwhile,
+ * exchange_is_gone() becomes true, responses are silently dropped, and the last release frees
+ * the exchange. Do not hold an exchange across exchange_read_body(), because its callback is not
+ * called if the body does not arrive. A streamed body always finishes with the sink's end(),
+ * unless the handler has already responded. */
 
 struct catalog_txn;
 struct connection;
@@ -42,30 +43,32 @@ struct bytes exchange_target(const struct exchange *exchange);
 struct bytes exchange_parameter(const struct exchange *exchange, const char *key);
 /* The value of the leftmost parameter in the route's pattern; empty if there is none. */
 struct bytes exchange_first_parameter(const struct exchange *exchange);
-/* The i-th value of a query parameter, decoded. False: there is none. */
+/* Gets the decoded i-th value of a query parameter. Returns false if there is none. */
 bool exchange_query(const struct exchange *exchange, const char *key, size_t i,
                     struct bytes *value);
-/* The first header of that name (case-insensitive); BYTES_NONE if missing, whereas an empty one has
- * data. */
+/* Returns the first header of that name, ignoring case, or BYTES_NONE if it is missing. For a
+ * header with an empty value, data is not NULL. */
 struct bytes exchange_header(const struct exchange *exchange, const char *name);
-/* -1: none given (chunked, or no body). */
+/* Returns the length in bytes, or -1 if the request has none (it is chunked, or has no body). */
 int64_t exchange_content_length(const struct exchange *exchange);
 bool exchange_has_body(const struct exchange *exchange);
 /* The caller's name: a user, "anonymous", or "node/<id>". For a forwarded request, the original
  * caller's. */
 struct bytes exchange_actor(const struct exchange *exchange);
-/* Facts about the client's job, as in its key (node/access/job_key.h); NULL: the client is not a
- * job. Borrowed. */
+/* Returns facts about the client's CI job, as stored in its key (node/access/job_key.h), or NULL
+ * if the client is not a job. The result is borrowed. */
 json_t *exchange_job(const struct exchange *exchange);
-/* May the caller do action (store/catalog/machine/catalog.h) on the repository? */
+/* Returns true if the caller may perform action (store/catalog/access/rights.h) on the
+ * repository. */
 bool exchange_may(const struct exchange *exchange, unsigned action, struct bytes repository);
-/* The same with an open transaction: for lists, which check every entry. */
+/* Like exchange_may(), with an open transaction. This is for lists, which check every entry. */
 bool exchange_may_in(const struct exchange *exchange, struct catalog_txn *txn, unsigned action,
                      struct bytes repository);
-/* The same with a reason: ERROR_UNAUTHORIZED (another token or a login is needed), ERROR_DENIED. */
+/* Like exchange_may(), with a reason. Returns ERROR_UNAUTHORIZED if a login or another token is
+ * needed, and ERROR_DENIED if the permission is missing. */
 enum error exchange_check_action(const struct exchange *exchange, unsigned action,
                                  struct bytes repository, struct reason *why) MUST_USE;
-/* The same for many repositories (node/access/decision.h). */
+/* exchange_view_access() prepares checks of many repositories (node/access/decision.h). */
 struct access_view;
 void exchange_view_access(const struct exchange *exchange, struct catalog_txn *txn,
                           struct access_view *out);
@@ -79,9 +82,10 @@ bool exchange_is_internal(const struct exchange *exchange);
 typedef void (*exchange_body_cb)(struct exchange *exchange, struct bytes body);
 void exchange_read_body(struct exchange *exchange, size_t limit, exchange_body_cb cb);
 
-/* Receive the body in pieces, starting with this call. piece: borrowed for the call; pause the body
- * before too many pieces accumulate. end: the body is complete (OK), was cut short
- * (ERROR_PEER), or stalled (ERROR_TIMEOUT). */
+/* Receives the body in pieces, starting inside exchange_stream_body(). Each piece is borrowed
+ * for the duration of the callback. Pause the body before too many pieces accumulate. end()
+ * receives OK if the body is complete, ERROR_PEER if it was truncated, or ERROR_TIMEOUT if it
+ * stalled. */
 struct exchange_sink {
     void (*piece)(struct exchange *exchange, struct bytes piece);
     void (*end)(struct exchange *exchange, enum error error);
@@ -90,9 +94,9 @@ void exchange_stream_body(struct exchange *exchange, const struct exchange_sink 
 void exchange_pause_body(struct exchange *exchange);
 void exchange_resume_body(struct exchange *exchange);
 
-/* Checks a file's bytes before they are sent (I-5). Calls for one answer do not overlap, and run()
- * is at most one range ahead of the client. Any result except OK cuts the connection there, before
- * the last byte of the answer, and logs the reason. */
+/* Verifies the bytes of a file before they are sent (I-5). The calls for one response do not
+ * overlap, and run() is at most one range ahead of the client. Any result other than OK closes
+ * the connection before the last byte of the response, and logs the reason. */
 struct file_check {
     void *data;
     size_t chunk_size; /* A power of two, at least 4 KiB. */
@@ -109,8 +113,9 @@ struct file_check {
     /* Called on the worker's loop before run(). True: the range is in memory and was recently
      * checked, so run() is not needed. NULL: always call run(). */
     bool (*is_known)(void *data, uint64_t offset, uint64_t length);
-    /* Called on the worker's loop once the requested range was sent: write any bytes in between,
-     * and set the next range of the file; false: there is none. NULL: there is only one range. */
+    /* Called on the worker's loop after the requested range was sent. It writes any bytes that
+     * separate two ranges and sets the next range of the file, or returns false if there is
+     * none. If this is NULL, there is only one range. */
     bool (*next)(void *data, struct exchange *exchange, uint64_t *offset, uint64_t *length);
 };
 
@@ -128,9 +133,9 @@ void *exchange_data(const struct exchange *exchange);
 
 struct http_listener; /* One per worker and port. */
 
-/* tls NULL: plain HTTP. is_internal: the peers' port. Each route table ends with a row of zeros.
- * Each timeout limits one step; there is no limit for a whole body. 0 means the default
- * (node/http/listener.c). */
+/* If tls is NULL, the listener serves plain HTTP. is_internal marks the port for peers. Each
+ * route table ends with a row of zeros. Each timeout limits one step, and a streamed body has no
+ * overall limit. A timeout of 0 selects the default (node/http/listener.c). */
 struct http_listener_options {
     struct worker *worker;
     const char *address;
@@ -140,23 +145,25 @@ struct http_listener_options {
     const struct route *const *routes; /* Route tables, NULL at the end; borrowed. */
     bool has_token_login;   /* Clients of /v2/ are asked for tokens (node/access/token.h). */
     bool has_metrics_login; /* Routes with ACCESS_STATUS need a login. */
-    const char *prefix;     /* Prefix of paths for clients, "/registry"; NULL or "": none. */
-    const char *origins;    /* Pages that may read answers, as in struct config; NULL: none. */
-    /* Called before the handler of a route on a repository, once the caller's rights were checked.
-     * True: it first has to look something up. It then holds the exchange, and either answers or
-     * calls exchange_go_on(). NULL: not needed. */
+    /* The path prefix for clients, such as "/registry". May be NULL or "". */
+    const char *prefix;
+    /* The web origins that may read responses (CORS), as in struct config, or NULL. */
+    const char *origins;
+    /* Called before the handler of a route on a repository, after the caller's permissions were
+     * checked. It returns true if it has to look something up first. It then holds the exchange,
+     * and later either responds or calls exchange_go_on(). May be NULL. */
     bool (*settle)(struct exchange *exchange);
     const struct network *proxies; /* Proxies whose X-Forwarded-For is trusted; borrowed. */
     size_t n_proxies;
     size_t connections_max; /* If exceeded, idle ones are closed. */
-    uint64_t header_ms;     /* To receive a whole head. */
+    uint64_t header_ms;     /* To receive all headers. */
     uint64_t idle_ms;       /* Before the first request, and between requests. */
     uint64_t body_ms;       /* To receive a body that is collected. */
     uint64_t stall_ms;      /* Between two pieces of a body that is streamed. */
     uint64_t write_ms;      /* Sending without progress. */
 };
 
-/* For a connection, which owns the first reference. */
+/* Creates an exchange for a connection, which owns the first reference. */
 struct exchange *exchange_create(struct connection *connection);
 /* The connection has ended (or is about to): waiting callbacks are called, and its reference is
  * released. */

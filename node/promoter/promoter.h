@@ -1,9 +1,9 @@
 #ifndef NODE_PROMOTER_PROMOTER_H
 #define NODE_PROMOTER_PROMOTER_H
 
-/* Commits promotions that become ready without a request: the soak time passes, or a blob gets its
- * second copy. Runs on the first worker's loop of every node, and acts only while the node is the
- * leader. */
+/* Commits promotions that become ready without a request, for example when the soak time has
+ * passed or a blob gets its second copy. The promoter runs on the first worker's loop of every
+ * node, but acts only while the node is the leader. */
 
 struct promoter;
 struct worker;

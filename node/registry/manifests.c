@@ -30,9 +30,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* GET and HEAD of a manifest. By tag: linearizable, then from the catalog. By digest: from this
- * node's catalog; if it is missing, again after a read-index round, since another node may just
- * have received it. The bytes are served exactly as pushed, regardless of Accept. */
+/* Serves GET and HEAD requests for manifests. A request by tag is linearizable, so the node
+ * catches up with the log before it reads the catalog. A request by digest reads this node's
+ * catalog directly. If the manifest is missing, the node catches up (a read-index round) and
+ * looks again, because another node may just have received it. The bytes are served exactly as
+ * they were pushed, regardless of the Accept header. */
 
 struct pull {
     struct exchange *exchange;

@@ -1,7 +1,7 @@
-/* Upload sessions of /v2 (OCI distribution specification, "Pushing blobs"). POST creates a session
- * on the node that receives it; other nodes forward later requests there
- * (node/http/handler/forward.h). The final PUT is in node/registry/upload_finish.h; repeated for a
- * finished session, it gets 201 again. */
+/* The upload sessions of /v2 (OCI distribution specification, "Pushing blobs"). POST creates a
+ * session on the node that receives the request. Other nodes forward later requests to that node
+ * (node/http/handler/forward.h). node/registry/upload_finish.h handles the final PUT. A repeated
+ * PUT for a finished session gets 201 again. */
 
 #include "node/registry/uploads.h"
 

@@ -1,12 +1,15 @@
-/* Sources for a blob of a remote repository:
+/* Finds the source for a blob of a remote repository:
  *
- *   linked there, or cached by the remote and used there --> this node's copy, or a member's
- *   used by a manifest there --> the upstream, by one download
- *   unknown --> search again in the latest catalog, then in manifests that were not stored; then
- * ask the upstream, for clients that have the manifest from elsewhere
+ * - If the blob is linked in the repository, or is cached by the remote and used in the
+ *   repository, it is served from the copy of this node or of another member.
+ * - Otherwise, if a manifest in the repository uses the blob, one shared download fetches it
+ *   from the upstream.
+ * - If the blob is unknown, the node searches again in the latest catalog, and then in manifests
+ *   that were not stored. Finally it queries the upstream, for clients that got the manifest
+ *   elsewhere.
  *
- * Knowing a digest gives no right to its content: if others pushed it, it is still downloaded for
- * the remote, although the cluster has the bytes. */
+ * Knowing a digest does not grant access to its content. If somebody else pushed the blob, it is
+ * still downloaded for the remote, although the cluster already has the bytes. */
 
 #include "node/remotes/blobs.h"
 

@@ -1,5 +1,6 @@
-/* A cache of what upstreams answered, with request coalescing and stale-if-error. An entry is a
- * lookup, keyed by kind, repository and reference. It has three states:
+/* Caches the responses of upstreams, with request coalescing and stale-if-error. An entry is
+ * called a lookup, and its key is the kind, the repository and the reference. It has three
+ * states:
  *
  *                     a caller comes                 lookup_answer()
  *   NEW ---------------------------------> FETCHING -----------------> ANSWERED --unused--> freed
@@ -9,14 +10,15 @@
  *                                           |    v is served meanwhile    |
  *                                           +----+------------------------+
  *
- * FETCHING is lookup->fetch != NULL. There is one fetch at a time, and callers wait only then. An
- * answer is fresh until its time is over, the remote's settings change, its image is blocked, or
- * the log has a newer digest for the tag. One that is not fresh stays for KEPT_MS, as the last
- * resort if the upstream fails. Errors are answers, too.
+ * A lookup is FETCHING while lookup->fetch is not NULL. It has one fetch at a time, and callers
+ * wait only in that state. An answer is fresh until it expires, the remote's settings change,
+ * its image is blocked, or the log has a newer digest for the tag. A stale answer is kept for
+ * KEPT_MS as a fallback in case the upstream fails. Errors are also cached as answers.
  *
- * The cache owns the lookups, and each holds a reference to its last answer. Callers own their
- * struct remote_ask. A fetch owns itself, and ends with exactly one lookup_answer(), also if it is
- * canceled; its lookup is not freed before. Everything runs on the home worker. */
+ * The cache owns the lookups, and each lookup holds a reference to its last answer. Callers own
+ * their struct remote_ask. A fetch frees itself, and finishes with exactly one call of
+ * lookup_answer(), even if it is cancelled. Its lookup is not freed before that call. Everything
+ * runs on the home worker. */
 
 #include "node/remotes/lookups.h"
 

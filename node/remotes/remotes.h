@@ -3,28 +3,28 @@
 
 #include <stdint.h>
 
-/* Repositories of other registries, cached here. All state of this module belongs to one thread,
- * the home worker's; the functions for handlers can be called on any worker, and use its mailbox
- * (worker->remotes).
+/* Caches the repositories of other registries. All state of this module belongs to the thread of
+ * the home worker. The functions for handlers can be called on any worker (through
+ * worker->remotes), and use the home worker's mailbox.
  *
- * For each repository, one member of the cluster asks for tags and fetches manifests
- * (node/download/fetch_owner.h); for each digest, one member downloads the blob. The others get
- * them from there. */
+ * For each repository, one member of the cluster queries the upstream for tags and fetches
+ * manifests (node/download/fetch_owner.h). For each digest, one member downloads the blob. The
+ * other members get the results from that member. */
 
 struct remotes;
 struct worker;
 
 struct remotes_options {
     struct worker *home;
-    uint64_t free_min;          /* Disk space that cached content must leave free. */
-    uint64_t uses_interval_ms;  /* Interval of entries about pulls; 0: an hour. */
-    uint64_t evict_interval_ms; /* Interval of searches for images to evict; 0: a minute. */
+    uint64_t free_min;          /* The bytes of disk space that cached content must leave free. */
+    uint64_t uses_interval_ms;  /* How often pulls are recorded in the log. 0 means an hour. */
+    uint64_t evict_interval_ms; /* How often to search for images to evict. 0 means a minute. */
 };
 
 /* Call before the workers' threads start. */
 struct remotes *remotes_open(const struct remotes_options *options);
-/* Call on the home worker's thread: stop. Waiting and later requests are answered with
- * ERROR_UNAVAILABLE. closed_cb is called from the loop. */
+/* Stops the module. Call this on the home worker's thread. Waiting and later requests fail with
+ * ERROR_UNAVAILABLE. The loop calls closed_cb. */
 void remotes_close(struct remotes *remotes, void (*closed_cb)(void *data), void *data);
 /* Call after remotes_close(), when the workers' threads have ended. */
 void remotes_release(struct remotes *remotes);
@@ -42,8 +42,8 @@ struct remotes_status {
 
 void remotes_status(struct remotes *remotes, struct remotes_status *out);
 
-/* For this module, on the home worker: an operation that ends with a callback has begun or ended. A
- * close waits for it. */
+/* Mark the start and the end of an asynchronous operation, for which remotes_close() waits. Only
+ * this module calls them, on the home worker. */
 void remotes_begin(struct remotes *remotes);
 void remotes_end(struct remotes *remotes);
 

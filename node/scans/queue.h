@@ -9,13 +9,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Which image is scanned next, and by which worker. What needs a scan follows from the catalog
- * (node/scans/need.h); the queue only remembers it, in the leader's memory, with the claims and the
- * workers. A new leader finds it all again, so a scan may run twice, but none is lost.
+/* Decides which image is scanned next, and by which scan worker. The catalog determines which
+ * images need a scan (node/scans/need.h). The queue only caches that in the leader's memory,
+ * together with the claims and the scan workers. A new leader rebuilds the queue, so a scan may
+ * run twice, but none is lost.
  *
- * A node has one, worker->upkeep->scans. Any thread may call it. It is empty unless the node leads,
- * so requests go there first (goes_to_leader(), node/http/handler/at_leader.h). Times are the log's
- * (agreed_time_ms()). */
+ * Each node has one queue, worker->upkeep->scans, which any thread may use. It is empty unless
+ * the node is the leader, so requests are first forwarded to the leader (goes_to_leader() in
+ * node/http/handler/at_leader.h). All times use the log's clock (agreed_time_ms()). */
 
 struct scan_desk;
 struct scan_queue;
@@ -23,54 +24,60 @@ struct worker;
 
 /* Call it on the first worker's thread, or before its loop runs. */
 struct scan_queue *scan_queue_open(struct worker *worker);
-/* Call it on that thread; closed_cb comes from the loop. Other threads may still use the queue. */
+/* Call this on the first worker's thread. The loop calls closed_cb. Other threads may still use
+ * the queue. */
 void scan_queue_close(struct scan_queue *queue, void (*closed_cb)(void *data), void *data);
-/* Once all workers have ended. */
+/* Frees the queue. Call this after all worker threads have stopped. */
 void scan_queue_release(struct scan_queue *queue);
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
-/* Has a worker of the scanner been given this image, and is its time not over? */
+/* Returns true if a worker of the scanner has claimed this image and the claim has not expired. */
 bool scan_queue_is_claimed(struct scan_queue *queue, struct bytes scanner,
                            const struct digest *digest);
-/* A result, "same" or a failure is in the catalog: the image waits no longer. It need not be
- * claimed. */
+/* Removes the image from the queue, whether or not it is claimed. Call this once a result, an
+ * unchanged result ("same") or a failure is in the catalog. */
 void scan_queue_done(struct scan_queue *queue, struct bytes scanner, const struct digest *digest);
-/* A worker gives up its claim. Returns the number of tries that have failed in a row; 0: there was
- * no claim. Below SCAN_TRIES the image waits again, behind others. Otherwise the caller records the
- * failure and calls scan_queue_done(); until then the claim stays. */
+/* Reports that a worker has given up its claim. Returns the number of consecutive failed
+ * attempts, or 0 if there was no claim. Below SCAN_TRIES, the image is queued again behind
+ * others. Otherwise the caller must record the failure and call scan_queue_done(), and the claim
+ * remains until then. */
 unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
                          const struct digest *digest);
 
 /* --- how long it takes ------------------------------------------------------------------------ */
 
 struct scan_place {
-    bool is_known;     /* This node leads, and the scanner gets jobs. Otherwise all is zero. */
+    /* This node is the leader and the scanner receives jobs. Otherwise all fields are zero. */
+    bool is_known;
     bool is_running;   /* A worker has the image. */
-    uint64_t position; /* 1: it is next; 0: it is running, or does not wait. */
-    uint64_t wait_ms;  /* An estimate of the time until its result; 0: there is none. */
-    uint64_t asked_ms; /* When a worker last asked this leader; 0: none has. */
-    /* Since when no worker has asked, if that is SCAN_ABSENT_MS ago or none has at all; else 0. */
+    uint64_t position; /* 1 if the image is next. 0 if it is being scanned or is not queued. */
+    uint64_t wait_ms;  /* The estimated time until its result, or 0 if there is no estimate. */
+    uint64_t asked_ms; /* When a worker last asked this leader for a job, or 0 if none has. */
+    /* The time since which no worker has asked for a job. It is 0 unless that was at least
+     * SCAN_ABSENT_MS ago, or no worker has ever asked. */
     uint64_t absent_since_ms;
 };
 
 /* --- for the routes that hand out and show the work ------------------------------------------- */
 
-/* The queue, locked and brought up to date. Leave it before anything waits. */
+/* Access to the queue. scan_queue_enter() locks the queue and brings it up to date. Call
+ * scan_queue_leave() before waiting for anything. */
 struct scan_visit {
     struct scan_queue *queue;
     struct catalog_txn txn;
     uint64_t now_ms;
     bool is_leader;
-    bool has_changes; /* Not all changes of the catalog have been looked at yet. */
+    bool has_changes; /* Some changes of the catalog have not been processed yet. */
 };
 
 void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit);
 void scan_queue_leave(struct scan_visit *visit);
-/* The scanner's roster (node/scans/roster.h) during the visit. False: this node does not lead, or
- * there is no such scanner with a tool. */
+/* Gets the scanner's roster (node/scans/roster.h), which is valid during the visit. Returns
+ * false if this node is not the leader, or if there is no such scanner with a tool. */
 bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out);
-/* digest: of a runnable image, not of an index; NULL: only the workers are of interest. */
+/* Returns an image's place in the queue. digest must be that of a runnable image, not of an
+ * index. Pass NULL to get only the information about workers. */
 struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest);
 
 #endif

@@ -3,21 +3,22 @@
 
 #include "base/error.h"
 
-/* The running node: opens everything in order, starts the control thread's loop and the workers,
- * and closes everything in reverse order after SIGTERM or SIGINT. */
+/* Runs a node. This module opens all other modules in order, and starts the control thread's
+ * loop and the workers. After SIGTERM or SIGINT, it closes everything in reverse order. */
 
 struct config;
 
-/* Reads the configuration from all its sources again, for SIGHUP, into a struct that it first sets
- * to the defaults. Called by a thread of libuv's pool. */
+/* Reloads the configuration after SIGHUP. read() sets out to the defaults and then reads all
+ * sources again. It runs on a thread of libuv's pool. */
 struct config_reader {
     enum error (*read)(void *data, struct config *out, struct reason *why);
     void *data;
 };
 
-/* Run until told to stop; the caller keeps both arguments. Returns the process's exit code: 0 after
- * a clean stop, 1 if it could not start (with the reason on stderr), EXIT_FAIL_STOP never (that
- * path does not return). */
+/* Runs the node until it is told to stop. The caller keeps ownership of both arguments. Returns
+ * the exit code of the process, which is 0 after a clean stop, or 1 if the node could not start,
+ * with the reason on stderr. It never returns EXIT_FAIL_STOP, because fail_stop() exits
+ * directly. */
 int node_run(const struct config *config, const struct config_reader *reader);
 
 #endif

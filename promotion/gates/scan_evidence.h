@@ -8,7 +8,7 @@
 
 /* What the gate "vulnerabilities" relied on for each image and platform, from LEVEL_VERIFIED on.
  * The gate sums it up in its sentence, and a commit keeps it (promotion/record/kept_scans.h).
- * docs/use/promotions.md describes the entries. Private to promotion/. */
+ * docs/reference/promotions.md describes the entries. Private to promotion/. */
 
 struct catalog_txn;
 struct evidence_case;

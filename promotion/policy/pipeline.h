@@ -9,8 +9,8 @@
 
 #include <jansson.h>
 
-/* A pipeline: the stages that images move through, with the repositories of each and the gates that
- * guard it. The policy file holds it as a JSON document:
+/* A pipeline defines the stages that images move through, with the repositories and the gates of
+ * each stage. The policy file contains it as a JSON document:
  *
  *   {"pipeline": "shop",
  *    "groups": {"release-managers": ["alice", "bob"]},
@@ -24,9 +24,10 @@
  *         {"id": "soak", "type": "soak", "min": "24h", "basis": "current-continuous"}],
  *       "rollback": {"gates": ["4eyes"]}}]}
  *
- * Unknown members are refused, with their place and the members allowed there: a gate that is not
- * understood must not seem to guard anything. The digest of the canonical form (compact, keys
- * sorted) is the revision, which plans, approvals and audit records cite. */
+ * An unknown field is an error that reports its location and the fields allowed there, because a
+ * gate that is not understood must not appear to protect anything. The revision is the digest of
+ * the canonical form (compact, with sorted keys). Plans, approvals and audit records refer to
+ * it. */
 
 struct gate_kind;
 
@@ -35,20 +36,22 @@ struct gate_kind;
 #define GATES_MAX         32
 #define GATE_PARTS_MAX    8
 
-/* enforce: the gate must pass. Gates in the other modes are evaluated and shown, but stop nothing:
- * warn is meant to alert people, a dry run to try out a gate. */
+/* A gate in the mode GATE_ENFORCE must pass. Gates in the other modes are evaluated and shown,
+ * but block nothing. A warning is meant to alert users, and a dry run to try out a gate. */
 enum gate_mode { GATE_ENFORCE, GATE_WARN_ONLY, GATE_DRY_RUN };
 
 struct gate {
     const struct gate_kind *kind;
     const char *id;
     enum gate_mode mode;
-    bool is_mandatory;  /* It cannot be overridden. */
-    void *settings;     /* Defined by its kind. */
-    unsigned level;     /* The feature level that they need, if higher than the kind's. */
+    bool is_mandatory; /* It cannot be overridden. */
+    void *settings;    /* Defined by its kind. */
+    /* The feature level that the settings need, if it is higher than that of the kind. */
+    unsigned level;
     struct gate *parts; /* The gates in a gate of type "any". */
     size_t n_parts;
-    const json_t *applies_to; /* Kinds of artifacts (promotion/gates/scope.h); NULL: all. */
+    /* The kinds of artifacts (promotion/gates/scope.h), or NULL for all. */
+    const json_t *applies_to;
 };
 
 /* See promotion/policy/stage_tags.h. */
@@ -61,66 +64,72 @@ struct stage {
     const char *name;
     struct digest trust; /* The pipeline's trust_revision. */
     struct repository_pattern repos;
-    struct bytes receipts; /* A repository (promotion/stage_receipts.h); empty: none. */
+    /* The repository for receipts (promotion/stage_receipts.h), or empty. */
+    struct bytes receipts;
     bool is_promotion_only;
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
-    const struct stage *from; /* NULL: images enter the pipeline here. */
+    const struct stage *from; /* NULL if images enter the pipeline at this stage. */
     struct gate gates[GATES_MAX];
     size_t n_gates;
-    const json_t *rollback_gates; /* Ids; NULL: not given. */
-    struct people_rule override;  /* The people who can override gates together; min 0: none. */
-    uint64_t override_ms;         /* The longest time for an override. */
-    /* The tags that promotions may set; both NULL: any. */
+    /* The ids of the gates for a rollback, or NULL if not specified. */
+    const json_t *rollback_gates;
+    /* The users who together can override gates. If min is 0, nobody can. */
+    struct people_rule override;
+    uint64_t override_ms; /* The longest time for an override. */
+    /* The tags that promotions may set. If both are NULL, any tag is allowed. */
     const char *version;
     const json_t *channels;
     uint64_t keep_revisions; /* Number of earlier images of each tag that are kept. */
     enum supersede supersede;
-    /* "lateReferrers": "include": later attachments come along without a new plan. */
+    /* Set by "lateReferrers": "include". Later attachments are promoted without a new plan. */
     bool includes_late;
     bool is_automatic;        /* "auto": "newest": promotion/automatic.h. */
-    const json_t *sync_gates; /* Ids; NULL: not given. */
+    const json_t *sync_gates; /* The ids of the gates for a sync, or NULL if not specified. */
 };
 
 struct pipeline {
     const char *name;
-    struct digest revision; /* Of the canonical document. */
-    json_t *trust;          /* The trusted signers (promotion/evidence/trust.h); NULL: none. */
-    /* Of the canonical form of trust: findings count while it stays the same. */
+    struct digest revision; /* The digest of the canonical document. */
+    json_t *trust;          /* The trusted signers (promotion/evidence/trust.h), or NULL. */
+    /* The digest of the canonical form of trust. Findings are valid while it stays the same. */
     struct digest trust_revision;
     struct stage stages[STAGES_MAX];
     size_t n_stages;
-    struct people_rule changes; /* The people who must agree to a new document; min 0: none. */
-    uint64_t changes_ms;        /* The time that a change waits for them. */
+    /* The users who must approve a new document. If min is 0, no approval is needed. */
+    struct people_rule changes;
+    uint64_t changes_ms; /* How long a change waits for their approval. */
     /* Private. */
     json_t *document; /* Owns all strings. */
-    unsigned level;   /* The feature level by whose rules it was read. */
+    unsigned level;   /* The feature level whose rules were used to parse it. */
 };
 
-/* document_duration() for a member of a pipeline: weeks are known from LEVEL_GUARANTEES on. */
+/* Like document_duration(), for a field of a pipeline. Weeks are accepted from LEVEL_GUARANTEES
+ * on. */
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
                              const char *key, uint64_t *ms, struct reason *why) MUST_USE;
 
-/* For new documents: check that its keys are readable and its denied licenses can match.
- * pipeline_parse() does not, since it runs in apply and also reads old documents. ERROR_INVALID. */
+/* Checks that the keys of a new document are readable and that its denied licenses can match.
+ * Otherwise returns ERROR_INVALID. pipeline_parse() does not check this, because it runs in
+ * apply and also reads old documents. */
 enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why) MUST_USE;
 /* Free the gate's members, but not the gate itself. */
 void gate_release(struct gate *gate);
-void pipeline_release(struct pipeline *pipeline); /* NULL is fine. */
+void pipeline_release(struct pipeline *pipeline); /* Accepts NULL. */
 /* Append the canonical document. */
 void pipeline_write(const struct pipeline *pipeline, struct buffer *out);
 
-/* The first time in the document that versions below LEVEL_CLIENTS cannot read, because it has an
- * offset from UTC or an unusual fraction; NULL: none. */
+/* Returns the first timestamp in the document that versions below LEVEL_CLIENTS cannot read,
+ * because it has an offset from UTC or an unusual fraction. Returns NULL if there is none. */
 const char *pipeline_offset_time(const struct pipeline *pipeline);
 
 const struct stage *pipeline_stage(const struct pipeline *pipeline, struct bytes name);
 
-/* ERROR_INVALID: the repository for the stage's receipts belongs to a stage of the pipeline, or has
- * the receipts of another. */
+/* Returns ERROR_INVALID if the repository for the stage's receipts belongs to a stage of the
+ * pipeline, or holds the receipts of another stage. */
 enum error pipeline_check_receipts(const struct pipeline *pipeline, const struct stage *stage,
                                    struct reason *why) MUST_USE;
 
-/* "a, b, c": the stages' names, for sentences. */
+/* Writes the names of the stages as "a, b, c", for messages. */
 void pipeline_stage_names(const struct pipeline *pipeline, char *text, size_t size);
 
 #endif

@@ -6,23 +6,26 @@
 
 #include <uv.h>
 
-/* The blobs on this node's disk: one file per digest, blobs/sha256/ab/<hex> (a large one with its
- * <hex>.sums beside it, store/blobs/chunk_sums.h), and uploads/<32 hex digits> for content that is
- * still arriving.
+/* Stores the blobs on this node's disk. Each digest has one file, blobs/sha256/ab/<hex>. A large
+ * blob also has a file <hex>.sums next to it (store/blobs/chunk_sums.h). Content that is still
+ * arriving is in uploads/<32 hex digits>.
  *
- * Commit order: write the bytes into a staging file in the same file system, hashing them on the
- * way; compare the digest; fdatasync; move the file into place, never over an existing one; sync
- * the directory. Nothing is overwritten in place, and a file whose sync failed is never synced
- * again.
+ * A blob is committed in this order:
+ *   1. Write and hash the bytes, into a staging file on the same file system.
+ *   2. Compare the digest.
+ *   3. Call fdatasync().
+ *   4. Move the file into place, never replacing an existing file.
+ *   5. Sync the directory.
+ * Nothing is overwritten in place, and a file whose sync failed is never synced again.
  *
- * Threads: any thread may use a blob_store; an upload may be used by one thread at a time. An
- * upload's disk work runs in libuv's pool; its callbacks run on the loop that the call named, never
- * inside the call. */
+ * Any thread may use a blob_store, but only one thread at a time may use an upload. The disk
+ * operations of an upload run in libuv's thread pool. Their callbacks run on the loop that was
+ * passed to the call, never inside the call. */
 
 struct blob_store;
 
-/* Open or create the directories. Removes uploads of an earlier run, unless it left them for this
- * one (store/blobs/left.h). */
+/* Opens or creates the directories. Removes the uploads of an earlier run, unless that run saved
+ * them for this one (store/blobs/left.h). */
 enum error blob_store_open(const char *directory, struct blob_store **out,
                            struct reason *why) MUST_USE;
 void blob_store_close(struct blob_store *store);
@@ -33,8 +36,9 @@ struct blob_store_space {
 };
 
 void blob_store_space(struct blob_store *store, struct blob_store_space *out);
-/* Would `kept` bytes and DURABLE_FILES_KEPT files stay free after writing `more` bytes? ERROR_FULL:
- * why begins with the free space, "N bytes of disk are free and ...". From any thread. */
+/* Checks that `kept` bytes and DURABLE_FILES_KEPT inodes would remain free after writing `more`
+ * bytes. Otherwise returns ERROR_FULL, with a reason that begins "N bytes of disk are free and
+ * ...". Any thread may call it. */
 enum error blob_store_has_room(struct blob_store *store, uint64_t kept, uint64_t more,
                                struct reason *why) MUST_USE;
 /* Number of damaged copies moved to quarantine/ since the start. */
@@ -48,14 +52,14 @@ struct blob_finding {
 
 #define BLOB_FINDINGS_MAX 64
 
-/* The directories for blob_shard_visit(), one per call. */
+/* The number of directories that blob_shard_visit() can visit. Each call visits one. */
 #define BLOB_SHARDS 512u
 typedef void (*blob_visit)(void *data, const struct digest *digest);
 
 /* May a quarantined copy be removed before its time? See blob_store_forget_quarantined(). */
 typedef bool (*blob_is_spare)(void *data, const struct digest *digest);
 
-/* An upload and the end of one of its operations: store/blobs/upload.h. */
+/* An upload, and the completion callback of its operations. See store/blobs/upload.h. */
 
 struct upload;
 typedef void (*upload_cb)(struct upload *upload, void *data, enum error error,

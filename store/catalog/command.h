@@ -4,20 +4,23 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* Commands: the entries of the replicated log. On the wire each is a msgpack array
+/* Commands are the contents of the replicated log. Each is encoded as the msgpack array
  *   [version, kind, id (16 bytes), actor, request, body]
- * and from LEVEL_CLIENTS on, if a client caused it, [..., address]; from LEVEL_PEOPLE on, if a job
- * did, [..., address, origin]; from LEVEL_GUARANTEES on, [..., address, origin, auth context]. Its
- * result is
- *   [error name, text, index, body].
- * request is the id of the client's request that caused the command (base/log.h): each node logs it
- * with the command; it has no other effect. address is the client's, for the audit trail. origin
- * describes the job (store/catalog/origins.h). The command only runs if its auth context holds
- * (store/catalog/access/auth_context.h).
+ * to which later feature levels append these fields:
+ *   - from LEVEL_CLIENTS on, if a client caused the command: address
+ *   - from LEVEL_PEOPLE on, if a job caused it: address, origin
+ *   - from LEVEL_GUARANTEES on: address, origin, auth context
+ * The result of a command is the array
+ *   [error name, text, index, body]
  *
- * A command kind is a row in a table: store/ has its own (catalog_commands), promotion/ has its
- * own, and node/ passes both to catalog_open(). An unknown kind or version stops the node
- * (fail_stop), because it must not skip a command that the others apply. */
+ * request is the id of the client's request that caused the command (base/log.h). Each node logs
+ * it with the command, and it has no other effect. address is the client's address, for the
+ * audit trail. origin describes the job (store/catalog/origins.h). The command runs only if its
+ * auth context is still valid (store/catalog/access/auth_context.h).
+ *
+ * Each kind of command is a row in a table. store/ has one table (catalog_commands), promotion/
+ * has another, and node/ passes both to catalog_open(). An unknown kind or version stops the
+ * node with fail_stop(), because a node must not skip a command that the others apply. */
 
 struct catalog_txn;
 struct unpacker;
@@ -28,19 +31,21 @@ struct unpacker;
 #define COMMAND_ID_TIME_SIZE 6
 #define ACTOR_MAX            128
 
-/* Numbers are in the log: append only. Below 99: store/, and some of promotion/; 99: tests/next;
- * from 100 on: promotion/.
+/* These numbers are stored in the log, so never change or reuse one. Numbers below 99 belong to
+ * store/ and in part to promotion/, 99 belongs to tests/next, and numbers from 100 on belong to
+ * either store/ or promotion/.
  *
- * To add a kind:
- *   1. give it a free number here;
- *   2. write its apply function beside the records that it changes, and declare it in
- *      store/catalog/apply.h or promotion/record/apply.h;
- *   3. add its row to store/catalog/machine/catalog_commands.c or
- *      promotion/machine/command_table.c. After a release, a new kind takes a new feature level:
- *      docs/decisions/0009-levels.md;
- *   4. if it needs a new table, add that to the end of the list in store/catalog/table.h. Each
- *      change of that table wakes up all open promotions, unless promotion/watch.c excludes it;
- *   5. if its records answer for names of repositories, add their table to name_kinds[] in
+ * To add a kind of command:
+ *   1. Give it an unused number here.
+ *   2. Write its apply function next to the records that it changes, and declare it in
+ *      store/catalog/apply.h or promotion/record/apply.h.
+ *   3. Add its row to store/catalog/machine/catalog_commands.c or
+ *      promotion/machine/command_table.c. After a release, a new kind needs a new feature level
+ *      (docs/decisions/0009-levels.md).
+ *   4. If it needs a new table, add the table to the end of the list in store/catalog/table.h.
+ *      Each change of that table wakes up all open promotions, unless promotion/watch.c excludes
+ *      the table.
+ *   5. If its records claim repository names, add their table to name_kinds[] in
  *      store/catalog/config/overlaps.c. */
 #define COMMAND_LIST(X)                                                                            \
     X(COMMAND_CLUSTER_CREATE, 1, "cluster.create")                                                 \
@@ -197,20 +202,25 @@ enum command_kind {
 struct command_context {
     struct catalog_txn *txn;
     uint64_t index;
-    uint64_t time_ms; /* Strictly increasing from command to command. */
+    uint64_t time_ms; /* In milliseconds. It increases strictly from one command to the next. */
     struct bytes actor;
-    struct bytes request;   /* The client's, for logs; empty: none. */
-    struct bytes from;      /* The client's IP address; empty: unknown, or no client. */
-    struct bytes origin;    /* Of the acting job (store/catalog/origins.h); empty: none. */
-    struct bytes rights;    /* Of the auth context; empty: the command relies on none. */
-    struct bytes promotion; /* Id of the acting promotion, for the history of tags, or empty;
-                               promotion/ sets it in a copy. */
-    bool is_carried; /* In a bundle (store/catalog/config/bundle.h) with others: if its work takes
-                        several commands, this one does little. */
-    struct buffer *leavers; /* Of a bundle: store/catalog/access/leavers.h; else NULL. */
+    struct bytes request; /* The id of the client's request, for logs, or empty. */
+    struct bytes from;    /* The client's IP address; empty: unknown, or no client. */
+    /* Describes the job that acts (store/catalog/origins.h), or is empty. */
+    struct bytes origin;
+    /* The permissions in the auth context. Empty if the command relies on none. */
+    struct bytes rights;
+    /* The id of the acting promotion for the tag history, or empty. promotion/ sets it in a copy
+     * of the context. */
+    struct bytes promotion;
+    /* The command shares a bundle (store/catalog/config/bundle.h) with others. If its work takes
+     * several commands, this one does only a small part. */
+    bool is_carried;
+    /* Set in a bundle (store/catalog/access/leavers.h), and NULL otherwise. */
+    struct buffer *leavers;
 };
 
-/* The result of a command: set error and text with outcome_fail(); body may get one msgpack
+/* The result of a command. Set error and why with outcome_fail(). body may receive one msgpack
  * value. */
 struct outcome {
     enum error error;
@@ -221,20 +231,25 @@ struct outcome {
 /* Fail the command; all its changes so far are undone at its end (see catalog_apply()). */
 enum error outcome_fail(struct outcome *outcome, enum error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Fails the outcome with ERROR_INVALID unless the body decoded to its end. */
+/* Returns true if the body was decoded to its end. Otherwise fails the outcome with
+ * ERROR_INVALID. */
 bool body_check(const struct unpacker *body, struct outcome *outcome);
 
-/* A row: apply decodes the body and changes tables through context->txn. Pure: no clock, no
- * randomness, no I/O. A failed command changes nothing: its earlier writes are undone, so a rule
- * may be checked late. A malformed body is ERROR_INVALID (proposers are checked before; our own
- * nodes never send one). */
+/* A row of a table of commands. apply decodes the body and changes tables through context->txn.
+ * It must be deterministic, so it uses no clock, random numbers or I/O. The writes of a failed
+ * command are undone, so apply may check a rule after it has written. A malformed body fails
+ * with ERROR_INVALID, although proposers are checked beforehand and Caisson's nodes never send
+ * one. */
 struct command_row {
     enum command_kind kind;
     const char *name;
     void (*apply)(const struct command_context *context, struct unpacker *body,
                   struct outcome *outcome);
-    unsigned level; /* store/catalog/level.h; 0: since the first release. */
-    /* The highest level that parts of the body may need (apply checks it itself); NULL: none. */
+    /* The required feature level (store/catalog/level.h). 0 means that the first release had the
+     * command. */
+    unsigned level;
+    /* Returns the highest level that parts of the body may need. apply itself checks that level.
+     * May be NULL. */
     unsigned (*body_level)(void);
 };
 
@@ -242,7 +257,7 @@ struct command_id {
     uint8_t bytes[COMMAND_ID_SIZE];
 };
 
-/* The time in COMMAND_ID_TIME_SIZE bytes, the rest random. */
+/* Creates an id whose first COMMAND_ID_TIME_SIZE bytes are the time. The other bytes are random. */
 void command_id_make(struct command_id *id);
 
 /* Begin a command in out, for the request that this thread is serving; the caller then packs
@@ -261,13 +276,14 @@ void command_add_origin(struct buffer *command, struct bytes origin);
  * LEVEL_GUARANTEES. */
 void command_add_auth_context(struct buffer *command, struct bytes auth);
 
-/* The kind of an encoded command; ERROR_INVALID when it is not a command. */
+/* Reads the kind of an encoded command. Returns ERROR_INVALID if the bytes are not a command. */
 enum error command_kind_of(struct bytes command, enum command_kind *out) MUST_USE;
 /* Append a result with an error and a sentence, in the form of apply's results. */
 void command_result_write(struct buffer *out, enum error error, const char *text, uint64_t index,
                           struct bytes body);
 
-/* Read a result. body is borrowed from it. ERROR_INVALID if it is malformed. */
+/* command_result_read() decodes a result, from which body is borrowed. It returns ERROR_INVALID
+ * if the result is malformed. */
 struct command_result {
     enum error error;
     struct reason why;

@@ -6,12 +6,14 @@
 
 #include <stdint.h>
 
-/* The catalog's tables: ordered maps of bytes to bytes in one LMDB file. Any thread reads
- * them under MVCC; only apply writes them, on the control thread. Every put and delete goes through
- * here and updates the state hash: the sum over all records (modulo 2^256, in four 64-bit lanes) of
- * SHA-256(table, key, value), without the sentence in a command's result. The hash depends on the
- * content alone, not on its history, so nodes at the same index must agree, and a full recount can
- * check it. */
+/* The tables of the catalog are ordered maps from bytes to bytes in one LMDB file. Any thread
+ * can read them from a snapshot (MVCC). Only apply writes them, on the control thread.
+ *
+ * Every put and delete goes through this module and updates the state hash. That hash is the sum
+ * of SHA-256(table, key, value) over all records, modulo 2^256, in four 64-bit words. It
+ * excludes the message in a command's result. It depends only on the content and not on the
+ * history, so nodes at the same index must have the same hash, and recomputing it verifies the
+ * catalog. */
 
 struct catalog;
 struct digest;
@@ -19,9 +21,10 @@ struct table_file;
 struct table_filler;
 struct unpacker;
 
-/* Name of each table, in the file and in snapshots: append only, never rename. All of them are part
- * of the state hash. The one record that may differ between nodes (the hash itself, and the node's
- * applied index) has its own LMDB table, which is not listed here. */
+/* The name of each table, as used in the file and in snapshots. Add tables only at the end, and
+ * never rename one. All of them are part of the state hash. The only record that may differ
+ * between nodes holds the hash itself and the node's applied index. It has its own LMDB table,
+ * which is not listed here. */
 #define TABLE_LIST(X)                                                                              \
     X(TABLE_META, "meta")                                                                          \
     X(TABLE_COMMANDS, "commands")                                                                  \
@@ -139,10 +142,10 @@ enum table {
 
 const char *table_name(enum table table);
 
-#define TABLE_KEY_MAX 500 /* Under LMDB's 511. */
+#define TABLE_KEY_MAX 500 /* In bytes. The limit of LMDB is 511. */
 
-/* A transaction: a frozen view for readers, a set of changes for apply. Lives on its user's
- * stack. */
+/* A transaction is a frozen view for readers, and a set of changes for apply. The caller keeps
+ * it on the stack. */
 struct catalog_txn {
     /* Private. */
     struct catalog *catalog;
@@ -152,9 +155,10 @@ struct catalog_txn {
     uint64_t hash[4];
 };
 
-/* Keys are parts joined by a NUL, so that all keys of a repository are neighbours. Parts of unknown
- * length (names) must not contain a NUL unless they are the last; packed digests and numbers have
- * known lengths. A key that is too long is the caller's bug: check lengths first. */
+/* A key consists of parts that are joined by a NUL, so that all keys of a repository are
+ * adjacent. A part of variable length, such as a name, must not contain a NUL unless it is the
+ * last part. Packed digests and numbers have known lengths. A key that is too long is a bug in
+ * the caller, so check lengths first. */
 struct table_key {
     size_t size;
     uint8_t data[TABLE_KEY_MAX];
@@ -163,26 +167,26 @@ struct table_key {
 void table_key_init(struct table_key *key);
 void table_key_add(struct table_key *key, struct bytes part);
 void table_key_add_digest(struct table_key *key, const struct digest *digest);
-/* Eight bytes big-endian: numeric order. */
+/* Adds the number as eight big-endian bytes, so that keys sort in numeric order. */
 void table_key_add_uint(struct table_key *key, uint64_t number);
 struct bytes table_key_view(const struct table_key *key);
 
-/* ERROR_NOT_FOUND or OK; value is borrowed until the transaction ends or (in a write) the next
- * change. */
+/* Returns OK or ERROR_NOT_FOUND. value is borrowed until the transaction ends or, in a write
+ * transaction, until the next change. */
 enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key,
                      struct bytes *value) MUST_USE;
 /* key and value may be borrowed from the same transaction. */
 void table_put(struct catalog_txn *txn, enum table table, struct bytes key, struct bytes value);
-/* ERROR_NOT_FOUND: there was none. */
+/* Returns ERROR_NOT_FOUND if the key does not exist. */
 enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes key);
 
-/* Delete all keys that begin with prefix; BYTES_NONE: the whole table. */
+/* Deletes all keys that begin with prefix. BYTES_NONE empties the whole table. */
 void table_delete_under(struct catalog_txn *txn, enum table table, struct bytes prefix);
 
-/* A walk over records in key order. It begins with the first table_cursor_next(). Use it through
- * the loops below, which close it however they end. */
+/* An iterator over records in key order. The first table_cursor_next() moves to the first
+ * record. Use the loop macros below, which close the cursor on every way out of the loop. */
 struct table_cursor {
-    /* The current record; borrowed, as from table_get(). Its reader may shorten both. */
+    /* The current record, borrowed as from table_get(). The caller may shorten both slices. */
     struct bytes key, value;
     struct catalog_txn *txn;
     size_t prefix_size;
@@ -193,32 +197,33 @@ struct table_cursor {
     struct table_key start;
 };
 
-/* From the first key >= from, while keys begin with the first prefix_size bytes of from. from is
- * copied. */
+/* Returns a cursor that starts at the first key >= from, and continues while keys begin with the
+ * first prefix_size bytes of from. from is copied. */
 struct table_cursor table_cursor(struct catalog_txn *txn, enum table table, struct bytes from,
                                  size_t prefix_size);
 
-/* The same from the first key > after. */
+/* Like table_cursor(), but starts at the first key > after. */
 struct table_cursor table_cursor_after(struct catalog_txn *txn, enum table table,
                                        struct bytes after, size_t prefix_size);
 
-/* The same in reverse order, from the last key < before, which must not be empty. */
+/* Like table_cursor(), but moves backward from the last key < before. before must not be empty. */
 struct table_cursor table_cursor_back(struct catalog_txn *txn, enum table table,
                                       struct bytes before, size_t prefix_size);
-/* All keys that begin with prefix; BYTES_NONE: the whole table. */
+/* Returns a cursor over all keys that begin with prefix. BYTES_NONE selects the whole table. */
 struct table_cursor table_cursor_under(struct catalog_txn *txn, enum table table,
                                        struct bytes prefix);
 
-/* Those of them that are greater than after, which may be any key, or empty. */
+/* Returns a cursor over the keys that begin with prefix and are greater than after, which may be
+ * any key, or empty. */
 struct table_cursor table_cursor_page(struct catalog_txn *txn, enum table table,
                                       struct bytes prefix, struct bytes after);
-/* All keys that begin with prefix, in reverse order. */
+/* Like table_cursor_under(), in reverse order. */
 struct table_cursor table_cursor_back_under(struct catalog_txn *txn, enum table table,
                                             struct bytes prefix);
 
-/* A walk without records, for names that no key can have. */
+/* Returns a cursor without records. Use it for names that cannot occur in a key. */
 struct table_cursor table_cursor_none(void);
-/* Go to the next record. False: there is none, now and in all later calls. */
+/* Moves to the next record. Returns false at the end, and in all later calls. */
 bool table_cursor_next(struct table_cursor *cursor);
 void table_cursor_close(struct table_cursor *cursor);
 /* The current key without the prefix. */
@@ -227,31 +232,33 @@ struct bytes table_cursor_rest(const struct table_cursor *cursor);
 /* table_cursor_next() and table_cursor_rest(), for loops over names. */
 bool table_cursor_next_rest(struct table_cursor *cursor, struct bytes *rest);
 
-/* For loops that change the table: copy the first key of a new cursor. False: there is none. */
+/* Copies the first key of a new cursor, for loops that change the table. Returns false if there
+ * is no key. */
 bool table_first_key(struct table_cursor cursor, struct table_key *out);
 
-/* Loops. Their bodies may break, continue and return. They must not end the transaction, nor change
- * the table. Each table's header has a loop over its decoded records, such as REMOTE_FOR_EACH. */
+/* The body of these loops may use break, continue and return. It must not end the transaction or
+ * change the table. The header of each table has a loop over its decoded records, such as
+ * REMOTE_FOR_EACH. */
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names of variables. */
 #define SCOPED_CURSOR(name) struct table_cursor name __attribute__((cleanup(table_cursor_close)))
 /* Declares row, a struct table_cursor. */
 #define ROW_FOR_EACH(row, cursor)       for (SCOPED_CURSOR(row) = (cursor); table_cursor_next(&row);)
 #define TABLE_FOR_EACH(row, txn, table) ROW_FOR_EACH (row, table_cursor(txn, table, BYTES_NONE, 0))
-/* record is the caller's variable. bool next(struct table_cursor *, TYPE *record) fills it from the
- * next row that it wants, so the compiler checks its type. */
+/* record is a variable of the caller. bool next(struct table_cursor *, TYPE *record) fills it
+ * from the next matching row, so the compiler checks its type. */
 #define RECORD_FOR_EACH(record, cursor, next)                                                      \
     for (SCOPED_CURSOR(cursor_of_##record) = (cursor); next(&cursor_of_##record, &record);)
-/* The same with two variables, for records that do not contain their key. */
+/* Like RECORD_FOR_EACH with two variables, for records that do not contain their key. */
 #define PAIR_FOR_EACH(key, record, cursor, next)                                                   \
     for (SCOPED_CURSOR(cursor_of_##key) = (cursor); next(&cursor_of_##key, &key, &record);)
-/* For a walk with more state than a cursor. start is a struct TYPE, for TYPE_next() and
- * TYPE_close(). */
+/* A loop for iterators that have more state than a cursor. start is a struct TYPE, which is
+ * passed to TYPE_next() and TYPE_close(). */
 #define WALK_FOR_EACH(record, type, start)                                                         \
     for (struct type walk_of_##record __attribute__((cleanup(type##_close))) = (start);            \
          type##_next(&walk_of_##record, &record);)
-/* The same for a next(cursor, ..., &record) that selects records by further arguments. They are
- * evaluated for each record. */
+/* Like RECORD_FOR_EACH, for a next(cursor, ..., &record) that selects records by further
+ * arguments. These arguments are evaluated for each record. */
 #define RECORD_FOR_EACH_WHERE(record, cursor, next, ...)                                           \
     for (SCOPED_CURSOR(cursor_of_##record) = (cursor);                                             \
          next(&cursor_of_##record, __VA_ARGS__, &record);)
@@ -262,7 +269,7 @@ uint64_t table_count(struct catalog_txn *txn, enum table table);
 /* Use this instead of unpack_end() for records: stops the node, naming the table, if one is
  * malformed. */
 void record_check(const struct unpacker *in, enum table table);
-/* Records that are one number; 0: there is none. */
+/* Write and read a record that is a single number. number_get() returns 0 if there is no record. */
 void number_put(struct catalog_txn *txn, enum table table, struct bytes key, uint64_t number);
 uint64_t number_get(struct catalog_txn *txn, enum table table, struct bytes key);
 /* Decode the value of such a record. */
@@ -277,7 +284,7 @@ void table_filler_pause(struct table_filler *filler);
 
 /* Add a record to a state hash. */
 void state_hash_add(uint64_t hash[4], enum table table, struct bytes key, struct bytes value);
-/* The same for a table that only a newer version knows, by its name. */
+/* Like state_hash_add(), for a table that only a newer version knows, given by its name. */
 void state_hash_add_unknown(uint64_t hash[4], const char *name, struct bytes key,
                             struct bytes value);
 /* Compute the state hash again from all records; if it is not the transaction's, the catalog is

@@ -49,7 +49,7 @@ struct stage;
  *   GET  /api/v1/diff                           ?pipeline=&from=&to=: tags of two stages side by
  *                                               side
  *   GET  /api/v1/audit/entries                  ?after=&since=&n=&action=&actor=&from=&object=&
- *                                               pipeline=&promotion=: see docs/access/audit.md
+ *                                               pipeline=&promotion=: see docs/openapi.yaml
  *   GET  /api/v1/activity                       the same for everybody, limited to the records that
  *                                               the caller may see */
 extern const struct route routes_promotion[];
