@@ -3409,6 +3409,8 @@ paths:
       operationId: listPipelines
       tags: [Pipelines]
       x-caisson-right: login
+      parameters:
+        - {name: yaml, in: query, schema: {type: string}, description: The name of a pipeline whose entry should include yaml}
       responses:
         '200':
           description: Documents with their revisions
@@ -3510,6 +3512,7 @@ paths:
                   may: {type: array, items: {type: string, enum: [approve, reject]}, description: The decisions that the caller can make}
                   waiting: {type: array, items: {type: string}, description: 'The revisions of all changes that wait, unless one was asked for'}
                   document: {type: object, description: The pipeline's document after the change}
+                  yaml: {type: string, description: The new document as caisson pipeline show prints it. Missing if there is a subject}
                   subject: {type: string, description: 'import REPOSITORY, retention RULE, untagged PATTERN or scanner NAME; missing for a new document'}
                   warnings: {type: array, items: {type: string}, description: 'How many images would lose their receipts; missing if none would'}
                   before: {type: object, description: 'With subject: the setting now; empty if there is none'}
@@ -4808,6 +4811,7 @@ paths:
                       required: [evidence, pipeline, state]
                       properties:
                         state: {type: string, enum: [verified, unsigned, refused, not looked at]}
+                        is_unchecked: {type: boolean, description: Present if the state is refused only because the pipeline has no signing key and no root}
                         vulnerabilities: {$ref: '#/components/schemas/Severities'}
                         result: {type: string, description: 'Of a test or a review, such as FAILED'}
         default: {$ref: '#/components/responses/Errors'}
@@ -5037,6 +5041,7 @@ paths:
         - {name: pipeline, in: query, schema: {type: string}}
         - {name: promotion, in: query, schema: {type: string}}
         - {name: kind, in: query, schema: {type: string}}
+        - {name: sentences, in: query, description: Adds a sentence to each record, schema: {type: boolean}}
       responses:
         '200':
           description: >-
@@ -5865,6 +5870,7 @@ components:
         number: {type: integer}
         revision: {type: string}
         document: {type: object}
+        yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
         change_waits: {type: boolean, description: A change of it waits for approval}
     Candidate:
       type: object
@@ -5939,6 +5945,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
         is_fetching: {type: boolean, description: 'Only while it waits for nothing but layers from the bucket, and this node knows of no outage or full disk'}
         receipts_pending: {type: boolean, description: 'Only while the receipts of its stage are yet to be stored'}
@@ -5948,6 +5955,7 @@ components:
           required: [may, why_not]
           properties:
             may: {type: array, items: {type: string, enum: [approve, reject, override, cancel]}}
+            owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
         is_repeat: {type: boolean, description: "The answer to a request whose Idempotency-Key was used before"}
@@ -5960,6 +5968,7 @@ components:
         type: {type: string}
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
+        explanation: {type: string, description: The detail in the current wording; absent if that is the same}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: 'The current value, a number or a text; absent if the gate does not count'}
         want: {description: 'The required value, likewise'}
@@ -5969,7 +5978,7 @@ components:
           items: {type: string}
         code: {type: string}
         fix: {type: string}
-        remedy: {type: string, description: The fix with today's spelling of its command; absent if that is the same}
+        remedy: {type: string, description: The fix in the current wording; absent if that is the same}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion
@@ -6131,6 +6140,8 @@ components:
             tag: {type: string}
             digest: {type: string}
             attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
+            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the newest image is a chart that has no attached README'}
+        chart_problem: {type: string, description: 'Present if the README inside the newest chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
         text: {type: string}
         tree:
           type: array
@@ -6155,6 +6166,7 @@ components:
         subject: {type: string, description: 'The image that it is attached to, or one of its platforms'}
         platform: {type: string, nullable: true}
         state: {type: string, enum: [verified, not verified, refused, unsigned, scanned], description: By the keys of the repository's pipeline}
+        is_unchecked: {type: boolean, description: Present if the state is refused only because the pipeline has no signing key and no root}
         signers:
           type: array
           description: Only verified ones
@@ -6333,6 +6345,7 @@ components:
         from: {description: 'IP address of the client, a string; null if a node acted by itself'}
         digest: {description: 'The hash that the next record has as previous; null if parts of this one are hidden'}
         action: {type: string, description: The same as kind}
+        sentence: {type: string, description: 'Describes the record in plain text; only with sentences=true'}
         object: {type: string, description: 'The changed object, or the promotion or pipeline'}
         before: {description: 'An object with the old values; null for something new'}
         after: {description: 'An object with the new values; null if it was removed'}

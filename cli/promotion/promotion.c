@@ -96,7 +96,12 @@ static void print_remedies(const json_t *gate)
 
 static void detail_cell(struct cli_table *table, const json_t *gate)
 {
-    cli_table_cell(table, "%s", cli_text(gate, "detail"));
+    const char *detail = cli_text(gate, "detail");
+    char text[REMEDY_SIZE];
+
+    cli_table_cell(table, "%s",
+                   cli_prints_as_released() ? detail
+                                            : remedy_reword_detail(detail, text, sizeof text));
 }
 
 void cli_promotion_print_gates(const json_t *promotion)
@@ -250,7 +255,7 @@ void cli_promotion_print(const json_t *promotion)
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
-        {"ASKED BY", "requester"},
+        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {0},
     };
     struct cli_table table;
@@ -280,7 +285,7 @@ void cli_promotion_print(const json_t *promotion)
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
     cli_promotion_print_gates(promotion);
     if (is_state(promotion, "committed") && !moves_anything(promotion)) {
-        printf("no tag moved: each named the same image before\n");
+        printf("no tag moved: each tag already pointed to the same image\n");
     }
     cli_promotion_print_summary(promotion);
 }

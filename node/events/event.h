@@ -23,6 +23,7 @@
  *                                  [{repository (the target), from, digest, tags: [name]}].
  *                                  Its details omit the plan's items. */
 
+struct audit_record;
 struct catalog_txn;
 struct webhook_record;
 
@@ -51,6 +52,9 @@ struct event {
 };
 
 void event_release(struct event *event);
+
+/* Returns the data of the event for this audit record. The caller must release it. */
+json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *record);
 
 /* Selects events. types and repositories are packed arrays of strings (see NAME_FOR_EACH). All
  * fields are borrowed. An empty field or an empty array matches all events. */

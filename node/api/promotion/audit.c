@@ -10,6 +10,8 @@
 #include "node/api/promotion/visible.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
+#include "node/events/event.h"
+#include "node/events/sentence.h"
 #include "node/http/exchange.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/rights.h"
@@ -47,7 +49,7 @@ struct listing {
     uint64_t n, last;              /* last: number of the last record examined. */
     uint64_t before, since_ms, left;
     uint64_t end; /* Number of the first record that is too late for ?until=; 0: no limit. */
-    bool is_newest_first;
+    bool is_newest_first, wants_sentences;
     size_t size;
     json_t *list;
     /* For callers without the right to read all of it. */
@@ -165,6 +167,22 @@ static json_t *entry_json(const struct audit_record *record, bool is_whole)
     return entry;
 }
 
+/* The record in the words of its event. */
+static json_t *sentence_json(struct catalog_txn *txn, const struct audit_record *record)
+{
+    json_t *event = json_pack("{s:o, s:o}", "type", json_of_text(record->kind), "data",
+                              event_data_of_audit(txn, record));
+    struct buffer text;
+    json_t *sentence;
+
+    buffer_init(&text, EVENT_SENTENCE_MAX + 1);
+    event_sentence(&text, event);
+    sentence = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    json_decref(event);
+    return sentence;
+}
+
 /* List the record if it is wanted. False: the page is full with it. */
 static bool examine(struct listing *listing, const struct audit_record *record)
 {
@@ -172,7 +190,12 @@ static bool examine(struct listing *listing, const struct audit_record *record)
     listing->last = record->number;
     if (is_wanted(listing, record) &&
         (listing->caller == NULL || is_for(listing->caller, listing->txn, record))) {
-        json_array_append_new(listing->list, entry_json(record, listing->caller == NULL));
+        json_t *entry = entry_json(record, listing->caller == NULL);
+
+        if (listing->wants_sentences) {
+            json_object_set_new(entry, "sentence", sentence_json(listing->txn, record));
+        }
+        json_array_append_new(listing->list, entry);
         listing->size += record->details.size + record->before.size + record->after.size;
     }
     return json_array_size(listing->list) < listing->n && listing->size <= LIST_SIZE;
@@ -278,9 +301,9 @@ static enum error check_action(struct api_call *call, struct bytes action)
     call->detail = json_pack("{s:o}", "actions", actions_json());
     buffer_init(&near, 448);
     list_near(name, &near);
-    (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; there are %s", name,
-               meant != NULL ? " (is it " : "", meant != NULL ? meant : "",
-               meant != NULL ? " that you mean?)" : "", buffer_string(&near));
+    (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; the actions are %s", name,
+               meant != NULL ? " (did you mean " : "", meant != NULL ? meant : "",
+               meant != NULL ? "?)" : "", buffer_string(&near));
     buffer_release(&near);
     return ERROR_INVALID;
 }
@@ -300,7 +323,8 @@ static enum error read_from(struct listing *listing, struct reason *why)
     snprintf(text, sizeof text, "%.*s", BYTES_ARG(*from));
     family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
     if (from->size >= sizeof text || inet_pton(family, text, address) != 1) {
-        return fail(why, ERROR_INVALID, "from is the IP address of a client, such as 192.0.2.7");
+        return fail(why, ERROR_INVALID,
+                    "from must be the IP address of a client, such as 192.0.2.7");
     }
     *from = bytes_of_string(inet_ntop(family, address, listing->from, sizeof listing->from));
     if (bytes_starts_with(*from, bytes_of_string(mapped)) && bytes_find(*from, '.') >= 0) {
@@ -317,7 +341,8 @@ static enum error read_time(struct api_call *call, const char *key, uint64_t *ms
     if (exchange_query(call->exchange, key, 0, &text) &&
         instant_parse(text, agreed_time_ms(call->worker), ms, NULL) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "%s is a time such as 2026-11-23T18:00:00Z, or a duration such as 2h", key);
+                    "%s must be a time such as 2026-11-23T18:00:00Z, or a duration such as 2h",
+                    key);
     }
     return OK;
 }
@@ -381,8 +406,8 @@ static enum error read_cut(struct api_call *call, const struct listing *listing,
     }
     if (after > 0 && !listing->is_newest_first) {
         return fail(call->why, ERROR_NOT_FOUND,
-                    "entries %llu to %llu were cut from the audit trail before you read them (see "
-                    "caisson gc show): continue after %llu",
+                    "entries %llu to %llu were deleted from the audit trail before you read them "
+                    "(see caisson gc show): continue after %llu",
                     (unsigned long long)after + 1, (unsigned long long)mark.n,
                     (unsigned long long)mark.n);
     }
@@ -426,7 +451,8 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
 
 enum error audit_get(struct api_call *call)
 {
-    struct listing listing = {.txn = call->txn};
+    struct listing listing = {.txn = call->txn,
+                              .wants_sentences = query_is(call->exchange, "sentences", "true")};
 
     return list_trail(call, &listing);
 }

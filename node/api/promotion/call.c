@@ -199,7 +199,8 @@ void promotion_call_answer(struct promotion_call *call, const struct promotion *
         exchange_set_index(call->exchange, promotion->commit_index);
     }
     if (code != NULL) {
-        text = json_string_value(json_object_get(document, "summary"));
+        text = json_member_string(document, "explanation");
+        text = text != NULL ? text : json_member_string(document, "summary");
         exchange_fail_as(call->exchange, status, code, document, "%s", text != NULL ? text : "");
     } else {
         FAILPOINT("promotion.before_answer");
@@ -262,8 +263,7 @@ static void commit_applied(struct promotion_call *call, enum error error,
         /* The promotion is stored, and may still be committed; the client finds it by its id. */
         exchange_set_header(call->exchange, "Retry-After", "1");
         exchange_fail_as(call->exchange, 503, "UNAVAILABLE", json_pack("{s:s}", "id", call->id),
-                         "the outcome of promotion %s is not known yet: ask for it again",
-                         call->id);
+                         "the outcome of promotion %s is not known yet: query it again", call->id);
         promotion_call_end(call);
     } else if (result->error != OK && result->error != ERROR_CANCELED) {
         promotion_call_fail(call, result->error, &result->why);

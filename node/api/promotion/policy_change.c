@@ -9,6 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/name.h"
 #include "node/api/content/gc.h"
+#include "node/api/forms/pipeline_yaml.h"
 #include "node/api/operation.h"
 #include "node/api/retention/rule_body.h"
 #include "node/core/log_time.h"
@@ -215,6 +216,7 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
     if (has_document && (revision == NULL || digest_equal(revision, &change.revision))) {
         object = change_json(showing, &change, change.document);
         add_warnings(showing, change.document, object);
+        pipeline_yaml_add(object);
     } else if (showing->is_whole &&
                pending_change_find(txn, showing->name, revision, showing->now_ms, &pending)) {
         object = pending_change_json(showing, &pending);
@@ -246,7 +248,7 @@ enum error policy_change_get(struct api_call *call)
 
     if (wanted.size > 0 && digest_parse(wanted, &revision) != OK) {
         return fail(call->why, ERROR_INVALID,
-                    "revision must be that of a change that waits, \"sha256:...\"");
+                    "revision must identify a pending change, \"sha256:...\"");
     }
     if (policy_load(call->txn, call->name, &showing.in_force, NULL) == OK) {
         const struct people_rule *rule = &showing.in_force->changes;
@@ -280,7 +282,7 @@ static enum error read_decision(const json_t *body, struct digest *revision, boo
     }
     if (error == OK && digest_parse(json_member_bytes(body, "revision"), revision) != OK) {
         error = fail(why, ERROR_INVALID,
-                     "revision must be that of the change that you looked at, \"sha256:...\"");
+                     "revision must identify the change that you reviewed, \"sha256:...\"");
     }
     *is_approval = choice == 1;
     return error;

@@ -18,19 +18,16 @@ export function say(text, kind = '') {
     notice.className = kind;
 }
 
-/* The summary of a promotion ends with the fix of the gate that stops it. People get that gate's remedy instead. */
-function withRemedy(summary, promotion) {
-    const gate = promotion?.gates?.find(({fix, remedy}) => remedy && summary.endsWith(fix));
-
-    return gate ? summary.slice(0, -gate.fix.length) + gate.remedy : summary;
-}
-
 /**
- * Capitalises a sentence of the server, unless it starts with the reader's name.
+ * Capitalizes a sentence from the server, unless it starts with a name. A name is the reader's own, has a character
+ * that ordinary words lack, or is followed by what the account must or may do.
  * @param {string} text
  */
 export function sentence(text) {
-    return me && text.startsWith(`${me.name} `) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+    const startsWithName = [me?.name, me?.person].some((name) => name && text.startsWith(`${name} `)) ||
+        /^(\S*[\d/@_]|(?!(you|it|this|they|someone|somebody|nobody) )\S+ (has to|must|may not) )/.test(text);
+
+    return startsWithName ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /**
@@ -52,7 +49,7 @@ export async function act(method, path, body) {
         const notes = [];
 
         answer = await call(method, path, body, notes) ?? {};
-        const done = answer.summary ? sentence(withRemedy(answer.summary, answer)) : 'Done.';
+        const done = answer.summary ? sentence(answer.explanation ?? answer.summary) : 'Done.';
 
         say([done, ...notes.map(({message}) => message.replace(/[^?]$/, '$&.'))].join(' '),
             notes.some(({warning}) => warning) ? 'wait' : 'good');
@@ -74,8 +71,8 @@ export async function act(method, path, body) {
  */
 export function whyNot(error) {
     return error instanceof Refusal
-        ? [withRemedy(error.message, error.detail), error.hint].filter(Boolean).map(sentence).join('. ')
-        : 'No answer. Check whether it was done before you try again.';
+        ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
+        : 'The registry did not respond. Check whether the change was applied before you try again.';
 }
 
 /**
@@ -113,7 +110,7 @@ export function endForm(name, isDone) {
  */
 export function showSecret(name, secret) {
     const box = h('div', {class: 'secret', role: 'status'},
-        `The key of ${name}. Save it now, it cannot be shown again:`,
+        `This is the key for ${name}. Save it now, because it cannot be shown again:`,
         copyable(secret), button('I have saved it', () => box.remove()));
 
     main.before(box);
