@@ -30,6 +30,8 @@ static const struct cli_option change_options[] = {
 const struct cli_option *cli_option_find(const struct cli_action *action, const char *argument)
 {
     const struct cli_option *tables[CLI_TABLES_MAX];
+
+    argument = strcmp(argument, "-u") == 0 ? "--user" : argument; /* As in docker and curl. */
     size_t size = strncmp(argument, "--", 2) == 0 ? strcspn(argument, "=") : strlen(argument);
 
     cli_option_tables(action, tables);

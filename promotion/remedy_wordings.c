@@ -33,6 +33,9 @@ const struct wording remedy_details[] = {
      "that permission can request the promotion again"},
     {"%w of %w digests are on fewer than %w nodes: %s",
      "$1 of $2 digests have copies on fewer than $3 nodes: $4"},
+    {"%w |digest,| on %w %w or more (wanted: %w)", "$1 digest, on at least $2 $3 (required: $4)"},
+    {"%w |digests, each| on %w %w or more (wanted: %w)",
+     "$1 digests, each on at least $2 $3 (required: $4)"},
     /* Approvals and checks. */
     {"%w of %w approvals| from %l; requester %w does not count",
      "$1 of $2 approvals from $3; the requester $4 cannot approve"},

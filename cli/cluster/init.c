@@ -130,7 +130,7 @@ static void print_init(const struct cluster_init *init)
         printf("Admin password:   %s\n", init->password);
     }
     printf("Join token:       %s\n", init->token);
-    printf("Neither is shown again. ");
+    printf("%s shown again. ", init->password[0] != '\0' ? "Neither is" : "The token is not");
     cli_place_print_start(&init->files);
     print_join(init);
 }

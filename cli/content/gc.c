@@ -216,7 +216,8 @@ static void print_settings(const json_t *body)
     json_t *list = json_object_get(settings, "untagged"), *row;
     size_t i;
 
-    cli_line("lease: %s", cli_text_or(settings, "lease", "?"));
+    cli_line("%s: %s", cli_heading("grace period (--lease)", "lease"),
+             cli_text_or(settings, "lease", "?"));
     json_array_foreach(list, i, row)
     {
         cli_line("untagged manifests of %s: %s", cli_text_or(row, "repositories", "all others"),
@@ -227,7 +228,8 @@ static void print_settings(const json_t *body)
     }
     cli_line("audit trail: %s", cli_text_or(history, "audit", "forever"));
     cli_line("history of tags: %s", cli_text_or(history, "tag_history", "forever"));
-    cli_line("ended promotions: %s", cli_text_or(history, "promotions", "forever"));
+    cli_line("%s: %s", cli_heading("closed promotions", "ended promotions"),
+             cli_text_or(history, "promotions", "forever"));
 }
 
 static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)

@@ -548,6 +548,7 @@ void remotes_find(const json_t *answer, struct findings *out)
             findings_add(out, FINDING_GOOD, "remote",
                          "%s was not contacted recently; test it with caisson remote test %s/IMAGE",
                          name_of(remote), name_of(remote));
+            findings_mark_skipped(out);
         } else {
             findings_add(out, FINDING_GOOD, "remote", "%s answers", name_of(remote));
         }

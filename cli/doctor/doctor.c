@@ -112,6 +112,7 @@ static void find_blind_spots(const struct cli_client *client, const struct cli_r
         findings_add(out, is_wrong_login ? FINDING_SOON : FINDING_GOOD, "login",
                      "directories and remotes were not checked: %s",
                      message != NULL ? message : "log in");
+        findings_mark_skipped(out);
     }
 }
 

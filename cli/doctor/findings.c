@@ -49,6 +49,13 @@ void findings_fix(struct findings *findings, const char *format, ...)
     }
 }
 
+void findings_mark_skipped(struct findings *findings)
+{
+    if (findings->n > 0) {
+        findings->list[findings->n - 1].is_skipped = true;
+    }
+}
+
 const struct finding *findings_worst(const struct findings *findings)
 {
     const struct finding *worst = NULL;
@@ -99,8 +106,11 @@ void findings_print(const struct findings *findings)
 
     for (size_t i = 0; i < findings->n; i++) {
         const struct finding *finding = &findings->list[i];
+        bool is_skipped = finding->is_skipped && finding->level == FINDING_GOOD &&
+                          levels == current;
 
-        cli_line("%s  %s: %s", levels[finding->level], finding->about, finding->what);
+        cli_line("%s  %s: %s", is_skipped ? "skipped" : levels[finding->level], finding->about,
+                 finding->what);
         if (finding->fix[0] != '\0') {
             cli_line("%*s  %s", (int)strlen(levels[finding->level]), "", finding->fix);
         }
@@ -118,10 +128,11 @@ json_t *findings_json(const struct findings *findings)
         json_t *what = json_string(finding->what), *fix = json_string(finding->fix);
 
         /* The value is null if a name from elsewhere is not UTF-8 or was cut. */
-        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:o}", "about", finding->about,
+        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:o, s:o*}", "about", finding->about,
                                               "level", levels[finding->level], "what",
                                               what != NULL ? what : json_null(), "fix",
-                                              fix != NULL ? fix : json_null()));
+                                              fix != NULL ? fix : json_null(), "is_skipped",
+                                              finding->is_skipped ? json_true() : NULL));
     }
     return json_pack("{s:b, s:o}", "well", findings_worst(findings) == NULL, "findings", list);
 }

@@ -18,6 +18,7 @@ enum finding_level {
 
 struct finding {
     enum finding_level level;
+    bool is_skipped;   /* Nothing was checked, so it is not shown as "ok". */
     const char *about; /* The subject, such as "disk"; a literal. */
     char what[FINDING_TEXT_MAX];
     char fix[FINDING_TEXT_MAX]; /* The remedy; "": none. */
@@ -33,6 +34,8 @@ void findings_add(struct findings *findings, enum finding_level level, const cha
 /* Set the remedy of the latest finding. */
 void findings_fix(struct findings *findings, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Mark the latest finding as one that reports a check which did not run. */
+void findings_mark_skipped(struct findings *findings);
 /* The first of the worst findings; NULL: all are good. */
 const struct finding *findings_worst(const struct findings *findings);
 /* The number of findings that are not good. */

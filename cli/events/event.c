@@ -60,7 +60,7 @@ static void sentence_cell(struct cli_table *table, const json_t *event)
 }
 
 static const struct cli_column columns[COLUMNS + 1] = {
-    {"CURSOR", "id"},
+    {"CURSOR", "id", .is_minor = true},
     {"TIME", "time", cli_cell_time},
     {"TYPE", "type", type_cell, .is_minor = true},
     {"EVENT", NULL, sentence_cell},

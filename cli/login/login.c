@@ -100,7 +100,6 @@ static void login_release(struct login *login)
 static const struct cli_option login_options[] = {
     CLI_OPTION("--server", given.server),
     CLI_OPTION("--user", given.user),
-    CLI_OPTION("-u", given.user),
     CLI_OPTION("--password-stdin", given.reads_input),
     CLI_OPTION("--password-file", given.password_file),
     CLI_OPTION("--ca-file", given.ca_file),

@@ -47,8 +47,10 @@ static int report(const struct cli_args *args, const char *digest)
                                    given.context, "state", given.state, "url", given.url,
                                    "description", given.reason, "ttl", given.lifetime)},
         .name = given.context,
-        .done = CLI_TEXT_OF("%.*s: %s is %s", args->spelling == CLI_NEW ? 19 : DIGEST_TEXT_MAX,
-                            digest, given.context, given.state)};
+        .done = args->spelling == CLI_NEW
+                    ? CLI_TEXT_OF("Reported %s for the check %s of %.19s.", given.state,
+                                  given.context, digest)
+                    : CLI_TEXT_OF("%s: %s is %s", digest, given.context, given.state)};
 
     return cli_change(args, &change);
 }

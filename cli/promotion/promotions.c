@@ -94,8 +94,9 @@ static void print_explanation(const struct cli_client *client, const char *id,
     const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/promotions/%s", id)};
     const char *state = cli_text(explanation, "state");
     json_t *promotion = NULL;
+    bool is_plain = strcmp(state, "awaiting_approval") == 0 && !cli_prints_as_released();
 
-    cli_line("%s is %s", id, state);
+    cli_line("%s is %s", id, is_plain ? "waiting for approval" : state);
     printf("\n");
     cli_promotion_print_gates(explanation);
     /* The explanation of a rejected promotion lacks the person's name. */

@@ -92,7 +92,9 @@ static int note_coverage(const json_t *document)
                  unscanned == 1 ? "was" : "were");
     }
     if (unscanned > 0 && is_said) {
-        cli_note("a platform that a remote has not fetched is not scanned until you pull it; "
+        cli_note("an image is scanned only if a scanner covers its repository (see `caisson "
+                 "scanner list`), and a platform that a remote has not fetched is not scanned "
+                 "until you pull it; "
                  "`caisson scan show IMAGE` lists these platforms");
     }
     if (outdated > 0 && is_said) {

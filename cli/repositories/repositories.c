@@ -19,6 +19,13 @@ int cli_repository_read(const struct cli_client *client, const char *text, struc
 {
     int code = cli_image_split(client, text, out);
 
+    if (code == CLI_OK && strchr(text, '/') == NULL && strchr(out->repository, '.') != NULL &&
+        out->tag[0] != '\0' && out->tag[strspn(out->tag, "0123456789")] == '\0') {
+        return cli_fail(CLI_USAGE,
+                        "%s looks like the address of a registry: specify a repository, or list "
+                        "them with `caisson repository list`",
+                        text);
+    }
     return code == CLI_OK && (out->tag[0] != '\0' || out->digest[0] != '\0')
                ? cli_fail(CLI_USAGE, "specify only the repository: %s", out->repository)
                : code;

@@ -45,7 +45,7 @@ static void print_deleted(const json_t *document)
     static const struct cli_column columns[] = {
         {"TAG", "tag", .blank = "-"},
         {"DIGEST", "digest", cli_cell_digest},
-        {"SINCE", "time", cli_cell_time},
+        {"SINCE", "time", cli_cell_time, .at_terminal = "DELETED"},
         {"BY", "by", .is_minor = true},
         {"CAN RETURN", "can_return", cli_cell_yes, .at_terminal = "RESTORABLE"},
         {0},

@@ -3,8 +3,10 @@
 #include "base/bytes.h"
 #include "base/controls.h"
 #include "base/json.h"
+#include "base/nearest.h"
 #include "base/text/letters.h"
 #include "promotion/evidence/severity.h"
+#include "promotion/remedy.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -301,19 +303,36 @@ static void add_form(struct buffer *out, const json_t *data, const struct form *
     if (json_is_integer(quote)) {
         buffer_print(out, ": %" JSON_INTEGER_FORMAT, json_integer_value(quote));
     } else if (json_string_length(quote) > 0) {
+        const char *text = json_string_value(quote);
+        char shown[REMEDY_SIZE];
+
+        /* A "text" is one of our own stored messages, unless the service of a gate wrote it. */
+        if (strcmp(form->quote, "text") == 0 && strncmp(form->type, "webhook.", 8) != 0) {
+            text = remedy_respell_in_error(text, shown, sizeof shown);
+        }
         buffer_append_string(out, ": ");
-        add_cut(out, json_bytes(quote), QUOTE_SIZE);
+        add_cut(out, bytes_of_string(text), QUOTE_SIZE);
     }
 }
 
-/* Types are "noun.verb": "user alice changed, by admin", "backup began". */
+/* Types are "noun.verb": "admin changed the user alice", "backup began, by admin". */
 static void add_general(struct buffer *out, const json_t *data, struct bytes type)
 {
+    static const char *const transitive[] = {"added",   "changed",  "deleted",
+                                             "removed", "restored", NULL};
     ptrdiff_t dot = bytes_find(type, '.');
     struct bytes noun = bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot);
     struct bytes object = json_member_bytes(data, "object");
     struct bytes actor = json_member_bytes(data, "actor");
+    char verb[NAME_SIZE];
 
+    snprintf(verb, sizeof verb, BYTES_FMT, BYTES_ARG(bytes_slice(type, noun.size + 1, type.size)));
+    bool is_active = actor.size > 0 && name_is_listed(verb, transitive);
+
+    if (is_active) {
+        add_name(out, actor);
+        buffer_print(out, " %s the ", verb);
+    }
     add_name(out, noun);
     if (object.size == 0) {
         object = json_member_bytes(data, "repository");
@@ -322,11 +341,11 @@ static void add_general(struct buffer *out, const json_t *data, struct bytes typ
         buffer_append_byte(out, ' ');
         add_name(out, object);
     }
-    if (dot >= 0) {
+    if (dot >= 0 && !is_active) {
         buffer_append_byte(out, ' ');
-        add_name(out, bytes_slice(type, (size_t)dot + 1, type.size));
+        add_name(out, bytes_of_string(verb));
     }
-    if (actor.size > 0) {
+    if (actor.size > 0 && !is_active) {
         buffer_append_string(out, ", by ");
         add_name(out, actor);
     }

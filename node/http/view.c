@@ -101,7 +101,8 @@ static void fail_wait(const struct wait *wait)
         (void)fail(
             &why, ERROR_UNAVAILABLE,
             "this node cannot confirm with a quorum that its data is the newest; try again%s",
-            is_read ? ", or read with ?consistency=stale" : "");
+            is_read ? ", and check `caisson status` (API clients can read with ?consistency=stale)"
+                    : "");
     }
     exchange_fail(wait->exchange, ERROR_UNAVAILABLE, &why);
 }

@@ -48,7 +48,8 @@ static void subject_read(struct catalog_txn *txn, struct bytes text, struct subj
 static enum error refuse_unknown(struct bytes subject, struct reason *why)
 {
     return fail(why, ERROR_NOT_FOUND,
-                "there is no " BYTES_FMT ": a subject is a user or robot, group:NAME or anonymous",
+                "there is no " BYTES_FMT
+                ": specify an existing user or robot, group:NAME or anonymous",
                 BYTES_ARG(subject));
 }
 
