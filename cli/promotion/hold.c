@@ -61,7 +61,7 @@ static void scope_cell(struct cli_table *table, const json_t *hold)
                                      part);
         }
     }
-    cli_table_cell(table, "%s", used > 0 ? scope : "freeze all promotions");
+    cli_table_cell(table, "%s", used > 0 ? scope : "everything");
 }
 
 static void stops_cell(struct cli_table *table, const json_t *hold)
