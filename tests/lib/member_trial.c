@@ -73,7 +73,7 @@ static void trial_unknown(struct trial *trial, json_t *object, const char *name)
     struct reason why;
 
     snprintf(unknown, sizeof unknown, "%sq", name);
-    snprintf(wanted, sizeof wanted, "is it %s that you mean?", name);
+    snprintf(wanted, sizeof wanted, "did you mean %s?", name);
     json_object_set(object, unknown, json_object_get(object, name));
     if (trial_is_taken(trial->document, &why) || strstr(why.text, wanted) == NULL) {
         fail_msg("%s: %s", unknown, why.text);

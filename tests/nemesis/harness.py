@@ -229,5 +229,5 @@ class Nodes(caisson.ChildCluster):
     def elections(self):
         """Terms so far, less those in which a leader gave way for its slow disk (raft/slow_disk.h):
         that may happen on any machine."""
-        late = sum(self.log(i).count("another member is to lead") for i in self.all())
+        late = sum(self.log(i).count("for earlier ones; transferring leadership") for i in self.all())
         return self.status()["term"] - late

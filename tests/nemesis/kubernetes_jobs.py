@@ -179,11 +179,11 @@ class TestJobs:
                                            "existingSecret": "login"}, "leaseSync": {"existingSecret": "login"}})
         assert sorted(site.caisson("group", "list", "-q").split()) == ["by-hand", "web"]
         log = site.kubectl("logs", "job/caisson-settings", "--all-containers")
-        assert "The cluster has the settings in the files." in log and "1 change made." in log, log
+        assert "The cluster's settings already match the files." in log and "1 change made." in log, log
 
         site.kubectl("delete", "clusterrolebinding", f"caisson-lease-sync.{site.namespace}")
         succeeded, log = site.run_job("lease-sync")
-        assert not succeeded and "must list pods in all namespaces" in log, log
+        assert not succeeded and "needs permission to list pods in all namespaces" in log, log
 
     def test_jobs__a_worker_scans_in_its_sandbox(self, jobs_site):
         site, image, node = jobs_site, "localhost/scan-worker:1", kubernetes.NODES[0]

@@ -109,4 +109,4 @@ def test_a_relayed_pull_continues_from_another_holder(cluster):
     faults(cluster, hung).disarm()
     cluster.wait_ready()
     pull(12345, cluster.kill)
-    assert cluster.log(relay).count("asking its holders for the rest") == 2, cluster.logs()
+    assert cluster.log(relay).count("requesting the rest from the nodes that have it") == 2, cluster.logs()

@@ -63,19 +63,21 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     assert trail["entries"][0]["previous"] == copy[-1]["digest"]
     assert cluster.call(1, f"{TRAIL}?after={copy[-1]['number']}").json()["entries"] == trail["entries"]
     missed = cluster.call(1, f"{TRAIL}?after=1")
-    assert missed.status == 404 and b"were cut" in missed.body, missed
-    assert "were cut" in says("audit") and "were cut" in says("audit", "--since", "2020-01-01T00:00:00Z", code=1)
+    assert missed.status == 404 and b"were deleted from the audit trail" in missed.body, missed
+    assert "were removed from the audit trail" in says("audit")
+    assert "were removed from the audit trail" in says("audit", "--since", "2020-01-01T00:00:00Z", code=1)
     assert "cut" not in cluster.call(1, f"{TRAIL}?since=30d").json()
 
     prod = ("prod", "--pipeline", "shop")
     assert [row["revision"] for row in json.loads(says("history", *prod, "-o", "json"))["revisions"]] == [6, 5, 4]
-    assert "were cut" in says("history", *prod) and "were cut" in says("tag", "history", "prod/web:stable")
+    assert "have been removed from the history" in says("history", *prod)
+    assert "have been removed from the history" in says("tag", "history", "prod/web:stable")
     for view in ("env", "lock"):
-        assert "was cut" in says(view, *prod, "--revision", "2", code=1)
+        assert "was removed from the history" in says(view, *prod, "--revision", "2", code=1)
         assert "no longer known" in says(view, *prod, "--revision", "4", code=1)
     assert releases[4][0] in says("lock", *prod, "--revision", "5")
     assert says("receipt", releases[4][1]) == receipt
-    assert "cannot go back" in says("rollback", *prod, "--to-revision", "4", "--reason", "bad", code=1)
+    assert "cannot be rolled back" in says("rollback", *prod, "--to-revision", "4", "--reason", "bad", code=1)
     says("rollback", *prod, "--to-revision", "5", "--reason", "bad")
     assert releases[4][0] in says("lock", *prod)
 

@@ -169,7 +169,7 @@ def test_copy__of_a_running_member_changes_nothing_and_is_told(cluster):
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
             caisson.wait_until(
-                lambda: any(f"two processes run as node-{node}:" in cluster.log(other)
+                lambda: any(f"two processes are running as node-{node}:" in cluster.log(other)
                             for other in cluster.all()), 30, f"it is told\n{cluster.logs()}")
             for writer in cluster.all():
                 assert cluster.work.push_image(writer), cluster.logs()

@@ -170,11 +170,11 @@ FAULTS = {
     "a clock that is off": (wrong_clock, STATUS, r"the clock of node-3 is 3[56]\d\d s ahead", "CaissonClockOff"),
     "a node that is cut off": (cut_off, DOCTOR, "node-3 is not reachable", None),
     "a wrong certificate": (wrong_certificate, STATUS, "use a name from its certificate", None),
-    "a directory that hangs": (silent_directory, DOCTOR, "the directory corp: .*does not answer",
+    "a directory that hangs": (silent_directory, DOCTOR, "the directory corp: .*does not respond",
                                "CaissonDirectorySilent"),
     "an upstream that refuses": (refusing_upstream, STATUS, "the registry behind hub: the upstream refuses", None),
-    "a lost copy": (lost_copies, STATUS, "1 blob has no good copy on any node", "CaissonContentLost"),
-    "a full quota": (full_quota, PUSH, r"the quota of team/\*\* is 1 tags, and they are used up", None),
+    "a lost copy": (lost_copies, STATUS, "1 blob has no intact copy on any node", "CaissonContentLost"),
+    "a full quota": (full_quota, PUSH, r"the quota of team/\*\* is 1 tags, and it is used up", None),
     "a user without rights": (no_right_to_push, PUSH, "ann may not push to team/app", None),
 }
 

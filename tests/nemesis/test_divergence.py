@@ -12,7 +12,7 @@ WRONG = "apply.as_nobody_else error"
 pytestmark = pytest.mark.long
 
 
-@pytest.mark.expects_crash("has another state")
+@pytest.mark.expects_crash("has a different state")
 def test_divergence__the_node_with_another_state_stops(nodes):
     cluster = nodes(binary=harness.DEBUG)
     work = workload.Workload(cluster)
@@ -24,7 +24,7 @@ def test_divergence__the_node_with_another_state_stops(nodes):
         cluster.arm(node, WRONG)
         assert work.push_image(other), cluster.logs()
         assert cluster.wait_exit(node, 30) == harness.EXIT_FAIL_STOP, cluster.logs()
-        assert "the state of this node is not the cluster's" in cluster.log(node)
+        assert "the state of this node differs from the cluster's" in cluster.log(node)
         cluster.arm(node)
         caisson.wait_until(lambda n=other: work.push_image(n), 30, "the others go on")
         cluster.launch(node)
@@ -34,7 +34,7 @@ def test_divergence__the_node_with_another_state_stops(nodes):
         work.check()
 
 
-@pytest.mark.expects_crash("has another state|different state hashes")
+@pytest.mark.expects_crash("has a different state|different state hashes")
 def test_divergence__of_two_nobody_knows_who_is_right(nodes):
     """No majority is against either: both go on, and say it."""
     cluster = nodes(2, binary=harness.DEBUG)

@@ -97,7 +97,7 @@ def test_full__uploads_and_leadership_go_to_a_node_with_room(on_disks):
     uploads_begin_at(cluster, full, False)
     # With another node less, a push would find no room for its second copy.
     caisson.wait_until(
-        lambda: f"no room on node-{full}" in cluster.status(full)["can_lose_a_node"]["why"], 10,
+        lambda: f"no space on node-{full}" in cluster.status(full)["can_lose_a_node"]["why"], 10,
         "no node may be lost")
     assert not cluster.status(full)["can_lose_a_node"]["yes"]
     # Through the full node a push works as ever, and it serves what it cannot keep.
@@ -115,7 +115,7 @@ def test_full__uploads_and_leadership_go_to_a_node_with_room(on_disks):
     disks[full].fill_inodes()
     uploads_begin_at(cluster, full, False)
     cluster.push_image(full, "room/a", "files", "files")
-    caisson.wait_until(lambda: "files (inodes)" in cluster.log(full), 10, f"it is told\n{cluster.logs()}")
+    caisson.wait_until(lambda: "inodes are free on its disk" in cluster.log(full), 10, f"it is told\n{cluster.logs()}")
     # Nor does a node count as one with room that has bytes and no files: before the upload begins.
     second, last = (node for node in cluster.all() if node != full)
     disks[second].fill_inodes()
@@ -142,7 +142,7 @@ def test_full__everywhere_is_an_error_that_says_so_and_passes(on_disks):
         if message.startswith("the disks of 2 of the 3 nodes are full"):
             return False  # This one does not know yet that it is the third.
         # Of this node, or of the last one that was known to have room.
-        assert "takes no uploads" in message and f" {MARK} are kept free" in message
+        assert "is not accepting uploads" in message and f" {MARK} must remain free" in message
         # Not a byte under the mark, give or take what the log wrote meanwhile.
         return any(abs(int(word) - free_bytes(disks[node])) < MIB
                    for word in message.split() if word.isdigit())
@@ -166,7 +166,7 @@ def test_full__an_import_says_so_and_goes_on_when_there_is_room(on_disks):
         disks[1].fill(MARK // 4)
         caisson.wait_until(lambda: start_upload(cluster, 1).status == 507, 20, "no uploads")
         said = command.run(cluster, "import", hub.url, "--into", "moved", code=1, node=1)
-        assert "takes no uploads" in said, said
+        assert "is not accepting uploads" in said, said
         assert cluster.call(1, "/v2/_catalog").json()["repositories"] == []
         disks[1].free()
         uploads_begin_at(cluster, 1, True)
@@ -190,7 +190,7 @@ def test_full__a_cache_costs_no_push_its_place(on_disks):
             assert pulled.status == 200 and pulled.body == layer, (i, pulled.status)
             cluster.push_image(i % 3 + 1, "room/a", f"t{i}", f"pushed {i}")
             cluster.push_blob(i % 3 + 1, "room/a", random.Random(-i).randbytes(MIB // 4))
-        caisson.wait_until(lambda: any("images of remotes went" in cluster.log(node) for node in cluster.all()), 10,
+        caisson.wait_until(lambda: any("pulled images of remotes" in cluster.log(node) for node in cluster.all()), 10,
                            "an eviction")
         path = "/v2/hub/library/app/blobs/"
 
@@ -353,7 +353,7 @@ def test_full__a_refill_leaves_the_mark_free(on_disks):
     def waits():
         nonlocal least
         least = min(least, free_bytes(disks[3]))
-        return "repair waits on this node" in cluster.log(3)
+        return "repair is paused on this node" in cluster.log(3)
     caisson.wait_until(waits, 60, f"the rest waits\n{cluster.logs()}")
     for _ in range(20):
         waits()
@@ -382,7 +382,7 @@ def test_full__an_upload_ends_before_the_disk_is_full(on_disks):
                 sent += len(piece)
             answer = sock.recv(4096)
     assert room // 2 < sent < 4 * room, f"{sent} bytes were taken, and there was room for {room}"
-    assert answer == b"" or (b" 507 " in answer and b"make room" in answer), answer
+    assert answer == b"" or (b" 507 " in answer and b"free up space" in answer), answer
     assert free_bytes(disks[1]) > MARK // 2
     cluster.wait_answering(1)
 

@@ -221,7 +221,7 @@ def test_if_all_disks_are_slow_the_cluster_keeps_its_leader_and_serves(nodes, tm
         for node in cluster.all():
             assert readiness(cluster, node) == "ready\n", cluster.logs()
             assert cluster.call(node, "/v2/dev/app/manifests/before").status == 200
-        return all("the disk here is slow" in cluster.log(node) for node in cluster.all())
+        return all("this node's disk is slow: a write or a read" in cluster.log(node) for node in cluster.all())
 
     try:
         caisson.wait_until(serve_and_know, 30, "all notice")
@@ -240,10 +240,10 @@ def test_leadership_reaches_a_node_that_is_slow_to_vote_while_clients_write(clus
     faults(cluster, slow).sync_us = 700_000
     with concurrent.futures.ThreadPoolExecutor() as pool:
         moving = pool.submit(command.run, cluster, "cluster", "transfer-leader", f"node-{slow}")
-        caisson.wait_until(lambda: "handing leadership over" in cluster.log(leader), 30, "the transfer begins")
+        caisson.wait_until(lambda: "transferring leadership to" in cluster.log(leader), 30, "the transfer begins")
         wait_for_push(cluster, other, "meanwhile")
         assert f"node-{slow} leads now" in moving.result()
-    assert "nothing was heard" not in cluster.log(leader), "the vote kept the node from answering"
+    assert "nothing was received" not in cluster.log(leader), "the vote kept the node from answering"
 
 
 def test_a_node_goes_on_when_nobody_reads_its_log(nodes):
@@ -280,7 +280,7 @@ def test_a_node_behind_a_slow_link_catches_up():
         net.link(far, "2mbit")
         cluster.launch(far)
         caisson.wait_until(lambda: cluster.status(far)["node"]["applied_index"] >= goal, 60, "it has caught up")
-        assert "nothing was heard" not in cluster.log(cluster.leader()), "a busy link was closed as silent"
+        assert "nothing was received" not in cluster.log(cluster.leader()), "a busy link was closed as silent"
 
 
 def test_the_only_node_with_acknowledged_changes_says_so(nodes, tmp_path):

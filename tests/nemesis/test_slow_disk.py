@@ -85,6 +85,6 @@ def test_slow_disk__of_the_leader_hands_over(cluster):
     assert min(writes_take(cluster, other, 2)) > LATE / 2
     caisson.wait_until(lambda: writes_take(cluster, other, 1) and cluster.leader() != leader, 60,
                        f"another leads\n{cluster.logs()}")
-    assert "the disk here answers late" in cluster.log(leader)
+    assert "this node's disk is slow: the other nodes waited" in cluster.log(leader)
     caisson.wait_until(lambda: min(writes_take(cluster, other, 5)) < LATE / 2, 20,
                        "a write that waits for no slow disk")

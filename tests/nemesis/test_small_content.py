@@ -146,7 +146,7 @@ def test_small_content__a_broken_directory_stops_no_other_and_is_reported():
         cause = f"move a file into {shard}: Not a directory"
         assert f"node-2 cannot store copies: {cause}" in command.run(cluster, "doctor", code=1)
         assert command.run(cluster, "status", code=1).startswith(
-            ("NOT WELL: node-1 cannot store copies", "NOT WELL: node-2 cannot store copies"))
+            ("UNHEALTHY: node-1 cannot store copies", "UNHEALTHY: node-2 cannot store copies"))
         assert b"\ncaisson_repair_cannot_write 1\n" in cluster.call(2, "/metrics").body
 
         mend(1)

@@ -115,7 +115,7 @@ def test_a_clone_that_only_one_node_sees(cluster):
     with subprocess.Popen([*cluster.in_place(2), cluster.binary, "serve", "--config", cluster.dir / "twin.yaml"],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
-            wait_all_say(cluster, "two processes run as node-2", nodes=(3, 2, 1), seconds=30)
+            wait_all_say(cluster, "two processes are running as node-2", nodes=(3, 2, 1), seconds=30)
             alerts.wait_fires("CaissonCloneRuns", cluster, before)
         finally:
             process.kill()

@@ -17,6 +17,7 @@ def facts(keys, commands=()):
     does not list them. commands: the same for old spellings."""
     yield from _commands(commands)
     with contextlib.closing(caisson.Cluster(nodes=1)) as node:
+        assert not _is_key(node.dir / "key.yaml", "never_a_key"), "the error for an unknown key is not recognized"
         yield from (f"key {key}" for key in keys if _is_key(node.dir / "key.yaml", key))
         yield from _metrics(node.call(1, "/metrics").body.decode())
         for line in node.log(1).splitlines():
@@ -76,7 +77,8 @@ def _is_key(path, key):
     section, _, name = key.rpartition(".")
     path.write_text(f"{section}: {{{name}: [[]]}}" if section else f"{name}: [[]]")
     done = _run("serve", "--check", "--config", path)
-    return done.returncode != 0 and "there is no such key" not in done.stderr
+    # `make --of` runs earlier releases, which have the second wording.
+    return done.returncode != 0 and not re.search("unknown key|there is no such key", done.stderr)
 
 
 def _metrics(text):

@@ -447,7 +447,7 @@ static void test_stream__a_node_that_is_not_the_expected_one_is_refused(void **s
     world_connect(world, 3);
     world_run(world);
     assert_int_equal(world->client.error, ERROR_FOREIGN);
-    assert_non_null(strstr(world->client.text, "0000000000000001, not of 0000000000000003"));
+    assert_non_null(strstr(world->client.text, "0000000000000001, not to 0000000000000003"));
     assert_false(world->client.ready);
     world_close(world);
     free(world);
@@ -547,7 +547,7 @@ static void test_stream_listen__a_taken_address_is_an_error_and_leaves_nothing(v
         stream_listen(&second, &world->loop, world->address, false, 16, on_connection, &why),
         ERROR_BUSY);
     assert_int_equal(stream_address_is_free(world->address, &why), ERROR_BUSY);
-    assert_non_null(strstr(why.text, "another process does already"));
+    assert_non_null(strstr(why.text, "the address is already in use"));
     assert_int_equal(stream_address_is_free("127.0.0.1:0", &why), OK);
     world_close(world);
     free(world);

@@ -178,7 +178,7 @@ static void test_tls__a_pinned_ca_is_the_only_one(void **state)
     struct pair pair;
 
     pair_open(&pair, pin, greet);
-    assert_refused(&pair.client, "not the one that the token names");
+    assert_refused(&pair.client, "does not match the CA in the token");
     pair_close(&pair);
     /* Shows the pinned CA's certificate in its chain, but its own is not signed by it. */
     test_identity_make(&impostor, &fixture->ca, CLUSTER, 7);
@@ -265,7 +265,7 @@ static void test_tls__forged_certificates_are_refused_with_a_reason(void **state
         {make_expired, false, "expired"},
         {make_self_signed, true, "self-signed"},
         {make_server_only, false, "not meant for this use"},
-        {make_nameless, false, "not that of a node"},
+        {make_nameless, false, "not a node certificate"},
     };
     struct fixture *fixture = *state;
 
@@ -380,7 +380,7 @@ static void test_tls_context_open__says_what_is_wrong(void **state)
     options.key = buffer_view(&fixture->two.key);
     options.ca = buffer_view(&fixture->ca.certificate);
     assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
-    assert_non_null(strstr(why.text, "not that of the certificate"));
+    assert_non_null(strstr(why.text, "does not match the certificate"));
     options.key = buffer_view(&fixture->one.certificate);
     assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
     assert_non_null(strstr(why.text, "no PEM private key"));
@@ -400,11 +400,11 @@ static void test_tls_check_identity__sees_what_does_not_belong_together(void **s
     assert_int_equal(tls_check_identity(certificate, key, ca, &why), OK);
     assert_int_equal(tls_check_identity(certificate, buffer_view(&fixture->two.key), ca, &why),
                      ERROR_INVALID);
-    assert_non_null(strstr(why.text, "not that of the certificate"));
+    assert_non_null(strstr(why.text, "does not match the certificate"));
     assert_int_equal(
         tls_check_identity(certificate, key, buffer_view(&fixture->other_ca.certificate), &why),
         ERROR_INVALID);
-    assert_non_null(strstr(why.text, "as the CA signed it"));
+    assert_non_null(strstr(why.text, "signature on the certificate is not valid"));
     assert_int_equal(tls_check_identity(certificate, key, BYTES_NONE, &why), ERROR_INVALID);
     /* One letter of its base64, wherever it is: none is decoration. */
     for (size_t i = 40; i + 40 < certificate.size; i += 7) {

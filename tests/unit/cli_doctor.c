@@ -56,13 +56,13 @@ static void test_cluster__the_cause_comes_first(void **state)
     check_worst(CLUSTER(MEMBER("n1", ""), ", \"repair\": {\"lost_blobs\": 2}"),
                 "2 blobs have no good");
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"fsync_p99_us\": 900000"), ""),
-                "n2 is slow: one write in a hundred takes 900 ms");
+                "n2 is slow: its p99 write latency is 900 ms");
     check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true, \"free_bytes\": 10000, "
                         "\"total_bytes\": 1000000}",
                         ""),
                 "n1 is nearly full");
     check_worst(CLUSTER(MEMBER("n1", ""), ", \"node\": {\"kept_free_bytes\": 600000}"),
-                "n1 is full: it takes no uploads");
+                "n1 is full: it rejects uploads");
     check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true}",
                         ", \"node\": {\"kept_free_bytes\": 600000}"),
                 NULL);
@@ -119,11 +119,11 @@ static void test_cluster__an_election_is_no_loss(void **state)
 
     (void)state;
     check_worst(LEADERLESS(MEMBER("n2", "") "," MEMBER("n3", "")),
-                "the nodes are choosing a leader");
+                "the nodes are electing a leader");
     /* The cause comes first. */
     check_worst(LEADERLESS(MEMBER("n2", "") "," GONE("n3")), "n3 is not reachable");
     found = find(LEADERLESS(MEMBER("n2", "") "," GONE("n3")), cluster_find);
-    assert_non_null(strstr(found->list[1].what, "the nodes are choosing a leader"));
+    assert_non_null(strstr(found->list[1].what, "the nodes are electing a leader"));
     for (size_t i = 0; i < found->n; i++) {
         assert_null(strstr(found->list[i].fix, "recover"));
     }
@@ -189,7 +189,7 @@ static void test_others__what_does_not_answer_is_named(void **state)
     free(found);
     found =
         find("{\"directories\": [{\"name\": \"corp\", \"state\": \"silent\"}]}", directories_find);
-    assert_non_null(strstr(findings_worst(found)->what, "corp: it does not answer"));
+    assert_non_null(strstr(findings_worst(found)->what, "corp: it does not respond"));
     free(found);
     found = find("{\"directories\": [{\"name\": \"corp\", \"state\": \"answers\", \"problem\": "
                  "\"the password is wrong\"}]}",

@@ -403,7 +403,7 @@ static void test_layout_check__wants_the_signature_of_a_known_key(void **state)
     write_layout(&made);
     assert_int_equal(check(&made, NULL, NULL, &why), OK);
     assert_int_equal(check(&made, trust, NULL, &why), ERROR_DENIED);
-    assert_non_null(strstr(why.text, "no cluster signed it"));
+    assert_non_null(strstr(why.text, "it is not signed by a cluster"));
 
     sign_list(&made, private_key, key, "dev/web:1.0", image);
     write_layout(&made);

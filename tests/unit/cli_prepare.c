@@ -121,7 +121,7 @@ static const struct {
     {{'-', 'b', "ab", ""}, PREPARE_JOIN, B},
     {{'-', 'b', "a?", ""}, PREPARE_WAIT, "a node of cluster " B},
     {{'-', 'a', "A?", ""}, PREPARE_WAIT, "peer-1 runs in cluster " A ", but does not know"},
-    {{'-', 'a', "--", "0"}, PREPARE_WAIT, "Ways out"},
+    {{'-', 'a', "--", "0"}, PREPARE_WAIT, "reattach the old volumes"},
     {{'-', 'a', "", "0"}, PREPARE_WAIT, "delete the secret the-identity"},
     {{'-', '-', "--", "0a"}, PREPARE_WAIT, "unset cluster.id"},
     {{'-', 'a', "aa", "b"}, PREPARE_STOP, A ", but cluster.id is " B},
@@ -142,8 +142,8 @@ static const struct {
     /* Without the API server. */
     {{'-', 'u', "--", "0f"}, PREPARE_FOUND, ""},
     {{'-', 'u', "--", "0"}, PREPARE_WAIT, "cluster.found"},
-    {{'-', 'u', "--", "0"}, PREPARE_WAIT, "only when you delete it"},
-    {{'-', 'u', "--", "0fa"}, PREPARE_WAIT, "Ways out"},
+    {{'-', 'u', "--", "0"}, PREPARE_WAIT, "only after you delete it"},
+    {{'-', 'u', "--", "0fa"}, PREPARE_WAIT, "reattach the old volumes"},
     {{'-', 'u', "-a", "0f"}, PREPARE_JOIN, A},
     {{'-', 'u', "ab", ""}, PREPARE_WAIT, "two clusters"},
     {{'-', 'u', "ab", "oa"}, PREPARE_JOIN, B},
@@ -154,7 +154,7 @@ static const struct {
     {{'a', 'a', "?-", "ra"}, PREPARE_RECOVER, A},
     {{'a', 'a', "a-", "r"}, PREPARE_WAIT, "delete the pod peer-1"},
     {{'a', '?', "--", "r"}, PREPARE_WAIT, "waiting for Kubernetes"},
-    {{'a', '?', "--", "o"}, PREPARE_STOP, "gives up"},
+    {{'a', '?', "--", "o"}, PREPARE_STOP, "recovery.of replaces"},
     {{'a', 'b', "??", "r"}, PREPARE_STOP, B},
     {{'-', 'a', "a-", "o"}, PREPARE_WAIT, "waiting for peer-1"},
     {{'-', 'a', "--", "r"}, PREPARE_WAIT, "nothing can be recovered"},
@@ -168,10 +168,10 @@ static const struct {
     {{'-', '-', "--", "rka"}, PREPARE_RESTORE, A},
     {{'-', '-', "?-", "rk"}, PREPARE_WAIT, "peer-1:5200"},
     {{'-', '-', "b-", "rk"}, PREPARE_WAIT, "waiting for the secret"},
-    {{'-', 'b', "--", "rk"}, PREPARE_WAIT, "Ways out"},
+    {{'-', 'b', "--", "rk"}, PREPARE_WAIT, "reattach the old volumes"},
     {{'a', 'a', "--", "rk"}, PREPARE_STOP, "needs an empty volume"},
     {{'s', 'a', "--", "rk"}, PREPARE_RESTORE, A},
-    {{'s', 'a', "aa", ""}, PREPARE_STOP, "part of a restore"},
+    {{'s', 'a', "aa", ""}, PREPARE_STOP, "an incomplete restore"},
 };
 
 static void test_prepare_decide__follows_the_table(void **state)

@@ -118,7 +118,7 @@ static void test_spool_archive__finds_every_cut(void **state)
         packers[i](&packed, buffer_view(&plain));
         for (size_t size = 4; size < packed.size; size++) {
             assert_int_equal(unpack(bytes_of(packed.data, size), BYTES_NONE, &why), ERROR_CORRUPT);
-            assert_non_null(strstr(why.text, "cut short"));
+            assert_non_null(strstr(why.text, "truncated"));
         }
         buffer_append_string(&packed, "something else");
         assert_int_equal(unpack(buffer_view(&packed), BYTES_NONE, &why), ERROR_CORRUPT);

@@ -155,11 +155,11 @@ static void test_tar_read__refuses_bad_archives(void **state)
         enum error error;
         const char *word;
     } cases[] = {
-        {"../outside", 0, "", 0, ERROR_INVALID, "leads out"},
-        {"a/../../b", 0, "", 0, ERROR_INVALID, "leads out"},
-        {"/etc/passwd", 0, "", 0, ERROR_INVALID, "leads out"},
+        {"../outside", 0, "", 0, ERROR_INVALID, "points outside"},
+        {"a/../../b", 0, "", 0, ERROR_INVALID, "points outside"},
+        {"/etc/passwd", 0, "", 0, ERROR_INVALID, "points outside"},
         {"a", 156, "S", 1, ERROR_UNSUPPORTED, "sparse"},
-        {"a", 124, "77777777777", 11, ERROR_CORRUPT, "cut short"},
+        {"a", 124, "77777777777", 11, ERROR_CORRUPT, "truncated"},
         {"a", 124, "\x80\0\0\0\x7f\xff\xff\xff\xff\xff\xff\xff", 12, ERROR_CORRUPT, "damaged"},
         {"a", 124, "12x", 3, ERROR_CORRUPT, "damaged"},
     };
@@ -193,7 +193,7 @@ static void test_tar_read__says_when_the_end_is_missing(void **state)
     for (size_t size = TAR_BLOCK; size <= whole; size += 100) {
         archive.bytes.size = size;
         assert_int_equal(read_all(&archive), ERROR_CORRUPT);
-        assert_non_null(strstr(archive.why.text, "cut short"));
+        assert_non_null(strstr(archive.why.text, "truncated"));
     }
     end(&archive);
 }

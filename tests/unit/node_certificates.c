@@ -121,9 +121,9 @@ static void test_certificates__log_in_by_the_rule_for_their_uri(void **state)
 
     (void)state;
     start(&place);
-    assert_refused(&place, &place.one, "no issuer of certificates");
+    assert_refused(&place, &place.one, "no certificate issuer");
     put_issuer(&place, "aside", &place.other_ca);
-    assert_refused(&place, &place.one, "vouches for it");
+    assert_refused(&place, &place.one, "not signed by a trusted CA");
     put_issuer(&place, "mesh", &place.ca);
     assert_refused(&place, &place.one, "fits");
     put_rule(&place, "web", "mesh", "{\"uri\":\"" URI_1 "\"}");
@@ -160,7 +160,7 @@ static void test_certificates__what_is_known_ends_with_its_reasons(void **state)
     assert_true(check(&place, &login, &place.one, now_ms));
     put_issuer(&place, "mesh", &place.other_ca);
     assert_false(counts(&place, &login, now_ms));
-    assert_refused(&place, &place.one, "vouches for it");
+    assert_refused(&place, &place.one, "not signed by a trusted CA");
     /* So does a refusal. */
     assert_false(check(&place, &login, &place.one, now_ms));
     assert_false(counts(&place, &login, now_ms + CERTIFICATE_CHECK_MS));

@@ -126,7 +126,7 @@ static void test_config__names_where_others_reach_it(void **state)
     assert_string_equal(config.advertise, "registry.example:443");
     expect_error("address: node-1.example:5000\n", ":1: ", "without a port");
     expect_error("address: 0.0.0.0\n", ":1: ", "without a port");
-    expect_error("raft_listen: node-1.example:5100\n", ":1: ", "no IP address");
+    expect_error("raft_listen: node-1.example:5100\n", ":1: ", "not an IP address");
 }
 
 static void test_config__open_is_a_boolean_or_loopback(void **state)
@@ -225,27 +225,27 @@ static void test_config__a_certificate_comes_from_one_place(void **state)
     expect_unfit("acme: {directory: 'https://ca.example', names: [one.example, 10.1.2.3]}",
                  "not 10.1.2.3");
     expect_unfit("acme: {directory: 'https://ca.example', names: [one.example], eab_key_id: a}",
-                 "come together");
+                 "must be set together");
     expect_unfit("acme: {directory: 'https://ca.example', names: [one.example]}\n"
                  "tls: {certificate: /dev/null, key: /dev/null}",
-                 "leave one");
+                 "remove one");
 }
 
 static void test_config__errors_name_line_and_key(void **state)
 {
     (void)state;
     expect_error("workers: 2\nlissten: 127.0.0.1:1\n", ":2: ", "lissten");
-    expect_error("workers: 2\nlissten: 127.0.0.1:1\n", "known here: ", "raft_listen");
+    expect_error("workers: 2\nlissten: 127.0.0.1:1\n", "the valid keys are: ", "raft_listen");
     expect_error("open: true\n\nopen: false\n", ":3: ", "open: is given twice");
     expect_error("workers: many\n", ":1: ", "workers: must be a whole number");
     expect_error("workers: 0\n", ":1: ", "from 1 to 64");
     expect_error("workers: [1]\n", ":1: ", "single value");
     expect_error("open: yes\n", ":1: ", "true or false");
-    expect_error("a: b\n", ":1: ", "no such key");
+    expect_error("a: b\n", ":1: ", "unknown key");
     expect_error("join:\n  tokn: x\n", ":2: ", "join.tokn");
-    expect_error("join:\n  tokn: x\n", "known here: ", "token, token_file, secret_file, peers");
+    expect_error("join:\n  tokn: x\n", "the valid keys are: ", "token, token_file, secret_file, peers");
     expect_error("join: x\n", ":1: ", "mapping");
-    expect_error("join.token: x\n", ":1: ", "no such key");
+    expect_error("join.token: x\n", ":1: ", "unknown key");
     expect_error("join:\n  peers: 10.0.0.1:1\n", ":2: ", "list");
     expect_error("join:\n  peers:\n    - nonsense\n", ":3: ", "join.peers");
     expect_error("listen: localhost:5000\n", ":1: ", "listen");
@@ -262,8 +262,8 @@ static void test_config__errors_name_line_and_key(void **state)
     expect_error("open: true\n---\nlisten: 127.0.0.1:1\n", ":3: ", "second document");
     expect_error("open: true\n---\n]\n", ":3: ", "");
     expect_error("open: true\nname: null\n", ":2: ", "name: must not be empty");
-    expect_error("lissten: 127.0.0.1:1\n", ":1: ", "is it listen that you mean?");
-    expect_error("join:\n  tokn: x\n", ":2: ", "is it join.token that you mean?");
+    expect_error("lissten: 127.0.0.1:1\n", ":1: ", "did you mean listen?");
+    expect_error("join:\n  tokn: x\n", ":2: ", "did you mean join.token?");
 }
 
 static void test_config__missing_directory_and_file_are_named(void **state)

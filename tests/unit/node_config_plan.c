@@ -288,7 +288,7 @@ static void test_config_plan__removes_only_what_its_kinds_lack(void **state)
     check_plan(&fixture, "{\"groups\": []}", true, "remove the group web");
     check_plan(&fixture, "{\"users\": [{\"name\": \"admin\"}]}", true, "remove the user ann");
     assert_int_equal(plan_of(&fixture, "{\"users\": []}", true, &plan, &why), ERROR_CONFLICT);
-    assert_non_null(strstr(why.text, "would remove you"));
+    assert_non_null(strstr(why.text, "would delete your own user"));
     config_plan_release(&plan);
     fixture_end(&fixture);
 }
@@ -307,7 +307,7 @@ static void test_config_plan__nobody_takes_the_own_right_to_administer(void **st
     check_plan(&fixture, right, false, "");
     assert_int_equal(plan_of(&fixture, "{\"users\": [{\"name\": \"admin\"}]}", false, &plan, &why),
                      ERROR_CONFLICT);
-    assert_non_null(strstr(why.text, "the right to administer"));
+    assert_non_null(strstr(why.text, "your admin permission"));
     config_plan_release(&plan);
     fixture_end(&fixture);
 }
@@ -336,7 +336,7 @@ static void test_config_plan__names_what_is_wrong(void **state)
     } cases[] = {
         {"{\"group\": []}", "is it groups that"},
         {"{\"groups\": [{\"name\": \"web\", \"member\": []}]}", "the group web: "},
-        {"{\"users\": [{\"name\": \"ann\"}, {\"name\": \"ann\"}]}", "ann is there twice"},
+        {"{\"users\": [{\"name\": \"ann\"}, {\"name\": \"ann\"}]}", "ann appears twice"},
         {"{\"users\": [{\"name\": 7}]}", "users, entry 1"},
         {"{\"untagged\": [{}]}", "30d"},
         {"{\"leases\": [{\"lease\": \"1s\"}]}", "pushes fail"},

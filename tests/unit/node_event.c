@@ -254,7 +254,7 @@ static void test_event__patterns_of_no_type_are_refused(void **state)
     assert_int_equal(event_pattern_check(text_of("tag.removed"), &why), ERROR_INVALID);
     assert_int_equal(event_pattern_check(BYTES_NONE, &why), ERROR_INVALID);
     assert_int_equal(event_pattern_check(text_of("image.taged"), &why), ERROR_INVALID);
-    assert_non_null(strstr(why.text, "do you mean image.tagged?"));
+    assert_non_null(strstr(why.text, "did you mean image.tagged?"));
 }
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)

@@ -360,7 +360,7 @@ static void test_server__methods_are_written_in_capitals(void **state)
     (void)state;
     talk(&server, "patch /hello HTTP/1.1\r\n" H "\r\nGET /hello HTTP/1.1\r\n" H "\r\n");
     assert_true(bytes_starts_with(buffer_view(&answer), BYTES_LITERAL("HTTP/1.1 501 ")));
-    assert_answer("in capitals");
+    assert_answer("in upper case");
     assert_int_equal(occurrences("HTTP/1.1 "), 1);
 }
 

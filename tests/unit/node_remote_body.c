@@ -73,21 +73,21 @@ static void test_remote_body__says_what_is_wrong(void **state)
     } cases[] = {
         {"{}", "needs an upstream"},
         {"{\"preset\": \"acr\"}", "needs an upstream"},
-        {"{\"preset\": \"dockerhub\"}", "is none of docker-hub, ghcr"},
-        {"{\"upstream\": \"hub\"}", "upstream is a URL"},
+        {"{\"preset\": \"dockerhub\"}", "is not one of docker-hub, ghcr"},
+        {"{\"upstream\": \"hub\"}", "upstream must be a URL"},
         {"{\"upstream\": \"http://a.example:/\"}", "not http://a.example:"},
         {"{\"upstream\": \"http://a.example:/team\"}", "not http://a.example:/team"},
         {"{\"upstream\": \"http://a.example:five\"}", "not http://a.example:five"},
         {"{\"preset\": \"quay\", \"speed\": 1}", "speed"},
-        {"{\"preset\": \"quay\", \"fresh\": 60}", "fresh is a time"},
+        {"{\"preset\": \"quay\", \"fresh\": 60}", "fresh must be a duration"},
         {"{\"preset\": \"quay\", \"fresh\": \"soon\"}", "fresh"},
         {"{\"preset\": \"quay\", \"fresh\": \"0s\"}", "fresh"},
         {"{\"preset\": \"quay\", \"rate\": \"fast\"}", "rate"},
         {"{\"preset\": \"quay\", \"keep\": {\"days\": 3}}", "days"},
-        {"{\"preset\": \"quay\", \"allow\": \"library/**\"}", "allow is a list"},
+        {"{\"preset\": \"quay\", \"allow\": \"library/**\"}", "allow must be a list"},
         {"{\"preset\": \"quay\", \"credentials\": \"../etc/passwd\"}", "not a path"},
         {"{\"preset\": \"quay\", \"remote\": \"y\"}", "is called x here"},
-        {"{\"preset\": \"quay\", \"name\": \"y\"}", "names do not change"},
+        {"{\"preset\": \"quay\", \"name\": \"y\"}", "names cannot be changed"},
     };
     struct catalog_fixture fixture;
 

@@ -172,7 +172,7 @@ static void test_send__repeats_only_what_may_pass(void **state)
     (void)state;
     start("", replies);
     assert_int_equal(get("busy", 0, 0), S3_UNAVAILABLE);
-    assert_string_equal(world.why.text, "it answered 503 SlowDown");
+    assert_string_equal(world.why.text, "it responded with status 503 SlowDown");
     assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 3);
     assert_int_equal(get("closed", 0, 0), S3_REFUSED);
     assert_int_equal(get("none", 0, 0), S3_BARE_404);

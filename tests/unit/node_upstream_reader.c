@@ -81,7 +81,7 @@ static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **state)
         enum error error;
     } rows[] = {{"shut", "; give --login", ERROR_UNAUTHORIZED},
                 {"denied", "the source refuses", ERROR_DENIED},
-                {"page", "something else than a list", ERROR_INVALID},
+                {"page", "a response that is not a list", ERROR_INVALID},
                 {"none", "404", ERROR_NOT_FOUND},
                 {"a/../shut", "cannot be a name", ERROR_INVALID},
                 {"a?b", "cannot be a name", ERROR_INVALID},

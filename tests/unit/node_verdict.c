@@ -81,7 +81,7 @@ static void test_verdict__three_healthy_nodes_are_needed(void **state)
     view.log.has_quorum = false;
     check(VERDICT_NO, 1, "no quorum now");
     begin(2);
-    check(VERDICT_NO, 0, "2 voting members");
+    check(VERDICT_NO, 0, "2 voting nodes");
     begin(3);
     told(2)->is_leaving = true;
     check(VERDICT_NO, 1, "n2 is stopping");
@@ -114,10 +114,10 @@ static void test_verdict__without_fresh_reports_it_is_unknown(void **state)
     check(VERDICT_UNKNOWN, 1, "n2 has not reported its health");
     begin(3);
     told(3)->reported_ms_ago = VERDICT_REPORT_COUNTS_MS + 1;
-    check(VERDICT_UNKNOWN, 1, "n3 has not reported lately");
+    check(VERDICT_UNKNOWN, 1, "n3 has not recently reported");
     begin(3);
     told(3)->reaches &= ~bit(2);
-    check(VERDICT_UNKNOWN, 1, "n3 has not said yet whether it reaches n2");
+    check(VERDICT_UNKNOWN, 1, "n3 has not reported yet whether it reaches n2");
     view.single = 1;
     check(VERDICT_NO, 1, "on one node only");
 }
@@ -178,13 +178,13 @@ static void test_verdict__troubles_of_other_nodes_count(void **state)
     (void)state;
     begin(3);
     told(2)->troubles = TROUBLE_SEES_CLONE | TROUBLE_ABOUT(3);
-    check(VERDICT_NO, 1, "two processes run as n3");
+    check(VERDICT_NO, 1, "two processes are running as n3");
     told(2)->troubles = TROUBLE_CANNOT_WRITE;
     check(VERDICT_NO, 1, "n2 cannot store copies");
     told(2)->troubles = TROUBLE_STATES_DIFFER;
     check(VERDICT_NO, 1, "different metadata");
     told(2)->troubles = TROUBLE_NO_INODES;
-    check(VERDICT_NO, 1, "no room on n2");
+    check(VERDICT_NO, 1, "no space on n2");
     begin(4);
     told(2)->free_bytes = 9;
     check(VERDICT_YES, 1, "all 4 voters");
@@ -198,11 +198,11 @@ static void test_verdict__only_new_content_may_lack_a_copy(void **state)
     begin(3);
     view.under_replicated = 5;
     view.under_replicated_ms = 60000;
-    check(VERDICT_YES, 0, "only new blobs wait");
+    check(VERDICT_YES, 0, "only new blobs are waiting");
     view.under_replicated = 5000;
     check(VERDICT_NO, 1, "5000 blobs have fewer copies");
     view.under_replicated_ms = 2000;
-    check(VERDICT_YES, 0, "only new blobs wait");
+    check(VERDICT_YES, 0, "only new blobs are waiting");
     told(3)->troubles = TROUBLE_IN_ARREARS;
     check(VERDICT_NO, 1, "fewer copies");
     told(3)->troubles = TROUBLE_REPAIR_FULL;
@@ -219,7 +219,7 @@ static void test_verdict__problems_beyond_the_list_count(void **state)
     for (size_t node = 1; node <= CONSENSUS_MEMBERS_MAX; node++) {
         told(node)->reaches = bit(node);
     }
-    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not said");
+    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not reported yet");
     cut(15, 16);
     check(VERDICT_NO, VERDICT_PROBLEMS_MAX, "n15 and n16");
     assert_int_equal(view.verdict.counts[PROBLEM_LOG_LINK], 1);

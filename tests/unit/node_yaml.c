@@ -121,16 +121,16 @@ static void test_yaml__errors_name_the_line(void **state)
     (void)state;
     expect_error(BYTES_NONE, "the file is empty");
     expect_error(BYTES_LITERAL("# nothing\n"), "the file is empty");
-    expect_error(BYTES_LITERAL("a: 1\nb: 2\na: 3\n"), "line 3: the key \"a\" is there twice");
+    expect_error(BYTES_LITERAL("a: 1\nb: 2\na: 3\n"), "line 3: the key \"a\" appears twice");
     expect_error(BYTES_LITERAL("a: 1\n---\nb: 2\n"), "line 3: a second document");
     expect_error(BYTES_LITERAL("a: 1\n---\n]\n"), "line 3: ");
     expect_error(BYTES_LITERAL("a:\n\t- b\n"), "line 2: ");
     expect_error(BYTES_LITERAL("a: b\nc: \xe4\n"), "line 2, column 4 has a byte that is not UTF-8");
-    expect_error(BYTES_LITERAL("a: 1\nb: \"\\0\"\n"), "line 2: a text must not hold");
-    expect_error(BYTES_LITERAL("value: .inf\n"), "line 1: JSON has no such number");
+    expect_error(BYTES_LITERAL("a: 1\nb: \"\\0\"\n"), "line 2: a string must not contain");
+    expect_error(BYTES_LITERAL("value: .inf\n"), "line 1: JSON cannot represent this number");
     expect_error(BYTES_LITERAL("a: !secret x\n"), "line 1: this tag");
     expect_error(BYTES_LITERAL("a: !!int x\n"), "line 1: this tag");
-    expect_error(BYTES_LITERAL("? [a]\n: b\n"), "line 1: a key must be plain text");
+    expect_error(BYTES_LITERAL("? [a]\n: b\n"), "line 1: a key must be a plain string");
     expect("--- \na: 1\n...\n---\n", "{\"a\":1}");
 }
 

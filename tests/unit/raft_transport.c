@@ -97,7 +97,7 @@ static void test_transport__another_node_at_the_address_is_refused(void **state)
 
     transport_connect(world->one.transport, 3, world->two.address);
     RUN_UNTIL(&world->loop,
-              strstr(peer_of(&world->one, &(struct node){.id = 3}).error, "not of") != NULL);
+              strstr(peer_of(&world->one, &(struct node){.id = 3}).error, ", not to ") != NULL);
     assert_false(peer_of(&world->one, &(struct node){.id = 3}).up);
     assert_int_equal(world->one.ups, 0);
 }
