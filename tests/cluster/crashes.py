@@ -26,11 +26,12 @@ KEPT_LOGS = pathlib.Path(os.environ.get("CAISSON_TEST_LOGS") or
                          pathlib.Path(__file__).resolve().parents[2] / "build" / "test-logs").absolute()
 IS_SANITIZED = os.environ.get("CAISSON_SANITIZED") == "1"
 FATAL_LINE = re.compile(r"caisson: \w+ failed: .*:\d+\)|ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"
-                        r":\d+: runtime error: |has another state than this node|"
+                        r":\d+: runtime error: |has a different state from this node|"
                         # Bash prints a process id before the name of the signal, and dash prints only the name.
                         r"(: line \d+:|^) +\d+ (Segmentation fault|Bus error|Aborted)  |"
                         r"^(Segmentation fault|Bus error)( \(core dumped\))?$")
-FATAL_WORDS = (" failed: ", "Sanitizer", "runtime error", "another state", "Segmentation fault", "Bus error", "Aborted")
+FATAL_WORDS = (" failed: ", "Sanitizer", "runtime error", "different state",
+               "Segmentation fault", "Bus error", "Aborted")
 # Exit codes are those of subprocess: minus the number of the signal for a process that a signal ended.
 CRASH_CODES = {-signal.SIGABRT, -signal.SIGBUS, -signal.SIGFPE, -signal.SIGILL, -signal.SIGSEGV, -signal.SIGTRAP}
 UNKNOWN = 256  # Stands for the exit code of a process that no parent of ours waited for.

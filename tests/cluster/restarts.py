@@ -74,6 +74,6 @@ def lost_writes(cluster, acknowledged):
 def hands_over(cluster, node, since):
     """Checks that the node stopped, and that a leader handed over first. The leader may change
     at any time."""
-    before, _, _ = cluster.log(node).rpartition("log closes at")
-    roles = re.findall(r"term \d+: (this member leads|following|no leader)", before)
-    return "handing leadership over" in before[since:] or roles[-1] != "this member leads"
+    before, _, _ = cluster.log(node).rpartition("log closed at")
+    roles = re.findall(r"term \d+: (this node is the leader|following|no leader)", before)
+    return "transferring leadership" in before[since:] or roles[-1] != "this node is the leader"
