@@ -382,7 +382,7 @@ def test_a_scrub_finds_what_nobody_reads(damaged_cluster, run, tmp_path):
     caisson.wait_until(whole, 60, f"node 2 is whole again\n{cluster.logs()}")
     cluster.wait_copies()
     caisson.wait_until(lambda: scrub_of(cluster, 2)["pass"]["healed"] == 4, 10, "and said so")
-    assert "4 of them healed" in run("scrub", "show", *login).stdout
+    assert "4 of them repaired" in run("scrub", "show", *login).stdout
     # Every node's audit trail names the node that found it.
     told = {entry["details"]["digest"]: (entry["kind"], entry["details"]["node"])
             for kind in ("copy.damaged", "copy.missing")

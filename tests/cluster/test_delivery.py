@@ -166,7 +166,7 @@ def test_a_test_is_sent_at_once_and_changes_nothing(new_hook, form):
     assert result == {"delivered": True, "status": 200, "error": None, "milliseconds": result["milliseconds"]}
     hook.receiver.behave = Answer(400, f"Cannot POST /{HIDDEN}".encode())
     result = hook.test()
-    assert (result["delivered"], result["status"], result["error"]) == (False, 400, "it answered with status 400")
+    assert (result["delivered"], result["status"], result["error"]) == (False, 400, "it responded with status 400")
     first, second = hook.receiver.wait(2)
     assert first.id != second.id and first.is_signed_by(SECRET)
     assert first.json == {"events": []} if form == "docker-registry" else hook.name.encode() in first.body

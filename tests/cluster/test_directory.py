@@ -79,7 +79,7 @@ def test_a_name_that_somebody_has_is_never_taken_over(company):
     assert robot.status == 201, robot
     for login in (("admin", "admin-secret"), add_developer(server, "rob")):
         answer = log_in(cluster, login)
-        assert answer.status == 403 and "belongs to somebody else" in answer.error()[1], answer
+        assert answer.status == 403 and "belongs to another account" in answer.error()[1], answer
     assert cluster.call(1, "/api/v1/users").status == 200
 
 

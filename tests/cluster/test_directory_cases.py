@@ -201,7 +201,7 @@ def test_three_hundred_groups(company):
                   f"team-{number}/**")
     answer = cluster.call(1, "/api/v1/directories/corp/test", "POST", {"user": "gina"}).json()
     assert {group["group"] for group in answer["groups"]} == {"team-7", "team-299"}, answer
-    assert any("in 300 groups, 2 of which count" in step["result"] for step in answer["steps"]), answer
+    assert any("in 300 groups, 2 of which are mapped" in step["result"] for step in answer["steps"]), answer
     gina = ("gina", "gina-secret")
     assert [may_push(cluster, 2, gina, f"team-{number}/web") for number in (7, 8, 299)] == [True, False, True]
     map_group(cluster, "loop", "corp", f"cn=loop-b,{slapd.GROUPS}", ["pull", "push"], "loop/**")
@@ -297,7 +297,7 @@ def test_the_directory_is_down_for_three_nodes(company):
             assert may_push(cluster, node, ALICE, "dev/web")
             refused = cluster.call(node, pipelines.PROMOTIONS + "/none/approvals", "POST", {"decision": "approve"},
                                    auth=ALICE)
-            assert refused.status == 503 and "does not answer" in refused.error()[1], refused
+            assert refused.status == 503 and "is not responding" in refused.error()[1], refused
             refused = log_in(cluster, ("carol", "carol-secret"), node)
             assert refused.status == 503 and "the directory corp" in refused.error()[1], refused
     finally:

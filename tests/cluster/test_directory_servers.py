@@ -65,7 +65,7 @@ def test_who_is_removed_and_made_anew_is_somebody_else(company):
     wait_until(lambda: log_in(cluster, carol).status == 401, 20, "carol has left")
     server.change(server.person("carol", "carol-anew"))
     answer = log_in(cluster, ("carol", "carol-anew"))
-    assert answer.status == 403 and "belongs to somebody else" in answer.error()[1], answer
+    assert answer.status == 403 and "belongs to another account" in answer.error()[1], answer
 
 
 def test_a_hidden_lock_is_not_taken_for_none(company):

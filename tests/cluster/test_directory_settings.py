@@ -136,8 +136,8 @@ def test_a_group_that_the_directory_spells_differently_is_named(company):
 def test_the_test_refuses_whom_a_login_refuses(company):
     cluster, server = company
     for name, lines, status, word in (
-            ("admin", "add: description\ndescription: x", 403, "belongs to somebody else"),
-            ("eve", "add: pwdEndTime\npwdEndTime: 20200101000000Z", 401, "has ended"),
+            ("admin", "add: description\ndescription: x", 403, "belongs to another account"),
+            ("eve", "add: pwdEndTime\npwdEndTime: 20200101000000Z", 401, "has expired"),
             ("sam", "add: objectClass\nobjectClass: shadowAccount\n-\nadd: shadowExpire\nshadowExpire: 1",
              401, "ended")):
         login = add_developer(server, name)
@@ -182,7 +182,7 @@ def test_one_hidden_person_is_reported_and_stops_nobody(company, run):
     key, _ = (key_of(cluster, add_developer(server, name)) for name in ("pia", "pia-peer"))
     server.hide("pwdAccountLockedTime", entry=f"uid=pia,{slapd.PEOPLE}")
     try:
-        wait_until(lambda: "whether 1 of its people" in cluster.log(1), 20, "a recheck")
+        wait_until(lambda: "whether 1 of its users" in cluster.log(1), 20, "a recheck")
         wait_until(lambda: state_of(cluster) == "answers", 20, "the directory counts as working")
         doctor = run("doctor", env=as_admin(cluster))
         assert doctor.returncode != 0 and "uid=pia," in doctor.stdout, doctor
@@ -218,7 +218,7 @@ def test_a_password_that_must_be_changed_does_not_log_in(company, name, rules, s
         server.hide()
 
 
-@pytest.mark.parametrize("hidden, reason", [(["objectClass"], "sees nobody"),
+@pytest.mark.parametrize("hidden, reason", [(["objectClass"], "sees no user"),
                                             (["member", "uniqueMember", "memberUid"], "deleted on purpose")])
 def test_an_empty_answer_is_an_outage(company, run, hidden, reason):
     cluster, server = company
@@ -226,7 +226,7 @@ def test_an_empty_answer_is_an_outage(company, run, hidden, reason):
     key = key_of(cluster, known)
     server.hide(*hidden)
     try:
-        wait_until(lambda: any("looked up again" in line and reason in line for line in cluster.log(1).splitlines()),
+        wait_until(lambda: any("cannot be rechecked" in line and reason in line for line in cluster.log(1).splitlines()),
                    10, "the recheck fails")
         assert cluster.call(1, "/v2/dev/none/tags/list", auth=key).status == 404
         refused = log_in(cluster, new)

@@ -48,7 +48,7 @@ def bad_bodies(document, schema, body, path=()):
     for name, member in schema.get("properties", {}).items():
         for wrong in INPUTS[resolve(document, member).get("type")]:
             yield name, changed(body, (*path, name), wrong)
-        yield f"is it {name} that", changed(body, (*path, name + "q"), 1)
+        yield f"did you mean {name}?", changed(body, (*path, name + "q"), 1)
         if name in inner(body, path):
             yield from bad_bodies(document, member, body, (*path, name))
     if "additionalProperties" in schema:
@@ -113,7 +113,7 @@ def test_what_clients_send_beside_it_is_taken(cluster):
     shown = cluster.call(2, f"{API}/users/{name}").json()
     assert put_json(cluster, 3, f"{API}/users/{name}", shown).status == 200
     renamed = put_json(cluster, 3, f"{API}/users/{name}", {**shown, "name": "other"})
-    assert renamed.status == 400 and "names do not change" in renamed.error()[1], renamed
+    assert renamed.status == 400 and "names cannot be changed" in renamed.error()[1], renamed
     assert cluster.call(1, f"{API}/users/{name}", "DELETE").status == 204
     quota = {"repositories": "nowhere/**", "max_bytes": 5000, "max_tags": None}
     assert put_json(cluster, 1, f"{API}/quotas", quota).json() == quota
@@ -148,7 +148,7 @@ stages:
 @pytest.mark.parametrize("text, words", [
     ("", "the file is empty"), ("# later\n", "the file is empty"),
     ("pipeline: shop\npipeline: shop\n", "line 2"), ("pipeline: shop\n---\npipeline: shop\n", "line 3"),
-    (PIPELINE.format(gate="size, maxImages: 1GiB"), "is it maxImage that you mean?")])
+    (PIPELINE.format(gate="size, maxImages: 1GiB"), "did you mean maxImage?")])
 def test_files_that_are_refused(run, tmp_path, text, words):
     path = tmp_path / "shop.yaml"
     path.write_text(text)

@@ -285,7 +285,7 @@ def test_what_cannot_be_done_says_why(run, login, cluster):
     done = run("drill", "partition", "--cluster-dir", cluster.dir, *login)
     assert done.returncode == 1 and "--local" in done.stderr
     done = run("drill", "hang-disk", "--cluster-dir", cluster.dir, *login)
-    assert done.returncode == 1 and "--local run by root" in done.stderr
+    assert done.returncode == 1 and "--local as root" in done.stderr
     assert run("drill", "earthquake").returncode == 64
     assert run("drill", "--hold", "soon").returncode == 64
     assert run("drill", "--local", "--hook", "x").returncode == 64
@@ -326,7 +326,7 @@ def test_a_node_that_cannot_be_mended_is_told_of(binary, login, tmp_path, refusa
         last = drill.stdout.read().splitlines()[-1]
         assert drill.wait(60) == 1 and "interrupted" in last
     assert log.read_text().split() == ["pause"] + ["resume"] * min(refusals + 1, 3)
-    assert bool(re.search(r"node-\d was not mended after pause: .*exit code 3", last)) == \
+    assert bool(re.search(r"node-\d was not repaired after pause: .*exit code 3", last)) == \
         (refusals > 2), last
 
 
@@ -400,7 +400,7 @@ def test_no_canary_is_promoted(run, login, cluster):
     assert run("virtual", "create", "auto-all", "--member", "auto-dev", "--push", "auto-dev", *login).returncode == 0
     for arguments in (("auto-dev/web",), ("auto-dev/web", "--dry-run"), ("auto-old",), ("auto-all/web",)):
         done = drill(*arguments)
-        assert done.returncode == 1 and "to the stage prod: give --repository" in done.stderr, done
+        assert done.returncode == 1 and "to the stage prod: specify a --repository" in done.stderr, done
     assert cluster.call(1, "/v2/auto-dev/web/tags/list").status == 404
     stages[1]["tags"] = {"version": "semver"}
     assert drill("auto-dev/web", "--dry-run").returncode == 0
@@ -433,7 +433,7 @@ def test_a_drill_says_what_it_waits_for(binary, login, cluster):
     finally:
         cluster.start()
         cluster.wait_ready()
-    assert "wait up to 30 s for the cluster to be well: " in said and "node-" in said
+    assert "wait up to 30 s for the cluster to be healthy: " in said and "node-" in said
 
 
 def gated(cluster):
@@ -483,7 +483,7 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
     old = {key: value for key, value in one["report"].items() if key != "proven"}
     assert cluster.call(1, "/api/v1/drills", "POST", old).status == 201
     assert "unproven" in run("drill", "list", *login).stdout
-    assert "without proof" in run("drill", "show", "latest", *login).stdout
+    assert "unproven: " in run("drill", "show", "latest", *login).stdout
     cluster.push_image(1, "drill-dev/web", "1.0", "drill-old")
     again = promote(cluster, 1)
     assert again.status == 412 and "DRILL_UNPROVEN" in again.body.decode(), again

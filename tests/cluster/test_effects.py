@@ -270,7 +270,7 @@ def test_a_robot_without_its_person_is_shown(cluster, name):
     assert cluster.call(1, robot).json()["person_removed"]
     for kind in ("robot", "user"):
         assert f"{name} (removed)" in command.run(cluster, kind, "list")
-    assert "whose person was removed" in command.run(cluster, "doctor", code=1)
+    assert "whose responsible user was removed" in command.run(cluster, "doctor", code=1)
     command.run(cluster, "user", "update", f"{name}-ci", "--person", cluster.admin[0])
     assert "person_removed" not in cluster.call(1, robot).json()
 

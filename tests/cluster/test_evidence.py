@@ -296,7 +296,7 @@ def test_the_evidence_of_a_large_index_is_cut_and_says_so(cluster, keys):
     assert cluster.put_manifest(1, shop.repository, "all", index, caisson.INDEX).status == 201
     found = cluster.call(1, f"/api/v1/digests/{caisson.digest_of(index)}").json()
     assert found["is_platform_evidence_cut"] and 100 < len(found["platform_evidence"]) < 120
-    assert "its other images is left out" in command.run(cluster, "image", "show", f"{shop.repository}:all", node=1)
+    assert "its other images is omitted" in command.run(cluster, "image", "show", f"{shop.repository}:all", node=1)
 
 
 def test_keys_that_cannot_be_read_are_refused_with_the_pipeline(cluster, run, tmp_path):

@@ -80,7 +80,7 @@ def test_the_next_file_has_only_what_is_new(cluster, other, image, at, tmp_path)
     at(cluster, "export", image, "--to", first)
     cluster.push_image(1, image, "2.0", image + "new")
     said = at(cluster, "export", image, "--to", second, "--since", first)
-    assert "left out" in said
+    assert "omitted (already in" in said
     key = tmp_path / "key"
     key.write_text(at(cluster, "signing-key"))
     with tarfile.open(second) as tar:
@@ -132,7 +132,7 @@ def test_a_pattern_passes_over_what_lacks_the_tag(cluster, at, tmp_path):
     folder, bundle = f"gap/some-{os.getpid()}", tmp_path / "bundle.tar"
     cluster.push_image(1, f"{folder}/a", "1.3", folder)
     cluster.push_image(1, f"{folder}/b", "1.4", folder)
-    assert "chooses no image" in at(cluster, "export", f"{folder}/b", f"{folder}/**:2", "--to", bundle, code=1)
+    assert "matches no image" in at(cluster, "export", f"{folder}/b", f"{folder}/**:2", "--to", bundle, code=1)
     assert "no such image" in at(cluster, "export", f"{folder}/b", f"{folder}/a:1.4", "--to", bundle, code=1)
     assert not bundle.exists()
     said = json.loads(at(cluster, "export", f"{folder}/**:1.4", f"{folder}/b", "--to", bundle, "-o", "json"))
@@ -157,7 +157,7 @@ def damage(content):
 
 @pytest.mark.parametrize("what, words", [
     ("cut", "cut short"), ("layer", "damaged"), ("list", "changed after it was signed"), ("name", "signed"),
-    ("link", "is a link"), ("outside", "leads out"), ("another key", "--trust"), ("missing", "missing"),
+    ("link", "is a link"), ("outside", "points outside"), ("another key", "--trust"), ("missing", "missing"),
 ])
 def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, words):
     bundle, key = tmp_path / "bundle.tar", tmp_path / "key"
@@ -228,7 +228,7 @@ def test_a_full_disk_is_said_before_anything_is_copied(cluster, image, binary, t
                           env=environment(cluster), capture_output=True, text=True, timeout=60, check=False)
     if "unshare" in done.stderr or "mount:" in done.stderr:
         pytest.skip("mount namespaces are not allowed here")
-    assert done.returncode == 1 and "the disk has room for" in done.stderr, done
+    assert done.returncode == 1 and "the disk has only" in done.stderr, done
     assert done.stdout == "", done
 
 
@@ -275,7 +275,7 @@ def test_skopeo_reads_it_and_is_read(cluster, other, image, at, tmp_path):
     archive = tmp_path / "theirs.tar"
     skopeo.run("copy", "--all", "--preserve-digests", "--src-tls-verify=false",
                f"docker://{host(cluster, 2)}/{image}:1.0", f"oci-archive:{archive}:{image}/archive:1.0")
-    assert "no cluster signed it" in at(other, "import", archive, "--trust", key_file(cluster, at, tmp_path), code=2)
+    assert "not signed by a cluster" in at(other, "import", archive, "--trust", key_file(cluster, at, tmp_path), code=2)
     at(other, "import", archive)
     assert contents(other, f"{image}/archive")["1.0"][0] == digest
 
@@ -337,6 +337,6 @@ def test_docker_archives_come_in_with_new_digests(other, at, tmp_path):
 def test_wrong_names_say_what_helps(cluster, at, tmp_path):
     bundle = tmp_path / "bundle.tar"
     for name, words in (("nothing/here", "no tags"), ("nothing/**", "no repository matches"),
-                        ("Nothing", "not the name"), ("a/b@sha256:1", "REPOSITORY:TAG")):
+                        ("Nothing", "not a valid repository name"), ("a/b@sha256:1", "REPOSITORY:TAG")):
         assert words in at(cluster, "export", name, "--to", bundle, code=1)
     assert list(tmp_path.iterdir()) == []

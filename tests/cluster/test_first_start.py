@@ -81,11 +81,11 @@ def test_a_setting_decides_what_the_log_looks_like(binary, tmp_path, listen, is_
     if is_terminal:
         with at_terminal(command, tmp_path) as read:
             read("serving clients on")
-            text = read("are in the log")
+            text = read("are in the Raft log")
     else:
         with open(tmp_path / "out", "w+") as out, \
                 subprocess.Popen(command, stdout=out, stderr=out) as process:
-            caisson.wait_until(lambda: "are in the log" in
+            caisson.wait_until(lambda: "are in the Raft log" in
                                (tmp_path / "out").read_text(), 30, "the first start is done")
             process.terminate()
             assert process.wait(60) == 0

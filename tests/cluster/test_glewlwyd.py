@@ -82,7 +82,7 @@ def test_a_terminal_logs_in_on_another_device(place, tmp_path):
 def test_refusals_say_why(place):
     place.issuer.add_person("eve", ["other"])
     refused = log_in(place, "eve")
-    assert refused.status == 403 and "no group of yours" in refused.error()[1], refused
+    assert refused.status == 403 and "none of your groups" in refused.error()[1], refused
     assert place.cluster.call(1, "/api/v1/users/eve").status == 404
 
     assert configure(place, "outdated", client_secret="outdated").status == 200

@@ -52,7 +52,7 @@ def test_the_configuration_says_where_the_node_is(binary, run, tmp_path, host, t
         text += f"tls: {{certificate: {certificate}, key: {key}}}\n"
     config.write_text(text)
     done = run("health", "--config", config, "--wait", "100ms")
-    assert done.returncode == 5 and "does not answer" in line_of(done)
+    assert done.returncode == 5 and "does not respond" in line_of(done)
     assert run("health", "--config", config, "--wait", "ever").returncode == 64
     with subprocess.Popen([binary, "serve", "--init", "--config", config],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
@@ -74,13 +74,13 @@ def test_a_node_that_hangs_is_not_waited_for(run):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         began = time.monotonic()
         done = run("health", "--server", f"http://127.0.0.1:{silent.getsockname()[1]}")
-        assert done.returncode == 5 and "does not answer" in line_of(done)
+        assert done.returncode == 5 and "does not respond" in line_of(done)
         assert time.monotonic() - began < 10
 
 
 @pytest.mark.parametrize("arguments, code, words", [
     (["now"], 64, "no argument 'now'"),
-    (["--config", "x", "--server", "http://127.0.0.1:1"], 64, "give one"),
+    (["--config", "x", "--server", "http://127.0.0.1:1"], 64, "cannot be used together"),
     (["--config", "missing.yaml"], 1, "missing.yaml"),
 ])
 def test_a_wrong_question_is_no_answer(run, tmp_path, arguments, code, words):

@@ -369,7 +369,7 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     assert refused["failed"] == 2 and digest(cluster, f"{name}/prod/web", "1") is None
 
     refused = import_json(cluster, hub.url, "--into", f"{name}/dev", "--as-release", code=1)
-    assert refused["failed"] == 2 and "no promotion-only stage" in refused["problems"][0]["reason"], refused
+    assert refused["failed"] == 2 and "not in a promotion-only stage" in refused["problems"][0]["reason"], refused
 
     hub.push("web", f"sha256-{'0' * 64}.sig", [b"signs an image that is no more"])
     got = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")

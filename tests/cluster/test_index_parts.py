@@ -92,7 +92,7 @@ def test_who_may_not_move_tags_can_push_an_image_with_its_attestation(cluster):
         index = builder.push(tag, *parts)
         assert [one["digest"] for one in builder.history(tag)] == [index]
     assert "stored without the tag" in builder.put("3", image, attestation).headers["Warning"]
-    assert b"it keeps the tag" in builder.put("3", other, status=403).body
+    assert b"that image keeps the tag" in builder.put("3", other, status=403).body
     reordered = builder.make(caisson.INDEX, manifests=[attestation, image])
     builder.put("1", builder.attestation(), reordered, status=403)
     builder.put("theirs", attestation, reordered, status=403)

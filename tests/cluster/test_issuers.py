@@ -149,10 +149,12 @@ def test_issuers_of_one_name_have_their_own_rules(trusting, issuer, tmp_path):
 def test_rules_that_let_strangers_in_are_refused(trusting, issuer, run):
     assert issuer.keys
     env = admin_env(trusting, 2)
-    for claims in (("repository=org/app",), ("repository_owner_id=123", "repository=org/*"), ("ref=refs/heads/main",)):
+    for claims, danger in ((("repository=org/app",), "other users of"),
+                           (("repository_owner_id=123", "repository=org/*"), "would admit anyone"),
+                           (("ref=refs/heads/main",), "other users of")):
         options = [text for claim in claims for text in ("--claim", claim)]
         refused = run("trust", "create", "loose", "--issuer", "github", *options, env=env)
-        assert refused.returncode == 64 and ("strangers" in refused.stderr), refused
+        assert refused.returncode == 64 and danger in refused.stderr, refused
     assert "loose" not in run("trust", "list", env=env).stdout
     taken = run("trust", "create", "admin", "--issuer", "github", *RULE, env=env)
     assert taken.returncode == 4 and "already" in taken.stderr, taken
@@ -165,7 +167,7 @@ def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims()) + "\n")
     told = run("trust", "test", tmp_path / "token", env=env)
     assert told.returncode == 0 and "web-ci: fits" in told.stdout, told
-    assert "web-tags: does not fit: ref is 'refs/heads/main'" in told.stdout, told
+    assert "web-tags: does not match: ref is 'refs/heads/main'" in told.stdout, told
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims(ref="refs/tags/v1")))
     told = run("trust", "test", tmp_path / "token", "-o", "json", env=env)
     assert json.loads(told.stdout)["rule"] == "web-tags", "the rule with most claims counts"
@@ -181,7 +183,7 @@ def test_an_issuer_that_is_not_what_it_says(trusting, issuer, run):
     env = admin_env(trusting, 1)
     try:
         put = run("issuer", "create", "slash", "--url", with_slash.url + "/", "--client-id", "caisson", env=env)
-        assert put.returncode == 1 and "calls itself" in put.stderr, put
+        assert put.returncode == 1 and "identifies itself as" in put.stderr, put
         put = run("issuer", "create", "empty", "--url", with_slash.url, "--client-id", "caisson", env=env)
         assert put.returncode == 1 and "no usable key" in put.stderr, put
         answer = exchange(trusting, 1, issuer.keys[0].token(issuer.claims(iss=with_slash.url)))

@@ -180,7 +180,7 @@ echo "$answer" | cut -d '"' -f 4""")
                      "BUILDKITE_AGENT_ACCESS_TOKEN": buildkite.secret}
         buildkite.expect_login(buildkite.log_in(variables))
         lacking = buildkite.log_in({**variables, "BUILDKITE_OIDC_TOKEN_CLAIMS": "cluster_id"})
-        assert lacking.returncode == 1 and "no trust rule fits" in lacking.stderr, lacking
+        assert lacking.returncode == 1 and "no trust rule matches" in lacking.stderr, lacking
         refused = buildkite.log_in({**variables, "BUILDKITE_AGENT_ACCESS_TOKEN": "of another agent"})
         assert refused.returncode == 1 and "buildkite-agent returned no token" in refused.stderr, refused
     (buildkite.place / "buildkite-agent").unlink()  # Like a container without it.

@@ -129,7 +129,7 @@ def test_empty_nodes_wait_join_and_come_back_under_another_ca(nodes):
     assert {entry["object"] for entry in added if entry["actor"].endswith("/join-secret")} == {"node-2", "node-3"}
 
     nodes.must("ca", "rotate")
-    caisson.wait_until(lambda: all("has a new certificate" in nodes.log(node) for node in (1, 3)), 30, "renewals")
+    caisson.wait_until(lambda: all("has a new peer certificate" in nodes.log(node) for node in (1, 3)), 30, "renewals")
     nodes.must("ca", "forget", "--force")
     before = nodes.identity(2)["member"]
     nodes.wipe(2)
@@ -137,9 +137,9 @@ def test_empty_nodes_wait_join_and_come_back_under_another_ca(nodes):
     nodes.serve(2)
     nodes.wait_voters(1, 2, 3)
     assert nodes.identity(2)["member"] != before
-    assert "node-3 has another join secret" in nodes.log(2)
+    assert "node-3 has a different join secret" in nodes.log(2)
     said = nodes.run("doctor", "--config", nodes.configure(2)).stdout
-    assert "node-1 has the same" in said and "node-3 has another join secret" in said, said
+    assert "node-1 has the same" in said and "node-3 has a different join secret" in said, said
     assert not any(SECRET in nodes.log(node) for node in (1, 2, 3))
 
     before = nodes.identity(3)["member"]
@@ -196,7 +196,7 @@ def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
     nodes.serve(1)
     nodes.wait_ready([1])
     for node, text, words in ((2, "short", "has 5 characters, and needs 32 to 256"),
-                              (2, SECRET[::-1], "node-1 has another join secret"),
+                              (2, SECRET[::-1], "node-1 has a different join secret"),
                               (1, "short", "node-1 has no usable join secret"),
                               (1, None, "node-1 has no usable join secret")):
         nodes.secret(node).unlink()
@@ -205,7 +205,7 @@ def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
         done = join("--timeout", "100ms")
         assert done.returncode != 0 and words in done.stderr.splitlines()[-1], done
         nodes.secret(node).write_text(SECRET)
-    assert "no node can join here by join.secret_file" in nodes.log(1) and len(nodes.status(1)["members"]) == 1
+    assert "cannot join through this node with join.secret_file" in nodes.log(1) and len(nodes.status(1)["members"]) == 1
 
     pending = (nodes.data_dir(2) / "joining.json").read_bytes()
 
@@ -279,9 +279,9 @@ def test_a_peer_without_the_secret_gets_only_a_nonce(nodes):
     recorded = ask(nodes.address(1), "/internal/v1/discovery?nonce=" + "00" * 32).body
     assert b"proof" in recorded
     nonces = []
-    for answer, words in ((lambda path: (200, recorded), "another join secret"),
-                          (lambda path: (200, ask(nodes.address(1), path).body), "passes on what a member says"),
-                          (lambda path: (404, b""), "its version knows no join secret")):
+    for answer, words in ((lambda path: (200, recorded), "a different join secret"),
+                          (lambda path: (200, ask(nodes.address(1), path).body), "relaying another node's responses"),
+                          (lambda path: (404, b""), "its version does not support join secrets")):
         with stand_in(nodes.data_dir(3), answer) as (address, requests):
             done = nodes.run("cluster", "join", *nodes.place(2), "--secret-file", nodes.secret(2), "--peer", address,
                              "--timeout", "100ms")

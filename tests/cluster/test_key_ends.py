@@ -52,8 +52,8 @@ def test_a_refused_key_says_why_only_to_its_holder(cluster):
 
     key = robot_key(cluster, "brief", "1s")
     caisson.wait_until(lambda: refusal("brief", key), 60, "the end of the key")
-    assert re.search("ended on 20.*expired.*robot rotate", refusal("brief", key))
-    assert "somebody else" in refusal("admin", key) and "brief" not in refusal("admin", key)
+    assert re.search("expired on 20.*expired.*robot rotate", refusal("brief", key))
+    assert "another user" in refusal("admin", key) and "brief" not in refusal("admin", key)
     assert cluster.call(1, "/api/v1/robots/brief", "DELETE").status in (200, 204)
     assert "revoked" in refusal("brief", key)
     assert refusal("brief", key) == refusal("admin", key) == refusal("nobody", key)

@@ -78,7 +78,7 @@ def test_a_browser_logs_in_with_direct_groups_only(place):
     assert admin(place, "issuer", "test", "sso").returncode == 0
     assert groups(place, enter(place, "alice")[1]) == ["sso-backend"]
     place.issuer.add_person("eve", ["/developers"])
-    assert "no group of yours" in log_in(place, "eve").error()[1]
+    assert "none of your groups" in log_in(place, "eve").error()[1]
 
 
 def test_a_device_logs_in_with_pkce_and_creates_a_key(place, tmp_path):

@@ -94,14 +94,14 @@ def test_the_command_exchanges_the_token(cluster, token_of):
         assert login[1] != token and 1700 < kept <= 1800, "half of the hour that the key lives"
         assert [rights_of(cluster, node, auth=login) for node in (1, 2, 3)] == [[404, 403]] * 3
     refused = ask(command, image=image, serviceAccountToken=token_of("other"))
-    assert refused.returncode == 1 and "no trust rule fits" in refused.stderr and refused.stdout == "", refused
+    assert refused.returncode == 1 and "no trust rule matches" in refused.stderr and refused.stdout == "", refused
 
 
 @pytest.mark.parametrize("command", ([PROVIDER], [BINARY, "credential-provider"]), ids=("static", "command"))
 def test_requests_that_get_no_login(binary, command):
     for members, words in (({}, "tokenAttributes"),
-                           ({"image": "debian"}, "names no registry"),
-                           ({"image": "x" * 2 ** 20}, "no CredentialProviderRequest"),
+                           ({"image": "debian"}, "does not include a registry host"),
+                           ({"image": "x" * 2 ** 20}, "does not contain a CredentialProviderRequest"),
                            ({"apiVersion": API + "beta1"}, "v1beta1")):
         refused = ask(command, **members)
         assert refused.returncode == 1 and words in refused.stderr and refused.stdout == "", (words, refused.stderr)

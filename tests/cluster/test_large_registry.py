@@ -138,10 +138,10 @@ def test_people_and_the_audit_trail(large):
 
 def test_settings_backups_and_exports(large, tmp_path):
     large.run("config", "export", tmp_path / "settings")
-    assert "has the settings" in large.run("config", "diff", "-f", tmp_path / "settings")
-    assert "has the settings" in large.run("config", "apply", "-f", tmp_path / "settings", "--prune")
-    assert "All is well" in large.run("doctor")
-    assert "Would go" in large.run("gc", "--dry-run")
+    assert "already match" in large.run("config", "diff", "-f", tmp_path / "settings")
+    assert "already match" in large.run("config", "apply", "-f", tmp_path / "settings", "--prune")
+    assert "Healthy" in large.run("doctor")
+    assert "Would remove" in large.run("gc", "--dry-run")
     large.run("backup", "create", "--to", tmp_path / "backup")
     large.run("backup", "verify", tmp_path / "backup")
     large.run("export", "prod/big", "--to", f"{tmp_path}/images/")

@@ -28,7 +28,7 @@ def test_refusals_say_why(cluster):
 
     for node in (1, 2, 3):
         answer = caisson.wait_until(lambda node=node: refusal(node), 10, "a refusal")
-        assert answer.status == 409 and "leads already" in answer.error()[1], answer
+        assert answer.status == 409 and "already the leader" in answer.error()[1], answer
         answer = transfer(cluster, node, {"member": "node-9"})
         assert answer.status == 404 and "cluster status" in answer.error()[1], answer
         assert transfer(cluster, node, {"member": 7}).status == 400
@@ -56,7 +56,7 @@ def test_leadership_goes_to_a_member_that_is_up(fresh_cluster):
         caisson.wait_until(lambda n=down: not cluster.status(leader)["members"][n - 1]
                            ["reachable"], 20, "it is missed")
         refused = transfer(cluster, leader, {"member": f"node-{down}"})
-        assert refused.status == 503 and "cannot be reached" in refused.error()[1], refused
+        assert refused.status == 503 and "it is unreachable" in refused.error()[1], refused
         assert transfer(cluster, leader).status == 202
         caisson.wait_until(lambda up=up: cluster.leader() == up, 10, f"node-{up} leads")
         cluster.restart(down)

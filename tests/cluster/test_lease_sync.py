@@ -101,7 +101,7 @@ def test_what_fails_is_said_and_the_rest_is_leased(site, cluster):
     answer = site.sync([pod(f"{site.at}:1", f"{site.at}@{UNKNOWN}"), good], code=1)
     assert answer["failed"][0]["pod"] == "shop/web-0" and list(site.leases()) == [digest]
     assert results(site.sync([pod(f"{HOST}/not/mine:1"), good], code=2)) == ["unchanged"]
-    assert "nothing is leased" in site.run([pod(f"{site.at}:typo")], "--registry", HOST, code=1)
+    assert "nothing was leased" in site.run([pod(f"{site.at}:typo")], "--registry", HOST, code=1)
     assert "kubectl" in site.run([], code=1)
     assert "--registry" in site.run([good], code=1)
     for option in (("--for", "ever"), ("--holder", "revision/x"), ("--registry", "a/b")):
@@ -210,4 +210,4 @@ def test_an_earlier_server_is_named_as_the_cause(run, tmp_path, monkeypatch):
     (tmp_path / "pods.json").write_text(json.dumps({"items": [pod(f"{HOST}/web:1")]}))
     with receiver.Receiver(receiver.Answer(400, json.dumps({"errors": [error]}).encode())) as old:
         done = run("lease", "sync", "-f", tmp_path / "pods.json", "--registry", HOST, "--server", old.url)
-    assert done.returncode == 1 and "runs an earlier version" in done.stderr, done
+    assert done.returncode == 1 and "runs a version that is too old" in done.stderr, done

@@ -93,9 +93,9 @@ def test_users_of_an_htpasswd_file(cluster, run, tmp_path):
     (tmp_path / "htpasswd").write_text(HTPASSWD, encoding="utf-8", newline="")
     command = ("user", "import", "--htpasswd", tmp_path / "htpasswd", "--grant", "pull:**")
     done = run(*command, env=admin_env(cluster, 2))
-    assert done.returncode == 1 and done.stdout.startswith("2 users imported, 1 kept, 2 not taken"), done
-    for line, text in ((4, "old-md5 was not taken: this is an MD5 hash"), (7, "old-admin already"),
-                       (5, "old-sha was not taken: this is a SHA-1 hash")):
+    assert done.returncode == 1 and done.stdout.startswith("2 users imported, 1 kept, 2 not imported"), done
+    for line, text in ((4, "old-md5 was not imported: this is an MD5 hash"), (7, "old-admin already"),
+                       (5, "old-sha was not imported: this is a SHA-1 hash")):
         assert f"htpasswd:{line}: " in done.stderr and text in done.stderr, done.stderr
     ben = {"name": "old-ben", "password": "another old password"}
     began = cluster.call(1, "/api/v1/session", "POST", ben, auth=None)

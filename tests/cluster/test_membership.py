@@ -176,7 +176,7 @@ def test_a_node_that_runs_is_not_replaced_by_mistake(fresh_cluster, binary, tmp_
              "--raft-listen", f"127.0.0.1:{port}", "--data-listen", "127.0.0.1:11",
              "--timeout", timeout], capture_output=True, text=True, timeout=60)
     for name, port, why in (("node-2", 10, "another name"), ("node-4", cluster.base_port + 102,
-                                                             "addresses of its own")):
+                                                             "different addresses")):
         refused = join(name, port)
         assert refused.returncode == 5 and why in refused.stderr, refused
         assert "node-2 runs at" in refused.stderr, refused
@@ -245,7 +245,7 @@ def test_a_member_that_was_removed_before_it_heard_of_it_joins_as_another(fresh_
             [binary, "serve", "--data-dir", tmp_path / "new", "--listen",
              f"127.0.0.1:{cluster.base_port + 9}"], stderr=out) as node:
         try:
-            caisson.wait_until(lambda: "no leader has contacted this new member" in log.read_text(), 60,
+            caisson.wait_until(lambda: "no leader has contacted this new node" in log.read_text(), 60,
                                "it is told")
         finally:
             node.terminate()

@@ -151,7 +151,7 @@ def test_a_mirror_that_chose_nothing_says_so(nodes, hub, remote):
     for settings, words in (({"repositories": ["taem/**"]}, "taem/** matches no repository"),
                             ({"repositories": ["team/db"], "tags": {"from": 18}}, "none is a version from 18"),
                             ({"repositories": ["team/db"], "platforms": ["linux/amd46"]}, "one of `platforms`"),
-                            ({"repositories": ["team/**"], "tags": {"match": ["v*"]}}, "it chose nothing")):
+                            ({"repositories": ["team/**"], "tags": {"match": ["v*"]}}, "nothing is selected")):
         mirror = Mirror(nodes, remote=remote.name, **settings)
         wait_until(lambda one=mirror: one.api().json()["state"]["failed"], 60, words)
         assert mirror.api().json()["state"]["complete"] is None
@@ -244,7 +244,7 @@ def test_the_last_pulls_are_for_people(nodes, hub, remote):
     hub.push(APP, "2.0", [b"two"])
     hub.forget()
     assert mirror.api("/run", "POST").status == 204
-    mirror.trouble("is for people")
+    mirror.trouble("is reserved for clients")
     assert hub.count("manifest") == 0
     assert remote.digest("2.0", 2)
     hub.mood.remaining = 100
@@ -356,7 +356,7 @@ def test_commands(nodes, hub, remote, tmp_path):
     remote.put(offline=True)
     assert "waits: offline" in run(nodes, "mirror", "list")
     remote.put()
-    assert "checks for changes" in run(nodes, "mirror", "run", "nightly")
+    assert "is checking for changes" in run(nodes, "mirror", "run", "nightly")
     assert "caisson mirror delete nightly" in run(nodes, "remote", "delete", remote.name, code=4)
     assert "removed nightly" in run(nodes, "mirror", "remove", "nightly")
     assert "there is no mirror" in run(nodes, "mirror", "test", "nightly", code=1)

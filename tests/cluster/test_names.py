@@ -181,7 +181,7 @@ def test_a_slow_push_does_not_reach_the_former_owner(nodes):
     assert connection.sock.recv(100).startswith(b"HTTP/1.1 100 ")
     put_virtual(nodes, "slow", members=["first", "second"], push="second", claims={"second": ["web"]})
     connection.send(manifest)
-    assert "slow/web went to another repository" in expect(receive(connection), 503).error()[1]
+    assert "slow/web assigned to another repository" in expect(receive(connection), 503).error()[1]
     connection.close()
     assert nodes.call(1, "/v2/first/web/tags/list").json()["tags"] == ["1"]
 
@@ -233,7 +233,7 @@ def test_settings_refuse_patterns_that_match_only_other_names(nodes, registry):
     put_virtual(nodes, "every", members=["own"])
     nodes.push_image(1, "own/before", "1", "before")
     rename(nodes, "own/before", "own/after")
-    for glob, remedy in (("every/**", "its members"), ("every/web", "its members"), ("own/before", "its new one"),
+    for glob, remedy in (("every/**", "its members"), ("every/web", "its members"), ("own/before", "the new name"),
                          ("short/nginx", "write short/library/nginx"), ("short/*", "write short/library/*")):
         grants = [{"repositories": glob, "actions": ["pull"]}]
         for method, path, body in (

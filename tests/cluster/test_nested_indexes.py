@@ -180,7 +180,7 @@ def test_level_7_keeps_its_limits_and_sentences(fresh_cluster, tmp_path):
     cli(cluster, "backup", "create", tmp_path / "backup")
     cli(cluster, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", "--dry-run")
     cli(cluster, "repository", "delete", WEB, "--yes")
-    assert f"{WEB}:1: repository {WEB} has had no such image" in cli(cluster, "tag", "restore", WEB, code=1)
+    assert f"{WEB}:1: repository {WEB} never had this image" in cli(cluster, "tag", "restore", WEB, code=1)
 
 
 def test_a_restore_names_the_attachments_that_it_leaves_out(node):
@@ -189,7 +189,7 @@ def test_a_restore_names_the_attachments_that_it_leaves_out(node):
         return push_artifact(node, WEB, b"sbom", artifactType="application/spdx+json", subject=subject)["digest"]
 
     def left_out():
-        return set(re.findall(r"left out.*caisson tag restore (\S+)", cli(node, "tag", "restore", f"{WEB}:1")))
+        return set(re.findall(r"was not restored.*caisson tag restore (\S+)", cli(node, "tag", "restore", f"{WEB}:1")))
 
     nested = Nested(node, 1)
     signature = nested.image.replace(":", "-") + ".sig"
@@ -200,7 +200,7 @@ def test_a_restore_names_the_attachments_that_it_leaves_out(node):
     cli(node, "repository", "delete", WEB, "--yes")
     assert left_out() == names
     for name in names:
-        assert "left out" not in cli(node, "tag", "restore", name)
+        assert "was not restored" not in cli(node, "tag", "restore", name)
         assert node.call(1, f"/v2/{WEB}/manifests/{name[len(WEB) + 1:]}").status == 200
     assert left_out() == set()
     assert node.call(1, f"/api/v1/deleted?repository={WEB}&attached_to=none").status == 400

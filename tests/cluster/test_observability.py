@@ -100,7 +100,7 @@ def test_status_is_readable_and_ends_with_the_verdict(cluster, binary):
                           capture_output=True, text=True, timeout=20)
     lines = done.stdout.splitlines()
     assert done.returncode == 0 and lines[-1].startswith("You can take any one node down: "), done
-    assert lines[0].startswith(("All is well.", "Look at this: ")), done  # The machine may be slow, or its disk full.
+    assert lines[0].startswith(("Healthy.", "Warning: ")), done  # The machine may be slow, or its disk full.
     # A developer's uncommitted changes add a note to the column BUILD, which no release has.
     assert max(len(line.replace(", modified", "")) for line in lines) <= 120, done.stdout
     assert sum("node-" in line and " yes " in line for line in lines) == 3, done.stdout

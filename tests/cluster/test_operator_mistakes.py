@@ -64,7 +64,7 @@ def test_unfinished_join_stops_no_push(fresh_cluster, binary, tmp_path):
         assert len(names(cluster, 1)) == 2
         assert layer_status(cluster) == 201
         cluster.push_image(1, "app", attempt, attempt)
-    assert "a push is answered with 1 durable copy;" in cluster.call(1, "/api/v1/settings").json()["notice"]
+    assert "a push is acknowledged with 1 durable copy;" in cluster.call(1, "/api/v1/settings").json()["notice"]
     assert cluster.call(1, "/api/v1/settings", "PUT", {"write_quorum": 3}).status == 400
     name = pipelines.new_pipeline(cluster)
     cluster.push_image(1, f"dev/{name}/web", "1", name)

@@ -117,7 +117,7 @@ def test_addresses_and_own_names_are_not_given_to_the_proxy(office, keeper):
     for host in ("127.0.0.1", "localhost", "api.localhost.", "127.1", "0x7f.0.0.1", "[::1]",
                  "127.0.0.1."):
         detail = office.failure(f"http://{host}:{port}/")
-        assert "webhook_networks" in detail or "no name of a host" in detail, (host, detail)
+        assert "webhook_networks" in detail or "not a valid host name" in detail, (host, detail)
     own = office.cluster.base_port
     for host in (f"node-1:{own + 1}", f"NODE-1.example:{own + 201}"):
         assert "port of the cluster" in office.failure(f"http://{host}/"), host
