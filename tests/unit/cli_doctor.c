@@ -54,7 +54,7 @@ static void test_cluster__the_cause_comes_first(void **state)
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"clock_skew_ms\": -9000"), ""),
                 "n2 is 9 s behind");
     check_worst(CLUSTER(MEMBER("n1", ""), ", \"repair\": {\"lost_blobs\": 2}"),
-                "2 blobs have no good");
+                "2 blobs have no intact");
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"fsync_p99_us\": 900000"), ""),
                 "n2 is slow: its p99 write latency is 900 ms");
     check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true, \"free_bytes\": 10000, "

@@ -125,7 +125,7 @@ static void test_certificates__log_in_by_the_rule_for_their_uri(void **state)
     put_issuer(&place, "aside", &place.other_ca);
     assert_refused(&place, &place.one, "not signed by a trusted CA");
     put_issuer(&place, "mesh", &place.ca);
-    assert_refused(&place, &place.one, "fits");
+    assert_refused(&place, &place.one, "trust rules of mesh matches");
     put_rule(&place, "web", "mesh", "{\"uri\":\"" URI_1 "\"}");
     put_rule(&place, "shop", "aside", "{\"uri\":\"" URI_2 "\"}");
     assert_true(check(&place, &login, &place.one, clock_wall_ms()));

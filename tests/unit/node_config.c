@@ -243,7 +243,8 @@ static void test_config__errors_name_line_and_key(void **state)
     expect_error("open: yes\n", ":1: ", "true or false");
     expect_error("a: b\n", ":1: ", "unknown key");
     expect_error("join:\n  tokn: x\n", ":2: ", "join.tokn");
-    expect_error("join:\n  tokn: x\n", "the valid keys are: ", "token, token_file, secret_file, peers");
+    expect_error("join:\n  tokn: x\n",
+                 "the valid keys are: ", "token, token_file, secret_file, peers");
     expect_error("join: x\n", ":1: ", "mapping");
     expect_error("join.token: x\n", ":1: ", "unknown key");
     expect_error("join:\n  peers: 10.0.0.1:1\n", ":2: ", "list");

@@ -334,7 +334,7 @@ static void test_config_plan__names_what_is_wrong(void **state)
     static const struct {
         const char *wanted, *text;
     } cases[] = {
-        {"{\"group\": []}", "is it groups that"},
+        {"{\"group\": []}", "did you mean groups?"},
         {"{\"groups\": [{\"name\": \"web\", \"member\": []}]}", "the group web: "},
         {"{\"users\": [{\"name\": \"ann\"}, {\"name\": \"ann\"}]}", "ann appears twice"},
         {"{\"users\": [{\"name\": 7}]}", "users, entry 1"},

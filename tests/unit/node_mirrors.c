@@ -120,7 +120,7 @@ static void test_repositories__what_is_left_out_is_named(void **state)
     } cases[] = {
         {"[\"other\",\"team/a\",\"web/b\"]", "", 2},
         {"[\"team/a\"]", "web/* matches no repository", 1},
-        {"[\"team/Upper\",\"team/a\",\"web/b\"]", "team/Upper is left out", 2},
+        {"[\"team/Upper\",\"team/a\",\"web/b\"]", "team/Upper is skipped", 2},
     };
     struct remote_settings remote;
 

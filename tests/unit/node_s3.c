@@ -279,7 +279,8 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
     assert_int_equal(get("old", 0, 0), S3_OK);
     assert_int_equal(get("new", 0, 0), S3_OK);
     assert_int_equal(get("old", 0, 0), S3_REFUSED);
-    assert_string_equal(world.why.text, "it answered 400 ExpiredToken, saying: ...");
+    assert_string_equal(world.why.text,
+                        "it responded with status 400 ExpiredToken, with the message: ...");
 }
 
 static void test_credentials__that_have_expired_are_not_sent(void **state)

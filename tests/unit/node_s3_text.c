@@ -144,7 +144,7 @@ static void test_answer__only_the_code_no_such_key_means_that(void **state)
         }
     }
     judge(S3_GET, 403, "<Error><Code>A</Code><Message>b&#10;c</Message></Error>");
-    assert_string_equal(why.text, "it answered 403 A, saying: b?c");
+    assert_string_equal(why.text, "it responded with status 403 A, with the message: b?c");
 }
 
 static void test_answer__every_key_survives_a_list_and_no_part_of_one_passes(void **state)

@@ -56,7 +56,8 @@ static void test_limits__full_disk(void **state)
     node_start(node, "127.0.0.1:0");
     ask(0, "POST", "/v2/full/blobs/uploads/", NULL, BYTES_NONE, &answer);
     assert_int_equal(answer.status, 507);
-    assert_non_null(strstr(buffer_string(&answer.body), "node-under-test is not accepting uploads"));
+    assert_non_null(
+        strstr(buffer_string(&answer.body), "node-under-test is not accepting uploads"));
     buffer_release(&answer.body);
 }
 

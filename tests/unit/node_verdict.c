@@ -209,7 +209,7 @@ static void test_verdict__only_new_content_may_lack_a_copy(void **state)
     check(VERDICT_NO, 2, "fewer copies");
     told(3)->troubles = 0;
     view.lost = 1;
-    check(VERDICT_NO, 2, "1 blob has no good copy");
+    check(VERDICT_NO, 2, "1 blob has no intact copy");
 }
 
 static void test_verdict__problems_beyond_the_list_count(void **state)
@@ -219,7 +219,7 @@ static void test_verdict__problems_beyond_the_list_count(void **state)
     for (size_t node = 1; node <= CONSENSUS_MEMBERS_MAX; node++) {
         told(node)->reaches = bit(node);
     }
-    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not reported yet");
+    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not reported yet whether");
     cut(15, 16);
     check(VERDICT_NO, VERDICT_PROBLEMS_MAX, "n15 and n16");
     assert_int_equal(view.verdict.counts[PROBLEM_LOG_LINK], 1);

@@ -54,7 +54,8 @@ static void test_pipeline__refuses_with_the_place(void **state)
         {DEV "," PROD ",\"gates\":[{\"id\":\"s\",\"type\":\"soak\"}]}", "min is missing"},
         {DEV "," PROD ",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"1 day\"}]}",
          "not a duration"},
-        {DEV "," PROD ",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":24}]}", "must be a duration"},
+        {DEV "," PROD ",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":24}]}",
+         "must be a duration"},
         {DEV "," PROD
              ",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"1h\",\"mood\":\"x\"}]}",
          "unknown field \"mood\"; allowed here: id, type, mode, mandatory, appliesTo, min, basis"},
