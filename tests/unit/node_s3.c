@@ -172,7 +172,7 @@ static void test_send__repeats_only_what_may_pass(void **state)
     (void)state;
     start("", replies);
     assert_int_equal(get("busy", 0, 0), S3_UNAVAILABLE);
-    assert_string_equal(world.why.text, "it answered 503 SlowDown");
+    assert_string_equal(world.why.text, "it responded with status 503 SlowDown");
     assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 3);
     assert_int_equal(get("closed", 0, 0), S3_REFUSED);
     assert_int_equal(get("none", 0, 0), S3_BARE_404);
@@ -279,7 +279,8 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
     assert_int_equal(get("old", 0, 0), S3_OK);
     assert_int_equal(get("new", 0, 0), S3_OK);
     assert_int_equal(get("old", 0, 0), S3_REFUSED);
-    assert_string_equal(world.why.text, "it answered 400 ExpiredToken, saying: ...");
+    assert_string_equal(world.why.text,
+                        "it responded with status 400 ExpiredToken, with the message: ...");
 }
 
 static void test_credentials__that_have_expired_are_not_sent(void **state)
