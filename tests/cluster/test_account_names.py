@@ -114,8 +114,8 @@ def test_people_of_a_provider(cluster, command, tmp_path):
         assert sign_on(sub="2", preferred_username="M\u00f6ller") == "m~c3b6~ller"
         assert sign_on(sub="3", email="kim@one.example", email_verified=True) == "kim"
         assert sign_on(sub="4", email="kim@two.example", email_verified=True) == "kim@two.example"
-        assert "somebody else" in sign_on(sub="5", preferred_username="KIM")
+        assert "belongs to another" in sign_on(sub="5", preferred_username="KIM")
     command("key", "delete", "kim@two.example@x")
     command("user", "delete", "kim@two.example")
     assert "kim@x" in command("key", "list")
-    assert "upper and lower" in command("trust", "create", "Kim", "--issuer", "sso", "--claim", "sub=job", code=4)
+    assert "only in case" in command("trust", "create", "Kim", "--issuer", "sso", "--claim", "sub=job", code=4)

@@ -56,7 +56,7 @@ def test_names_with_a_domain(company):
     for name in ("jo.doe@example.org", "jo@corp.example.com", "jo@CORP", "corp.example.com\\jo"):
         assert look_up(cluster, name)["user"] == "jo", name
     for name in ("jo@example.org", "OTHER\\jo"):
-        assert "nobody" in look_up(cluster, name)["problem"], name
+        assert "no user below" in look_up(cluster, name)["problem"], name
 
 
 def test_a_distribution_list_is_named(company):
@@ -64,7 +64,7 @@ def test_a_distribution_list_is_named(company):
     assert look_up(cluster, "alice")["warnings"] == []
     server.change(samba.group("News") + "groupType: 2\n")
     map_group(cluster, "news", "corp", f"cn=News,{samba.GROUPS}", ["pull"], "news/**")
-    assert "no security group" in look_up(cluster, "alice")["warnings"][0]
+    assert "not a security group" in look_up(cluster, "alice")["warnings"][0]
     assert cluster.call(1, "/api/v1/groups/news", "DELETE").status == 204
 
 
@@ -73,7 +73,7 @@ def test_accounts_that_may_not_log_in(company):
     cluster, _ = company
     seen = {log_in(cluster, (name, samba.password(name))).body for name in ("carol", "dave", "erin")}
     assert len(seen) == 1 and b"UNAUTHORIZED" in seen.pop()
-    for name, state in (("carol", "disabled"), ("dave", "ended"), ("erin", "new password"), ("alice", "active")):
+    for name, state in (("carol", "disabled"), ("dave", "expired"), ("erin", "new password"), ("alice", "active")):
         answer = cluster.call(1, "/api/v1/directories/corp/test", "POST", {"user": name}).json()
         assert state in answer["account"], answer
 

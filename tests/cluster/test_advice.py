@@ -55,7 +55,8 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
     ask = ("promote", f"dev/{name}/web:1.0", "--to", "test", "--wait", "20s", "--key")
     first, again, other = (cli(*ask, name + key) for key in ("a", "a", "b"))
     assert first.returncode == again.returncode == other.returncode == 0, (first, again, other)
-    assert "nothing new was requested" not in first.stderr and "nothing new was requested" in again.stderr, again
+    note = "no new promotion was requested"
+    assert note not in first.stderr and note in again.stderr, again
     assert "no tag moved" in other.stdout and "no tag moved" not in first.stdout, other
 
     document = tmp_path / "pipeline.json"
@@ -102,4 +103,4 @@ def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):
     assert [row for row in rows if row[:1] in (["-"], ["+"])] == [["-", place, "1h"], ["+", place, "1s"]], rows
     (tmp_path / "pw").write_text(ann[1])
     agreed = cli("pipeline", "approve", name, "--user", ann[0], "--password-file", tmp_path / "pw")
-    assert agreed.returncode == 0 and "in force" in agreed.stdout, agreed
+    assert agreed.returncode == 0 and "is active" in agreed.stdout, agreed

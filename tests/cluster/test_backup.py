@@ -123,7 +123,7 @@ def test_old_tags_wait_for_a_person(fresh, at, restored, tmp_path):
     copy(at, cluster, tmp_path / "place")
     caisson.wait_until(lambda: "1.0" not in contents(cluster, "dev/a"), 100, "the tag ends in the old cluster")
     new = restored(tmp_path / "place", tmp_path / "data")
-    assert "retention rules remove no tags" in new.done.stdout
+    assert "retention rules do not remove tags" in new.done.stdout
     new.serve()
     new.admin = cluster.admin
     caisson.let_pass(8)
@@ -244,7 +244,7 @@ def test_several_may_copy_into_a_bucket(cluster, at, tmp_path):
     for note in (other, old):
         note.write_text("x")
     said = at(cluster, "backup", "create", "--to", place, "--keep", "1", **settings)
-    assert "older backups stay" in said and len(list(remote.glob("moments/*.json"))) == 2
+    assert "older backups were not removed" in said and len(list(remote.glob("moments/*.json"))) == 2
     assert list(remote.glob("partial/*")) == [other]
     newest = max(remote.glob("moments/*.json")).stem
     assert "is running there" in at(cluster, "backup", "delete", place, "--backup", newest, code=1, **settings)
@@ -276,7 +276,7 @@ def test_content_that_is_deleted_meanwhile_is_still_there(fresh):
     for node, wanted in ((1, digest), (2, layer)):
         answer = cluster.call(node, f"{backup}/blobs/{wanted}")
         assert answer.status == 200 and caisson.digest_of(answer.body) == wanted
-    assert cluster.status()["collection"]["why"] == "a backup is being made"
+    assert cluster.status()["collection"]["why"] == "a backup is running"
     assert cluster.call(2, backup, "DELETE").status == 204
     caisson.wait_until(lambda: cluster.call(1, f"{backup}/blobs/{layer}").status == 404, 120, "the layer is collected")
 
@@ -377,7 +377,7 @@ def test_a_disk_that_fills_up_is_named(cluster, at, binary, tmp_path):
     data = tmp_path / "data"
     done = full_disk(binary, cluster, "64m", data, "backup", "restore", tmp_path / "place", "--data-dir", data,
                      "--name", "x")
-    assert done.returncode == 1 and ("room for" in done.stderr or "No space left" in done.stderr), done
+    assert done.returncode == 1 and ("the disk has only" in done.stderr or "No space left" in done.stderr), done
 
 
 # --- damage ---
@@ -427,7 +427,7 @@ def test_a_damaged_state_makes_no_cluster(cluster, repository, at, restored, tmp
         if bad is not None:
             path.write_bytes(bad)
         new = restored(place, data)
-        assert new.done.returncode == 1 and "take an earlier one with --at" in new.done.stderr, new.done
+        assert new.done.returncode == 1 and "choose an earlier one with --backup" in new.done.stderr, new.done
         assert not (data / "node.json").exists()
         assert "is damaged" in at(cluster, "backup", "verify", place, code=1)
     # A backup with a damaged description does not hide the others, and can still be restored.
@@ -493,7 +493,7 @@ def test_refusals_say_what_helps(cluster, at, run, tmp_path):
     (tmp_path / "other").mkdir()
     (tmp_path / "other" / "letter.txt").write_text("x")
     assert "other files" in at(cluster, "backup", "create", "--to", tmp_path / "other", code=1)
-    for arguments, words in ((("create",), "one place"), (("restore", tmp_path), "--data-dir"),
+    for arguments, words in ((("create",), "one backup location"), (("restore", tmp_path), "--data-dir"),
                              (("create", "--to", "rclone:x"), "REMOTE"),
                              (("restore", tmp_path, "--data-dir", "x", "--repository", "y"), "either"),
                              (("restore", tmp_path, "--data-dir", "x", "--into", "y"), "--repository"),

@@ -193,7 +193,8 @@ def test_complete_partial_and_expired_backups_differ(node, restored, tmp_path):
     must(node, "bucket", "update", "--keep-deleted", "0s", "--yes")
     must(node, "backup", "create", place, "--without-bucket")
     done = run(node, "backup", "verify", place)
-    assert done.returncode == 1 and "expired" in done.stderr and "good" not in done.stdout, done
+    assert done.returncode == 1 and "expired" in done.stderr, done
+    assert "good" not in done.stdout and "intact" not in done.stdout, done
     assert "expired at" in restored(place, tmp_path / "data").done.stderr
     rows = must(node, "backup", "list", place).splitlines()
     assert [row.split()[-1] for row in rows] == ["KIND", "expired", "complete", "partial"]

@@ -317,7 +317,7 @@ def test_garbage_on_a_peer_port(cluster, offset):
 def test_a_second_process_on_the_directory_is_refused(cluster, run):
     done = run("serve", "--config", cluster.dir / "node-2.yaml")
     assert done.returncode == 1
-    assert "another process runs on" in done.stderr
+    assert "another process is using" in done.stderr
 
 
 def test_the_directory_of_another_node_is_refused(cluster, run, tmp_path):

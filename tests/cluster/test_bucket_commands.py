@@ -96,7 +96,7 @@ def test_create_names_what_is_wrong_and_changes_nothing(bucket, fresh_cluster):
     assert "--region" in refused(node, *create[:-1], "elsewhere", code=1)
     assert "bucket's name" in refused(node, *create[:2], "s3://nowhere/x", *create[3:], code=1)
     secret = refused(node, *create[:4], "http://me:secret@127.0.0.1:1", *create[5:], code=64)
-    assert "without a path or a login" in secret and "secret" not in secret
+    assert "without a path or credentials" in secret and "secret" not in secret
     assert "redirect_networks" in refused(node, *create, "--redirect-networks", "everybody", code=64)
 
     bucket.proxy.rule = lambda request: buckets.error(403, "AccessDenied") if "list-type" in request.query else None
@@ -136,7 +136,7 @@ def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp
     assert "30d" in path.read_text() and "10.0.0.0/8" in must(node, "config", "export")
     assert json.loads(must(node, "apply", "-f", path, "-o", "json"))["changes"] == []
     path.write_text(json.dumps({**document, "name": bucket.url + "-2"}))
-    assert "another place" in refused(node, "apply", "-f", path, "--prune")
+    assert "before you change its location" in refused(node, "apply", "-f", path, "--prune")
 
 
 def test_a_backup_from_an_outage_of_the_bucket_is_not_called_good(short_times, bucket, node, tmp_path):
@@ -157,7 +157,7 @@ def test_objects_that_are_put_back_are_found_again(bucket, node):
     keys = [key for digest in (deleted, flipped, cut) for key in bucket.objects(digest)]
     before = bucket.proxy.count("GET", "/blobs/")
     said = must(node, "bucket", "verify")
-    assert "In order: 3 objects" in said and "Only names and sizes" in said
+    assert "Verified: 3 objects" in said and "Only names and sizes" in said
     assert bucket.proxy.count("GET", "/blobs/") == before
 
     bucket.delete(keys[0])
@@ -168,7 +168,7 @@ def test_objects_that_are_put_back_are_found_again(bucket, node):
     assert findings(bucket, node, "prune", "--dry-run") == {keys[0]: "unreadable", keys[2]: "unreadable"}
     bucket.proxy.rule = lambda request: bucket.delete("owner.json") if "list-type" in request.query else None
     done = run(node, "bucket", "verify")
-    assert done.returncode == 1 and "owner.json" in done.stderr and "In order" not in done.stdout, done
+    assert done.returncode == 1 and "owner.json" in done.stderr and "Verified" not in done.stdout, done
     bucket.proxy.rule = None
     bucket.put("owner.json", owner)
     assert findings(bucket, node, "prune", "--dry-run") == {keys[0]: "missing", keys[2]: "damaged"}
@@ -234,7 +234,7 @@ def test_a_cluster_moves_to_a_whole_copy_and_then_out_of_the_bucket(garage, buck
         move = ["bucket", "update", "--url", copy.url, "--endpoint", copy.proxy.url]
         assert "--read-only" in refused(cluster, *move)
         must(cluster, "bucket", "update", "--read-only", "yes")
-        assert "it is empty or no complete copy" in refused(cluster, *move, code=1)
+        assert "it is empty or an incomplete copy" in refused(cluster, *move, code=1)
         last, *rest = sorted(bucket.keys())
         for key in rest:
             copy.put(key, bucket.get(key))

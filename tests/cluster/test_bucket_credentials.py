@@ -117,7 +117,7 @@ def test_every_node_tells_which_one_has_trouble_with_its_credentials(bucket, sho
     wait_until(lambda: "cannot be renewed" in cluster.log(2), 15, "the renewal fails")
     bucket.proxy.rule = None
     wait_for("expiring", "the old credentials are used on")
-    assert f"for {name}, the bucket will soon be out of reach" in buckets.run(cluster, "doctor").stdout
+    assert f"for {name}, the bucket will soon be unreachable" in buckets.run(cluster, "doctor").stdout
     assert "failed with status 1" in buckets.must(cluster, "bucket", "show", node=2)
 
     give(str(cluster.pid(2)), "wrong")

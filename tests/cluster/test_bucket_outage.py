@@ -26,7 +26,7 @@ def test_a_bucket_that_hangs_is_down_for_all_after_one_pull(bucket, fresh_cluste
             commands = [pool.submit(buckets.run, cluster, "bucket", verb) for verb in ("test", "verify")]
             assert [pull.status for pull in pool.map(blob.get, NODES)] == [503] * 3
             for done in commands:
-                assert done.result().returncode != 0 and "no answer for" in done.result().stderr
+                assert done.result().returncode != 0 and "no response for" in done.result().stderr
         wait_until(lambda: conditions(cluster) == ["down"] * 3, 30, "all nodes know")
         asked = bucket.proxy.count("GET", blob.key)
         assert blob.get(1).status == 503 and bucket.proxy.count("GET", blob.key) == asked

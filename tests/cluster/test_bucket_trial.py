@@ -56,7 +56,7 @@ def test_it_fails_on_each_request_that_does_not_work_and_cleans_up(bucket, node)
     bucket.proxy.rule = lambda r: r.method == "DELETE" and not r.query and Answer(204, {}, b"")
     assert "still returns it" in quick_test(node)["error"]
     bucket.proxy.rule = None
-    assert "In order" in must(node, "bucket", "verify"), "what a test leaves behind is not taken for a layer"
+    assert "Verified" in must(node, "bucket", "verify"), "what a test leaves behind is not taken for a layer"
 
     bucket.proxy.rule = lambda r: len(r.body) > 50 << 20 and Answer(413, {}, page)
     done = run(node, "bucket", "test")
@@ -145,7 +145,7 @@ def test_the_manuals_policy_is_enough_also_with_encryption(minio, fresh_cluster,
     assert "check --kms-key" in quick_test(node, encryption="aws:kms", kms_key="wrong")["error"]
     minio.proxy.rule = demand_encryption
     assert "set --encryption" in quick_test(node, encryption="")["error"]
-    assert "kms_key needs" in run(node, "bucket", "update", "--kms-key", buckets.KMS_KEY).stderr
+    assert "kms_key requires" in run(node, "bucket", "update", "--kms-key", buckets.KMS_KEY).stderr
     must(node, "bucket", "update", "--encryption", "aws:kms", "--kms-key", buckets.KMS_KEY)
     done = run(node, "bucket", "test")
     assert done.returncode == 0 and done.stderr == "" and "could not" not in done.stdout, done
@@ -157,7 +157,7 @@ def test_the_manuals_policy_is_enough_also_with_encryption(minio, fresh_cluster,
     digest = node.push_blob(1, "app", data)
     wait_until(lambda: not node.call(1, f"/api/v1/blobs/{digest}").json()["holders"], 120, "the layer is cold")
     assert node.call(1, f"/v2/app/blobs/{digest}").body == data
-    assert "In order" in must(node, "bucket", "verify", "--content")
+    assert "Verified" in must(node, "bucket", "verify", "--content")
     stored = minio.server.call("HEAD", f"{minio.prefix}/{minio.objects(digest)[0]}")
     assert stored.headers["x-amz-server-side-encryption"] == "aws:kms"
 

@@ -72,7 +72,7 @@ def test_archived_objects_are_shown_and_return_by_themselves_or_with_a_push(buck
     bucket.proxy.rule = archive
     assert verify(bucket, node, code=1) == dict.fromkeys(archived, ("unreadable", "archived"))
     status, doctor = run(node, "status"), run(node, "doctor")
-    assert status.returncode == 1 and status.stdout.startswith("NOT WELL"), status
+    assert status.returncode == 1 and status.stdout.startswith("UNHEALTHY:"), status
     for text in "kept:1", f"{kept_key}: archived: it answered 403 InvalidObjectState", "caisson backup repair PLACE":
         assert text in status.stdout
     assert "3 objects in the bucket are unreadable" in doctor.stdout and "kept:1" in doctor.stdout, doctor
@@ -268,7 +268,7 @@ def test_verify_keeps_what_it_learns_about_lifecycle_rules(bucket, node):
             b"</LifecycleConfiguration>")
     assert all("could not check" in text for text in shown(buckets.error(403, "AccessDenied")))
     assert all("a lifecycle rule of the bucket expires" in text for text in shown(caisson.Answer(200, {}, rule)))
-    assert run(node, "status").stdout.startswith("Look at this: a lifecycle rule")
+    assert run(node, "status").stdout.startswith("Warning: a lifecycle rule")
     assert "found no lifecycle rule" in shown(buckets.error(404, "NoSuchLifecycleConfiguration"))[1]
 
 

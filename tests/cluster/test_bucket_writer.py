@@ -273,5 +273,5 @@ def test_of_two_clusters_that_race_for_a_prefix_one_stops(bucket, short_times, f
     assert bucket.objects(digest) == both and bucket.objects(unwritten) == []
     collect(winner, content(1))
     wait_settled(winner)
-    assert "Of another cluster" in buckets.must(winner, "bucket", "prune")
+    assert "Written by another cluster" in buckets.must(winner, "bucket", "prune")
     assert bucket.objects(digest) == [losers]

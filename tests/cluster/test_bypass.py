@@ -272,7 +272,7 @@ def test_one_person_is_one_approval(waiting):
 def test_an_approval_is_for_the_plan_that_was_looked_at(waiting):
     for node in NODES:
         answer = waiting.approve(node, waiting.ann, plan_hash="sha256:" + "0" * 64)
-        assert answer.status == 409 and "look again" in answer.error()[1], answer
+        assert answer.status == 409 and "review it again" in answer.error()[1], answer
         assert waiting.approve(node, waiting.ann, plan_hash="nonsense").status == 400
     waiting.is_open()
 

@@ -156,9 +156,9 @@ def test_caisson_login_remembers_the_ca(node, tmp_path):
 
 def test_what_does_not_count(node, authority, tmp_path):
     stranger = Authority(tmp_path / "stranger").client("web", WEB)
-    for client, words in ((authority.client("other", OTHER), f"'{OTHER}'"), (stranger, "vouches for it")):
+    for client, words in ((authority.client("other", OTHER), f"'{OTHER}'"), (stranger, "not signed by a trusted CA")):
         refused = node.call("/v2/dev/none/tags/list", client=client)
-        assert refused.status == 401 and "your certificate does not count" in refused.error()[1], refused
+        assert refused.status == 401 and "your certificate is not accepted" in refused.error()[1], refused
         assert words in refused.error()[1], refused
         assert node.call("/v2/", client=client, login=node.admin).status == 200
     assert node.call("/v2/").status == 401

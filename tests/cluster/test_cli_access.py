@@ -59,8 +59,8 @@ def test_a_user_changes_only_as_named(node, name, secret):
     assert "dry run" in run(node, *create, "--dry-run")
     assert "there is no user" in run(node, "user", "show", name, code=1)
     run(node, *create)
-    assert "exists already" in run(node, *create, code=4)
-    assert "name what to change" in run(node, "user", "update", name, code=64)
+    assert "already exists" in run(node, *create, code=4)
+    assert "specify what to change" in run(node, "user", "update", name, code=64)
     assert "+ grants: approve:prod/**" in run(node, "user", "update", name, "--add-grant", "approve:prod/**")
     assert "no such grant" in run(node, "user", "update", name, "--remove-grant", "pull,admin:dev/**", code=1)
     run(node, "user", "update", name, "--remove-grant", "push:dev/**")
@@ -172,7 +172,7 @@ def test_keys_by_name_place_or_prefix(node, name):
     own = new_approver(node, name, "a/**")
     for place in ("laptop", "lab"):
         run(node, "key", "create", place, "--for", "1h", auth=own)
-    assert "exists already" in run(node, "key", "create", "lab", auth=own, code=4)
+    assert "already exists" in run(node, "key", "create", "lab", auth=own, code=4)
     assert run(node, "key", "show", "lab", "-q", auth=own) == f"{name}@lab\n"
     assert "several keys" in run(node, "key", "show", f"{name}@la", code=64)
     assert run(node, "key", "show", f"{name}@lap", "-q") == f"{name}@laptop\n"
@@ -199,7 +199,7 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
 
     new_approver(node, name, "a/**")
     run(node, "user", "link", name, "--directory", name)
-    assert "makes the account anew" in run(node, "user", "delete", name)
+    assert "recreates the account" in run(node, "user", "delete", name)
     run(node, "directory", "delete", name)
 
 

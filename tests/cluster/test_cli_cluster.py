@@ -38,7 +38,7 @@ def test_deleting_a_node_shows_it_and_asks(cluster):
     caisson.wait_until(lambda: cluster.status(2)["can_lose_a_node"]["yes"], 60, "all is well")
     assert "- node node-3" in run(cluster, "node", "delete", "node-3", "--force", "--dry-run")
     with Terminal("node", "delete", "node-3", "--force", env=environment(cluster)) as terminal:
-        terminal.expect("Delete the node node-3 for good")
+        terminal.expect("Permanently delete the node node-3")
         terminal.answer("n")
         terminal.wait(1)
     assert len(run(cluster, "node", "list", "-q").split()) == 3
@@ -72,7 +72,7 @@ def test_a_dry_run_of_join_adds_no_member_again(single, tmp_path):
     (tmp_path / "caisson.yaml").write_text(f"data_dir: {single.data_dir(1)}\n")
     said = alone(single, "cluster", "join", "--config", tmp_path / "caisson.yaml", "--peer", peer, "--token", token,
                  "--dry-run")
-    assert "node-1 is a member of this cluster already" in said and "+ node" not in said, said
+    assert "node-1 is already a node of this cluster" in said and "+ node" not in said, said
 
 
 def test_a_rotated_ca_counts_until_it_is_forgotten(single):

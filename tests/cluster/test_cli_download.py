@@ -99,7 +99,7 @@ def test_a_part_of_a_program_is_not_served(node, files):
     for size in (10, len(program) // 2, len(program) - 1):
         put(files, "amd64", program[:size])
         assert [get(node, f"/cli/linux-amd64{end}").status for end in ("", ".sha256")] == [503, 503]
-    assert "is only a part of a program" in node.log(1)
+    assert "is an incomplete executable" in node.log(1)
     put(files, "amd64", program)
     expect_served(node, "/cli/linux-amd64", program)
 

@@ -86,7 +86,7 @@ def test_another_member_answers(fresh_cluster, log_in):
     cluster.kill(1)
     cluster.wait_ready([2, 3])
     done = person.call(caisson.BINARY, "group", "create", "team")
-    assert done.returncode == 0 and f"{cluster.url(1)} does not answer; using http://127.0.0.1:" in done.stderr, done
+    assert done.returncode == 0 and f"{cluster.url(1)} does not respond; using http://127.0.0.1:" in done.stderr, done
     assert "team" in person.must(caisson.BINARY, "group", "list", CAISSON_URL=cluster.url(1))
     person.must(caisson.BINARY, "image", "export", "app:1", "--to", person.home / "exported")
     assert person.call(caisson.BINARY, "group", "list", "--server", cluster.url(1)).returncode == 5
@@ -100,7 +100,7 @@ def test_former_address_of_a_member_gets_no_login(fresh_cluster, log_in):
     cluster.wait_ready([1, 3])
     with stand_in(cluster.base_port + 2, relay_to(cluster, 3)) as (_, seen):
         done = person.call(caisson.BINARY, "user", "list", "--server", cluster.url(2))
-        assert done.returncode == 1 and "does not prove that it is still a member" in done.stderr, done
+        assert done.returncode == 1 and "cannot prove that it is still in the cluster" in done.stderr, done
     forged = json.dumps({"address": cluster.url(2).removeprefix("http://"), "members": [], "proof": "0" * 64}).encode()
     cluster.kill(1)
     with stand_in(cluster.base_port + 2, lambda *_: (200, forged)) as (_, seen_too):
@@ -133,7 +133,7 @@ def test_restored_cluster_is_no_member(fresh_cluster, log_in, restored, tmp_path
         behind[0] = lambda *_: None
         for options in ((), ("--server", new.url(1))):
             done = person.call(caisson.BINARY, "group", "create", "team", *options)
-            assert done.returncode != 0 and f"skipping {new.url(1)}: it belongs to another cluster" in done.stderr, done
+            assert done.returncode != 0 and f"skipping {new.url(1)}: it is not in the cluster" in done.stderr, done
         # The login's own server is now in the restored cluster, so the login is for that one.
         behind[0] = relay_to(new, 1)
         assert "team" not in person.must(caisson.BINARY, "group", "list", "--server", new.url(1))

@@ -75,7 +75,7 @@ stages:
 """
 DOCUMENTS = list(yaml.safe_load_all(EVERY_KIND))
 SHOP = next(document for document in DOCUMENTS if document["kind"] == "pipeline")
-SAME = "The cluster has the settings in the files."
+SAME = "The cluster's settings already match the files."
 
 
 def one_node():
@@ -166,7 +166,7 @@ def test_a_new_spelling_changes_no_digest(node, tmp_path):
     wrong = json.loads(json.dumps(SHOP).replace('"30d"', '"long"'))
     assert "gate young: max_age" in node.call(1, "/api/v1/pipelines/shop", "PUT", wrong).error()[1]
     (tmp_path / "shop.json").write_text(json.dumps(SHOP))
-    assert "has this document already" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
+    assert "already has this document" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
 
 
 def test_old_forms_mix_with_the_new_one(node, tmp_path):
@@ -194,17 +194,17 @@ def test_the_remote_of_a_following_mirror_prunes_no_others(node):
 
 @pytest.mark.parametrize("text, words", [
     ("{kind: gruop, name: a}", "document 2: there is no kind 'gruop'; did you mean group?"),
-    ("{kind: group, name: a, member: [b]}", "document 2: group a: member: there is no such key; did you mean members?"),
+    ("{kind: group, name: a, member: [b]}", "document 2: group a: member: unknown key; did you mean members?"),
     ("{kind: group, name: a, grants: [pull,push:a]}", "write it in quotes"),
     ("{kind: group}", "it has no name"),
-    ("{kind: scanner, name: a}", "it is there twice, also in standard input, document 1"),
+    ("{kind: scanner, name: a}", "it is defined twice, also in standard input, document 1"),
     ("{kind: quota, name: a, max_bytes: much}", "max_bytes: this must be a size"),
-    ("{kind: gc, name: a, lease: 1h}", "only untagged can differ"),
-    ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep says what stays"),
+    ("{kind: gc, name: a, lease: 1h}", "only untagged can be set"),
+    ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep must specify what to keep"),
     ("quota: [{name: a}]", "did you mean quotas?"),
-    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: there"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: unknown key"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "long"'), "gate young: max_age"),
-    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "give only max_age")])
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "specify only max_age")])
 def test_lint_names_the_place_of_a_mistake(binary, text, words):
     assert binary
     text = "{kind: scanner, name: a}\n---\n" + text
@@ -212,7 +212,7 @@ def test_lint_names_the_place_of_a_mistake(binary, text, words):
 
 
 def test_lint_and_the_schema_take_the_example_of_the_help(schema):
-    text = ask(None, "apply", "--help").stdout.partition("A file:\n\n")[2].partition("\n\n")[0]
+    text = ask(None, "apply", "--help").stdout.partition("A sample file:\n\n")[2].partition("\n\n")[0]
     text = "".join(line[4:] + "\n" for line in text.splitlines())
     assert json.loads(ask(None, "config", "lint", "-f", "-", "-o", "json", text=text).stdout)["warnings"] == []
     assert [schema.is_valid(document) for document in yaml.safe_load_all(text)] == [True, True]
@@ -226,7 +226,7 @@ def test_a_dry_run_shows_effects_and_is_refused_like_the_real_one(node):
     node.push_image(1, "dev/shop/web", "1.0", "one")
     promotion = json.loads(ask(node, "promote", "dev/shop/web:1.0", "--to", "prod", "-o", "json", code=2).stdout)["id"]
     said = apply(node, {**SHOP, "stages": [SHOP["stages"][0], {**SHOP["stages"][1], "gates": []}]}, "--dry-run")
-    for words in ("~ pipeline shop", "- stages[prod].gates: 4eyes", "stage prod is the last, and needs no approval",
+    for words in ("~ pipeline shop", "- stages[prod].gates: 4eyes", "stage prod is the final stage, but requires no approval",
                   f"the promotion {promotion} to prod is blocked, and would be ready", "nothing was changed"):
         assert words in said
     assert SAME in apply(node, SHOP)

@@ -197,8 +197,9 @@ def test_stages_that_take_only_promotions_refuse_every_change(cluster):
     for words in (["tag", "create", f"{web}:2.0", "--image", digest], ["tag", "delete", f"{web}:1.0"],
                   ["image", "delete", f"{web}:1.0"], ["repository", "delete", web]):
         said = command.run(cluster, *words, code=2)
+        refusal = "is promotion-only" if "delete" in words else "accepts only promotions"
         advice = "caisson stage rollback" if "delete" in words else "caisson promote"
-        assert "takes only promotions" in said and advice in said, said
+        assert refusal in said and advice in said, said
     for path in ("tags?tag=1.0", f"images?digest={digest}", "content"):  # Without the dry run before it.
         caisson.expect(cluster.call(1, f"/api/v1/repositories/{web}/{path}", "DELETE"), 403)
     assert re.search(rf"^{web} +1.0 .* test$", command.run(cluster, "image", "show", digest), re.M)

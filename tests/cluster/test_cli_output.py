@@ -117,7 +117,7 @@ def test_export_and_import_with_dry_runs(node, say, tmp_path):
     assert digest(node, "in/out/web", "1") is None
     assert say("image", "import", one, "--into", "in", "-q") == "in/out/web:1\n"
     assert "\nsame: 1\n" in say("image", "import", one, "--into", "in", "-o", "yaml")
-    assert "proven on 1 node" in say("image", "verify", f"in/out/web@{first[7:19]}")
+    assert "verified on 1 node" in say("image", "verify", f"in/out/web@{first[7:19]}")
     say("image", "verify", "in/out/web:1", "--copies", "2", code=1)
     say("image", "import", one, "--backup", "x", code=64)
 
@@ -185,7 +185,7 @@ def test_deleting_a_backup_keeps_what_the_others_need(node, say, tmp_path):
     assert re.search(r"^kept/web +1$", say("backup", "show", place, "--backup", old[:-1]), re.M)
 
     before = files(place)
-    assert "3 blobs that no other has" in say("backup", "delete", place, "--backup", new, "--dry-run")
+    assert "3 blobs that no other backup uses" in say("backup", "delete", place, "--backup", new, "--dry-run")
     say("backup", "delete", place, code=64)
     say("backup", "delete", place, "--backup", "2", code=64)  # The start of both names.
     with at_terminal(node, "backup", "delete", place, "--backup", new) as terminal:

@@ -26,7 +26,7 @@ def test_a_deleted_pipeline_leaves_ordinary_repositories_and_its_history(cluster
         assert (hold["id"] in said) == (code != 0)
         assert cluster.call(1, f"/api/v1/holds/{hold['id']}?reason=over", "DELETE").status < 300
 
-    assert f"no gate guards prod/{name}/" in command.run(cluster, "pipeline", "delete", name, "--dry-run")
+    assert f"no gate will protect prod/{name}/" in command.run(cluster, "pipeline", "delete", name, "--dry-run")
     for answer, code in (("n", 1), ("y", 0)):
         assert cluster.call(3, path).status == 200
         with Terminal("pipeline", "delete", name, env=command.environment(cluster)) as terminal:
@@ -106,7 +106,7 @@ def test_one_file_sets_up_a_guarded_pipeline_with_its_scanner(cluster, tmp_path)
 def test_a_dry_run_of_apply_names_the_vote(cluster, tmp_path):
     guarded, file = Guarded(cluster), tmp_path / "pipeline.json"
     file.write_text(json.dumps({key: value for key, value in guarded.document.items() if key != "changes"}))
-    assert f"would wait for the people of pipeline {guarded.name}" in command.run(
+    assert f"would wait for approval by the approvers of pipeline {guarded.name}" in command.run(
         cluster, "apply", "-f", file, "--dry-run")
 
 

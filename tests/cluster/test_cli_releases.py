@@ -76,14 +76,15 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert lines[0].split() == ["PROMOTION", "IMAGE", "STATE", "AGE", "BY"] and "4eyes)" in "".join(lines), lines
     assert shop.at_terminal("promotion", "show", asked)[0].split() == ["Promotion:", asked]
     lines = shop.at_terminal("audit", "list", "--object", asked)
-    assert max(map(len, lines)) <= 80 and f"digest={digest[:19]}" in " ".join(lines).split(), lines
+    assert max(map(len, lines)) <= 80, lines
+    assert f"requested that {image} enter {shop.prod}" in " ".join(" ".join(lines).split()), lines
     row = shop("promotion", "list", "--pipeline", shop.name).stdout.splitlines()[1]
     assert re.match(rf"{asked} +{shop.prod}/web:stable +\w+ +.* e2e, 4eyes", row), row
 
     with Terminal("promote", image, "--tag", "other", "--wait", "5m", env=shop.env, columns=40) as terminal:
-        terminal.expect("waits for")
+        terminal.expect("waiting for")
         shop("promotion", "cancel", f"{shop.prod}/web:other")
-        assert "waits for" not in terminal.wait(2) and max(map(len, terminal.progress)) <= 40, terminal.text
+        assert "waiting for" not in terminal.wait(2) and max(map(len, terminal.progress)) <= 40, terminal.text
 
     report = ("check", "create", image, "--context", "e2e", "--state", "success")
     shop(*report, "--dry-run")
@@ -93,7 +94,7 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     shop("approve", image, "--dry-run", code=2)
     shop("promotion", "cancel", image, "--reason", "x" * 5000, "--dry-run", code=1)
     shop("promotion", "cancel", image, "--dry-run")
-    assert "which commits it" in shop("promotion", "approve", image, "--dry-run", user=ann).stdout
+    assert "which would commit the promotion" in shop("promotion", "approve", image, "--dry-run", user=ann).stdout
     assert shop.json("promotion", "show", image)["approvals"] == []
     shop("promotion", "approve", image, "--reason", "read it", user=ann)
     assert cluster.call(1, f"/api/v1/promotions/{asked}?wait=60").json()["approvals"][0]["comment"] == "read it"
@@ -106,8 +107,8 @@ def test_a_second_request_names_the_equal_one(new_shop):
     shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
     first, other, second = (shop("promote", f"{shop.dev}/web:1.0", "--tag", tag, "-q", code=3) for tag in "aba")
-    assert "open already" not in first.stderr + other.stderr
-    assert f"open already: {first.stdout.strip()}" in second.stderr
+    assert "already open" not in first.stderr + other.stderr
+    assert f"already open: {first.stdout.strip()}" in second.stderr
     for one in (first, other, second):
         shop("promotion", "cancel", one.stdout.strip())
 
@@ -152,10 +153,10 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
         terminal.answer("n")
         assert f"{shop.prod}/web-api goes back" in terminal.wait(1)
     assert shop.stable() == before
-    assert "going back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
+    assert "rolling back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
     shop("rollback", f"{shop.prod}/web:stable", code=64)
     shop("rollback", f"{shop.prod}/web", "--repository", f"{shop.prod}/web-api", code=64)
-    assert "going back to 2" in shop("rollback", f"{shop.prod}/web", "--wait", "5m").stderr
+    assert "rolling back to 2" in shop("rollback", f"{shop.prod}/web", "--wait", "5m").stderr
     assert shop.stable() == {"web": web, "web-api": newest}
     assert shop.json(*back, "--to-revision", 2)["state"] == "committed"
     assert shop.stable() == {"web": web, "web-api": api}

@@ -76,7 +76,7 @@ def test_five_verbs(me, hub, noun, name, create, update, expected):
     me.run(f"{noun} show {name}", code=1)
     assert me.run(f"{noun} create {name} {create} -q").startswith(f"{name}\n")
     assert f"{noun} update" in me.run(f"{noun} create {name} {create}", code=4)
-    assert "name what to change" in me.run(f"{noun} update {name}", code=64)
+    assert "specify what to change" in me.run(f"{noun} update {name}", code=64)
     assert f"~ {noun} {name}" in me.run(f"{noun} update {name} {update}")
     shown = me.show(f"{noun} show {name}")
     assert {key: shown[key] for key in expected} == expected
@@ -95,7 +95,7 @@ def test_wrong_options_change_nothing(me):
     me.run("quota update wrong/** --unset bytes")
     assert me.show("quota show wrong/**")["max_bytes"] is None
     assert "--repositories is needed" in me.run("retention create wrong --keep-newest 1", code=64)
-    assert "what stays" in me.run("retention create wrong --repositories wrong/**", code=64)
+    assert "which tags to keep" in me.run("retention create wrong --repositories wrong/**", code=64)
     assert "at least one --keep option" in me.run("retention create --help")
     me.run("virtual create typo --member a")
     assert "not in the list" in me.run("virtual update typo --remove-member b", code=1)
@@ -147,9 +147,9 @@ def test_less_room_and_shorter_times_ask(me):
     assert "1 repository" in me.answer("cache create build/** --bytes 1GiB", "y")
     assert me.is_not_asked("cache update build/** --bytes 1MiB")
     assert "least recently used" in me.answer("cache update build/** --bytes 10")
-    assert "2 nodes in place of 3" in me.answer("replication create few/** --copies 2")
+    assert "2 nodes instead of 3" in me.answer("replication create few/** --copies 2")
     assert me.is_not_asked("replication create few/** --copies 4")
-    assert "3 nodes in place of 4" in me.answer("replication delete few/**")
+    assert "3 nodes instead of 4" in me.answer("replication delete few/**")
     assert "older than 30d" in me.answer("gc update --untagged 30d --repositories old/**", "y")
     assert me.is_not_asked("gc update --untagged 40d --repositories old/**")
     assert me.is_not_asked("gc update --unset untagged --repositories old/**")
@@ -175,7 +175,7 @@ def test_the_life_of_a_remote(me, hub):
     digest = me.show("remote show hub")["state"]["blocked"][0]["digest"]
     assert digest in me.run(f"remote unblock hub {digest[7:15]}")
     me.run(f"remote unblock hub {digest}", code=1)
-    assert "everybody who reaches" in me.run("remote client-config podman")
+    assert "everyone who can reach" in me.run("remote client-config podman")
 
 
 def test_a_remote_outside_the_allowed_networks_is_pointed_out(fresh_cluster, hub):

@@ -50,7 +50,7 @@ def test_an_old_spelling_names_its_successor_and_is_not_offered(run, old):
     page = run("help", "--man").stdout.replace("\\-", "-")
     for name in old:
         text = run(*name.split(), "--help").stdout
-        assert "older spelling" in text and max(map(len, text.splitlines())) <= 80, text
+        assert "older command name" in text and max(map(len, text.splitlines())) <= 80, text
         assert f".B caisson {name}\n" not in page
         assert all(f"'{name}'" not in script for script in lists.values()), name
     assert all(script == run("help", "--completion", shell).stdout for shell, script in lists.items())

@@ -89,11 +89,11 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
     (["serve", "extra"], "the argument 'extra'"),
     (["cluster", "status", "-o", "xml"], "table, wide, json or yaml"),
     (["cluster", "status", "--server", "ftp://localhost"], "must be a URL"),
-    (["cluster", "join", "--data-dir", "x", "--name", "y", "--token", "t"], "--peer is needed"),
-    (["user", "add", "a b"], "name one user"),
+    (["cluster", "join", "--data-dir", "x", "--name", "y", "--token", "t"], "--peer is required"),
+    (["user", "add", "a b"], "specify one user"),
     (["group", "remove", ""], "name one group"),
     (["robot", "remove", "a" * 65], "name one robot"),
-    (["explain", "alice", "pull", "dev/web?x"], "name a user, an action and a repository"),
+    (["explain", "alice", "pull", "dev/web?x"], "specify a user, an action and a repository"),
     (["user", "list", "--user", "ci"], "--password-file"),
 ])
 def test_a_wrong_command_line_says_what_is_wrong(run, tmp_path, arguments, words):
@@ -110,7 +110,7 @@ def test_nobody_there_is_exit_code_5(run):
 
 
 @pytest.mark.parametrize("text, words", [
-    ("name: a\nlissten: 127.0.0.1:1\n", ":2: lissten: there is no such key; known here: data_dir"),
+    ("name: a\nlissten: 127.0.0.1:1\n", ":2: lissten: unknown key; the valid keys are: data_dir"),
     ("data_dir: /nonexistent/caisson\n", ":1: data_dir: directory /nonexistent/caisson"),
     ("open: true\nopen: true\n", ":2: open: is given twice"),
     ("workers: 0\n", ":1: workers: must be from 1"),
@@ -130,7 +130,7 @@ def test_serve_does_not_start_a_registry_that_it_was_not_asked_for(run, tmp_path
     (tmp_path / "data").mkdir()
     done = run("serve", "--data-dir", tmp_path / "data")
     assert done.returncode == 1
-    assert "no node lives in" in done.stderr
+    assert "contains no node" in done.stderr
     (tmp_path / "data" / "photos").write_text("x")
     done = run("serve", "--data-dir", tmp_path / "data", "--init")
     assert done.returncode == 1

@@ -155,7 +155,7 @@ def made_login(output):
 
 def test_a_container_stores_its_own_image_and_survives_a_kill(engine, layout):
     refused = engine.call("podman", "run", "--rm", "--volume", f"caisson:{DATA}", "localhost/caisson")
-    assert refused.returncode == 1 and "no node lives in" in refused.stderr, refused
+    assert refused.returncode == 1 and "contains no node" in refused.stderr, refused
     login = made_login(engine.shell(printed("podman run --rm")))
     engine.shell(printed("podman run -d"))
     host = "127.0.0.1:5000"

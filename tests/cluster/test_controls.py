@@ -191,8 +191,8 @@ def test_bad_reports_and_freezes_are_told_what_is_wrong(cluster):
                          ({"url": "data:text/html,x"}, "url"), ({"url": "file:///etc/passwd"}, "url"),
                          ({"url": "https://"}, "url"), ({"url": "https:///7"}, "url"),
                          ({"url": "https://ci.example/\n7"}, "url"), ({"url": ["https://a"]}, "url"),
-                         ({"description": 7}, "description"), ({"description": "x" * 513}, "description is"),
-                         ({"url": "https://ci.example/" + "7" * 1024}, "url is"),
+                         ({"description": 7}, "description"), ({"description": "x" * 513}, "description must be at most"),
+                         ({"url": "https://ci.example/" + "7" * 1024}, "url must be at most"),
                          ({"extra": 1}, "extra")):
         answer = put_json(cluster, 1, f"{API}/statuses", {**good, **change}, "POST")
         assert answer.status == 400 and word in str(answer.json()), (change, answer)
@@ -200,7 +200,7 @@ def test_bad_reports_and_freezes_are_told_what_is_wrong(cluster):
     unknown = put_json(cluster, 1, f"{API}/statuses", {**good, "url": "", "description": None}, "POST")
     assert unknown.status == 404, unknown
     assert cluster.call(1, f"{API}/statuses").status == 400
-    for body, word in (({"stage": "prod"}, "reason"), ({"reason": "x" * 513}, "reason is at most"),
+    for body, word in (({"stage": "prod"}, "reason"), ({"reason": "x" * 513}, "reason must be at most"),
                        ({"reason": "x", "until": "2001-01-01T00:00:00Z"}, "until"),
                        ({"reason": "x", "stage": "../.."}, "stage")):
         answer = put_json(cluster, 1, f"{API}/holds", body, "POST")
