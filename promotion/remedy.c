@@ -6,6 +6,7 @@
 #include "promotion/remedy_wordings.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 #define CAPTURES_MAX 9
@@ -126,6 +127,25 @@ const char *remedy_reword_detail(const char *detail, char *out, size_t size)
 const char *remedy_respell(const char *remedy, char *out, size_t size)
 {
     return reword_into(remedy_fixes, remedy, out, size);
+}
+
+const char *remedy_reword_step(const char *step, char *out, size_t size)
+{
+    /* Only the detail can quote free text, so the outermost separators are the real ones. */
+    const char *colon = strstr(step, ": "), *semicolon = strrchr(step, ';');
+    char stored[REMEDY_SIZE], detail[REMEDY_SIZE], fix[REMEDY_SIZE];
+    struct output shown = {out, size, 0};
+
+    PRE(size > 0);
+    if (colon == NULL || semicolon == NULL || semicolon < colon || semicolon[1] != ' ') {
+        return remedy_respell(step, out, size);
+    }
+    snprintf(stored, sizeof stored, "%.*s", (int)(semicolon - colon - 2), colon + 2);
+    put(&shown, bytes_of(step, (size_t)(colon + 2 - step)));
+    put(&shown, bytes_of_string(remedy_reword_detail(stored, detail, sizeof detail)));
+    put(&shown, BYTES_LITERAL("; "));
+    put(&shown, bytes_of_string(remedy_respell(semicolon + 2, fix, sizeof fix)));
+    return out;
 }
 
 const char *remedy_respell_in_error(const char *message, char *out, size_t size)

@@ -9,15 +9,17 @@
  * display, using the tables of promotion/remedy_wordings.h. Quoted names, comments and reasons are
  * never changed. Never call them from apply.
  *
- * The first three write the result to out, cut it to size bytes with the NUL, and return out. */
+ * The first four write the result to out, cut it to size bytes with the NUL, and return out. */
 
 /* Has room for every detail and remedy of a gate. */
 #define REMEDY_SIZE 4096
 
 /* detail: the "detail" of a gate. */
 const char *remedy_reword_detail(const char *detail, char *out, size_t size);
-/* remedy: the "fix" of a gate, or one of its "fixes". */
+/* remedy: the "fix" of a gate. */
 const char *remedy_respell(const char *remedy, char *out, size_t size);
+/* step: one of the "fixes" of a gate, which have the form "REPOSITORY: DETAIL; FIX". */
+const char *remedy_reword_step(const char *step, char *out, size_t size);
 /* message: of an error. */
 const char *remedy_respell_in_error(const char *message, char *out, size_t size);
 

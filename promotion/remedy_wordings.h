@@ -25,7 +25,7 @@ struct wording {
 
 /* For the "detail" of a gate. */
 extern const struct wording remedy_details[];
-/* For the "fix" of a gate, and each of its "fixes". */
+/* For the "fix" of a gate. */
 extern const struct wording remedy_fixes[];
 /* For errors. Gates can quote them, so this table is also searched after each of the others. */
 extern const struct wording remedy_errors[];

@@ -86,7 +86,7 @@ static void print_remedies(const json_t *gate)
         const char *step = json_string_value(json_array_get(steps, i));
 
         cli_line("-> %s: %s", cli_text(gate, "id"),
-                 step != NULL ? remedy_respell(step, text, sizeof text) : "?");
+                 step != NULL ? remedy_reword_step(step, text, sizeof text) : "?");
     }
     if (json_array_size(steps) == 0 && cli_text(gate, "fix")[0] != '\0') {
         cli_line("-> %s: %s", cli_text(gate, "id"),
