@@ -103,4 +103,4 @@ def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):
     assert [row for row in rows if row[:1] in (["-"], ["+"])] == [["-", place, "1h"], ["+", place, "1s"]], rows
     (tmp_path / "pw").write_text(ann[1])
     agreed = cli("pipeline", "approve", name, "--user", ann[0], "--password-file", tmp_path / "pw")
-    assert agreed.returncode == 0 and "is active" in agreed.stdout, agreed
+    assert agreed.returncode == 0 and "in force" in agreed.stdout, agreed

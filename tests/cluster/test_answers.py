@@ -106,7 +106,7 @@ def test_a_node_without_pages_does_not_repeat_the_list(ask):
     page = {"differences": [{"tag": "1"}]}
     done = ask(lambda query: (200, page if "last" in query else {**page, "last": "x"}),
                "diff", "dev", "prod", "--pipeline", "shop")
-    assert done.returncode == 1 and "too old for this command" in done.stderr, done
+    assert done.returncode == 1 and "earlier version" in done.stderr, done
 
 
 def test_output_that_cannot_be_written_is_an_error(ask):

@@ -280,7 +280,7 @@ def test_an_earlier_export_leaves_the_refusals_of_a_rule(node, tmp_path):
 
 def test_an_export_removes_no_file_that_a_person_wrote(node, tmp_path):
     (tmp_path / "leases.yaml").write_text("# Of Kubernetes.\napiVersion: coordination.k8s.io/v1\n")
-    assert "leases.yaml stays" in ask(node, "config", "export", "--to", tmp_path).stderr
+    assert "leases.yaml was not changed" in ask(node, "config", "export", "--to", tmp_path).stderr
     assert (tmp_path / "leases.yaml").exists()
 
 

@@ -144,7 +144,7 @@ def test_users_come_from_harbor_after_a_question(node, say, tmp_path):
             assert "anna" in terminal.expect("[y/N]")
             assert node.call(1, "/api/v1/access/subjects/anna").status == 404
             terminal.answer("y")
-            assert "user anna is new" in terminal.wait()
+            assert "created the user anna" in terminal.wait()
         harbor.apis["/api/v2.0/projects/shop/members"] = [{"entity_name": "A & B", "entity_type": "g", "role_id": 2}]
         for more in (("--dry-run",), ("-q",)):
             say(*arguments, *more, code=1)  # The group is left out.

@@ -73,7 +73,7 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
 
     lines = shop.at_terminal("promotion", "list", "--pipeline", shop.name)
     assert max(map(len, lines)) <= 80 and asked[:14] in " ".join(lines).split(), lines
-    assert lines[0].split() == ["PROMOTION", "IMAGE", "STATE", "AGE", "BY"] and "4eyes)" in "".join(lines), lines
+    assert lines[0].split() == ["PROMOTION", "IMAGE", "STATE", "AGE"] and "4eyes)" in "".join(lines), lines
     assert shop.at_terminal("promotion", "show", asked)[0].split() == ["Promotion:", asked]
     lines = shop.at_terminal("audit", "list", "--object", asked)
     assert max(map(len, lines)) <= 80, lines
@@ -151,7 +151,7 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     with Terminal("rollback", shop.prod, env=shop.env) as terminal:
         terminal.expect("[y/N]")
         terminal.answer("n")
-        assert f"{shop.prod}/web-api goes back" in terminal.wait(1)
+        assert f"{shop.prod}/web-api will be rolled back" in terminal.wait(1)
     assert shop.stable() == before
     assert "rolling back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
     shop("rollback", f"{shop.prod}/web:stable", code=64)

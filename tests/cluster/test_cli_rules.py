@@ -94,7 +94,7 @@ def test_wrong_options_change_nothing(me):
     assert "quota delete" in me.run("quota update wrong/** --unset bytes --unset tags", code=64)
     me.run("quota update wrong/** --unset bytes")
     assert me.show("quota show wrong/**")["max_bytes"] is None
-    assert "--repositories is needed" in me.run("retention create wrong --keep-newest 1", code=64)
+    assert "--repositories is required" in me.run("retention create wrong --keep-newest 1", code=64)
     assert "which tags to keep" in me.run("retention create wrong --repositories wrong/**", code=64)
     assert "at least one --keep option" in me.run("retention create --help")
     me.run("virtual create typo --member a")

@@ -8,8 +8,8 @@ from command import offered
 
 SOURCES = ("cli", "node", "promotion", "store")
 # What the state machine answers or stores must stay the same at the feature levels that were released.
-# promotion/remedy.c turns the remedies of gates into today's spellings.
-OF_EARLIER_LEVELS = {"promotion/remedy.c", "promotion/gates/drill.c", "promotion/gates/replicated.c",
+# promotion/remedy_wordings.c turns the remedies of gates into today's spellings.
+OF_EARLIER_LEVELS = {"promotion/gates/drill.c", "promotion/gates/replicated.c",
                      "promotion/gates/status.c", "promotion/link.c", "promotion/plan.c", "promotion/policy_load.c",
                      "promotion/record/drill_result.c", "store/catalog/access/joining.c"}
 NAME = r"[a-z][a-z-]*(?: [a-z][a-z-]*)?"
@@ -28,6 +28,8 @@ def texts(path):
         return [text]
     text = re.sub(r"""("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)')|/\*.*?\*/""",
                   lambda found: found[1] if found[1] and found[1][0] == '"' else "", text, flags=re.S)
+    if path.name == "remedy_wordings.c":  # Each row begins with the stored wording, which nobody is shown.
+        text = re.sub(r'^    \{(?:"(?:[^"\\]|\\.)*"\s*)+,', "{", text, flags=re.M)
     return ["".join(re.findall(r'"((?:[^"\\]|\\.)*)"', run)).replace("\\n", " ").replace('\\"', '"')
             for run in re.findall(r'(?:"(?:[^"\\]|\\.)*"\s*)+', text)]
 

@@ -97,9 +97,9 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
         assert put_json(cluster, 1, f"{API}/quarantines", {"digest": image, "reason": reason}, "POST").status == 201
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
-    assert whole in stopped.error()[1] and whole in promotion["summary"], stopped
-    shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
+    assert f"{reason}; {remedy}" in stopped.error()[1] and whole in promotion["summary"], stopped
+    shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     assert shown.count(reason) == 1 and remedy in shown, shown
 
     done = run("image", "unquarantine", image, env=admin_env(cluster, 2))
