@@ -495,7 +495,7 @@ def test_refusals_say_what_helps(cluster, at, run, tmp_path):
     assert "other files" in at(cluster, "backup", "create", "--to", tmp_path / "other", code=1)
     for arguments, words in ((("create",), "one backup location"), (("restore", tmp_path), "--data-dir"),
                              (("create", "--to", "rclone:x"), "REMOTE"),
-                             (("restore", tmp_path, "--data-dir", "x", "--repository", "y"), "either"),
+                             (("restore", tmp_path, "--data-dir", "x", "--repository", "y"), "use only one of them"),
                              (("restore", tmp_path, "--data-dir", "x", "--into", "y"), "--repository"),
                              (("create", "--to", tmp_path, "--keep", "0"), "--keep"),
                              (("create", "--to", tmp_path, "--rate", "fast"), "--rate")):

@@ -136,7 +136,7 @@ def test_a_bucket_from_a_file_is_claimed_and_exported(bucket, fresh_cluster, tmp
     assert "30d" in path.read_text() and "10.0.0.0/8" in must(node, "config", "export")
     assert json.loads(must(node, "apply", "-f", path, "-o", "json"))["changes"] == []
     path.write_text(json.dumps({**document, "name": bucket.url + "-2"}))
-    assert "before you change its location" in refused(node, "apply", "-f", path, "--prune")
+    assert "a different location" in refused(node, "apply", "-f", path, "--prune")
 
 
 def test_a_backup_from_an_outage_of_the_bucket_is_not_called_good(short_times, bucket, node, tmp_path):

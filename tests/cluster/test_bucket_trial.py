@@ -46,7 +46,7 @@ def test_it_fails_on_each_request_that_does_not_work_and_cleans_up(bucket, node)
         "kms:Decrypt": lambda r: "partNumber" in r.query and DENIED,
         "cannot complete": lambda r: r.method == "POST" and "uploadId" in r.query and DENIED,
         "size of an object": lambda r: r.method == "HEAD" and DENIED,
-        "other bytes": lambda r: "/parts-" in r.key and r.method == "GET" and changed(r, bytes(32)),
+        "different bytes": lambda r: "/parts-" in r.key and r.method == "GET" and changed(r, bytes(32)),
         "list multipart uploads": lambda r: r.method == "GET" and "uploads" in r.query and DENIED,
     }
     for message, rule in faults.items():

@@ -73,7 +73,8 @@ def test_archived_objects_are_shown_and_return_by_themselves_or_with_a_push(buck
     assert verify(bucket, node, code=1) == dict.fromkeys(archived, ("unreadable", "archived"))
     status, doctor = run(node, "status"), run(node, "doctor")
     assert status.returncode == 1 and status.stdout.startswith("UNHEALTHY:"), status
-    for text in "kept:1", f"{kept_key}: archived: it answered 403 InvalidObjectState", "caisson backup repair PLACE":
+    cause = f"{kept_key}: archived: it responded with status 403 InvalidObjectState"
+    for text in "kept:1", cause, "caisson backup repair PLACE":
         assert text in status.stdout
     assert "3 objects in the bucket are unreadable" in doctor.stdout and "kept:1" in doctor.stdout, doctor
     assert "unreadable" in must(node, "bucket", "show").lower()
