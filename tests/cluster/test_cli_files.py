@@ -202,7 +202,8 @@ def test_the_remote_of_a_following_mirror_prunes_no_others(node):
     ("{kind: gc, name: a, lease: 1h}", "only untagged can be set"),
     ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep must specify what to keep"),
     ("quota: [{name: a}]", "did you mean quotas?"),
-    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'), "stages[prod].gates[young].max_aeg: unknown key"),
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'),
+     "stages[prod].gates[young].max_aeg: unknown key"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "long"'), "gate young: max_age"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "specify only max_age")])
 def test_lint_names_the_place_of_a_mistake(binary, text, words):
@@ -226,7 +227,8 @@ def test_a_dry_run_shows_effects_and_is_refused_like_the_real_one(node):
     node.push_image(1, "dev/shop/web", "1.0", "one")
     promotion = json.loads(ask(node, "promote", "dev/shop/web:1.0", "--to", "prod", "-o", "json", code=2).stdout)["id"]
     said = apply(node, {**SHOP, "stages": [SHOP["stages"][0], {**SHOP["stages"][1], "gates": []}]}, "--dry-run")
-    for words in ("~ pipeline shop", "- stages[prod].gates: 4eyes", "stage prod is the final stage, but requires no approval",
+    for words in ("~ pipeline shop", "- stages[prod].gates: 4eyes",
+                  "stage prod is the final stage, but requires no approval",
                   f"the promotion {promotion} to prod is blocked, and would be ready", "nothing was changed"):
         assert words in said
     assert SAME in apply(node, SHOP)

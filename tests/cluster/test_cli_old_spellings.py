@@ -143,7 +143,8 @@ def test_holds_are_lifted(node, tmp_path):
 def test_a_refusal_by_the_server_exits_with_1(node):
     """Today's spellings exit with 64 for invalid values, and look for unknown names themselves."""
     node.push_image(1, "used/web", "1", "three")
-    for line, why in (("gc settings --lease 1s", "at least 10m"), ("quota set small/** --bytes 500", "give --bytes a unit"),
+    for line, why in (("gc settings --lease 1s", "at least 10m"),
+                      ("quota set small/** --bytes 500", "give --bytes a unit"),
                       ("cache put used/** --bytes 1GiB", "--force"), ("signing-key remove missing", "is known"),
                       ("cluster remove missing", "missing"), ("access test missing alice", "no such directory"),
                       ("directory remove missing", "NOT_FOUND")):

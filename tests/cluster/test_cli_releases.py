@@ -77,7 +77,7 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert shop.at_terminal("promotion", "show", asked)[0].split() == ["Promotion:", asked]
     lines = shop.at_terminal("audit", "list", "--object", asked)
     assert max(map(len, lines)) <= 80, lines
-    assert f"requested that {image} enter {shop.prod}" in " ".join(" ".join(lines).split()), lines
+    assert f"requested that web stable enter {shop.prod}" in lines[1], lines
     row = shop("promotion", "list", "--pipeline", shop.name).stdout.splitlines()[1]
     assert re.match(rf"{asked} +{shop.prod}/web:stable +\w+ +.* e2e, 4eyes", row), row
 

@@ -191,7 +191,8 @@ def test_bad_reports_and_freezes_are_told_what_is_wrong(cluster):
                          ({"url": "data:text/html,x"}, "url"), ({"url": "file:///etc/passwd"}, "url"),
                          ({"url": "https://"}, "url"), ({"url": "https:///7"}, "url"),
                          ({"url": "https://ci.example/\n7"}, "url"), ({"url": ["https://a"]}, "url"),
-                         ({"description": 7}, "description"), ({"description": "x" * 513}, "description must be at most"),
+                         ({"description": 7}, "description"),
+                         ({"description": "x" * 513}, "description must be at most"),
                          ({"url": "https://ci.example/" + "7" * 1024}, "url must be at most"),
                          ({"extra": 1}, "extra")):
         answer = put_json(cluster, 1, f"{API}/statuses", {**good, **change}, "POST")
