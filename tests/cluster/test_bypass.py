@@ -258,7 +258,7 @@ def test_nobody_approves_what_they_asked_for(waiting):
     for node in NODES:
         answer = waiting.approve(node, waiting.asker)
         assert answer.status == 403 and answer.error()[0] == "NOT_ELIGIBLE", answer
-        assert "somebody else" in answer.error()[1]
+        assert "another user must approve" in answer.error()[1]
     waiting.is_open()
 
 
