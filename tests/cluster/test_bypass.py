@@ -258,7 +258,7 @@ def test_nobody_approves_what_they_asked_for(waiting):
     for node in NODES:
         answer = waiting.approve(node, waiting.asker)
         assert answer.status == 403 and answer.error()[0] == "NOT_ELIGIBLE", answer
-        assert "somebody else" in answer.error()[1]
+        assert "another user must approve" in answer.error()[1]
     waiting.is_open()
 
 
@@ -272,7 +272,7 @@ def test_one_person_is_one_approval(waiting):
 def test_an_approval_is_for_the_plan_that_was_looked_at(waiting):
     for node in NODES:
         answer = waiting.approve(node, waiting.ann, plan_hash="sha256:" + "0" * 64)
-        assert answer.status == 409 and "look again" in answer.error()[1], answer
+        assert answer.status == 409 and "review it again" in answer.error()[1], answer
         assert waiting.approve(node, waiting.ann, plan_hash="nonsense").status == 400
     waiting.is_open()
 

@@ -97,9 +97,9 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
         assert put_json(cluster, 1, f"{API}/quarantines", {"digest": image, "reason": reason}, "POST").status == 201
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
-    assert whole in stopped.error()[1] and whole in promotion["summary"], stopped
-    shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
+    assert f"{reason}; {remedy}" in stopped.error()[1] and whole in promotion["summary"], stopped
+    shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     assert shown.count(reason) == 1 and remedy in shown, shown
 
     done = run("image", "unquarantine", image, env=admin_env(cluster, 2))
@@ -191,8 +191,9 @@ def test_bad_reports_and_freezes_are_told_what_is_wrong(cluster):
                          ({"url": "data:text/html,x"}, "url"), ({"url": "file:///etc/passwd"}, "url"),
                          ({"url": "https://"}, "url"), ({"url": "https:///7"}, "url"),
                          ({"url": "https://ci.example/\n7"}, "url"), ({"url": ["https://a"]}, "url"),
-                         ({"description": 7}, "description"), ({"description": "x" * 513}, "description is"),
-                         ({"url": "https://ci.example/" + "7" * 1024}, "url is"),
+                         ({"description": 7}, "description"),
+                         ({"description": "x" * 513}, "description must be at most"),
+                         ({"url": "https://ci.example/" + "7" * 1024}, "url must be at most"),
                          ({"extra": 1}, "extra")):
         answer = put_json(cluster, 1, f"{API}/statuses", {**good, **change}, "POST")
         assert answer.status == 400 and word in str(answer.json()), (change, answer)
@@ -200,7 +201,7 @@ def test_bad_reports_and_freezes_are_told_what_is_wrong(cluster):
     unknown = put_json(cluster, 1, f"{API}/statuses", {**good, "url": "", "description": None}, "POST")
     assert unknown.status == 404, unknown
     assert cluster.call(1, f"{API}/statuses").status == 400
-    for body, word in (({"stage": "prod"}, "reason"), ({"reason": "x" * 513}, "reason is at most"),
+    for body, word in (({"stage": "prod"}, "reason"), ({"reason": "x" * 513}, "reason must be at most"),
                        ({"reason": "x", "until": "2001-01-01T00:00:00Z"}, "until"),
                        ({"reason": "x", "stage": "../.."}, "stage")):
         answer = put_json(cluster, 1, f"{API}/holds", body, "POST")
