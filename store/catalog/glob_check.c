@@ -55,7 +55,8 @@ enum error glob_check_can_match(struct bytes glob, struct reason *why)
     }
     if (glob.size == 0 || glob.size > NAME_MAX_SIZE) {
         return fail(why, ERROR_INVALID,
-                    "a repository pattern, such as dev/**, must have 1 to %d bytes", NAME_MAX_SIZE);
+                    "a pattern for repositories, such as dev/**, must have 1 to %d bytes",
+                    NAME_MAX_SIZE);
     }
     buffer_init(&better, NAME_MAX_SIZE);
     correct(glob, &better);
