@@ -239,7 +239,7 @@ def test_servers_that_fail(company):
     assert "entry" in trial(cluster, server, url=f"ldaps://127.0.0.1:1, {server.url}")
     assert "entry" in trial(cluster, server, url=server.plain_url)  # StartTLS.
     assert "certificate" in trial(cluster, server, ca=None)["problem"]
-    assert "refuses" in trial(cluster, server, password="wrong")["problem"]
+    assert "rejects the search account" in trial(cluster, server, password="wrong")["problem"]
     assert "no entry" in trial(cluster, server, base="dc=nowhere")["problem"]
 
 

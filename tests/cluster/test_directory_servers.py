@@ -46,7 +46,7 @@ def test_a_login_gives_the_rights_of_nested_groups(company):
 
 @pytest.mark.parametrize("name, attribute, value, state", [
     ("bob", "nsAccountLock", "TRUE", "disabled"),
-    ("dave", "krbPrincipalExpiration", "20200101000000Z", "ended")])
+    ("dave", "krbPrincipalExpiration", "20200101000000Z", "expired")])
 def test_an_account_that_an_administrator_closes(company, name, attribute, value, state):
     """slapd itself would still accept the password."""
     cluster, server = company

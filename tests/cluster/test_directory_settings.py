@@ -139,7 +139,7 @@ def test_the_test_refuses_whom_a_login_refuses(company):
             ("admin", "add: description\ndescription: x", 403, "belongs to another account"),
             ("eve", "add: pwdEndTime\npwdEndTime: 20200101000000Z", 401, "has expired"),
             ("sam", "add: objectClass\nobjectClass: shadowAccount\n-\nadd: shadowExpire\nshadowExpire: 1",
-             401, "ended")):
+             401, "has expired")):
         login = add_developer(server, name)
         server.change(f"dn: uid={name},{slapd.PEOPLE}\nchangetype: modify\n{lines}\n")
         answer = look_up(cluster, name)
@@ -226,7 +226,8 @@ def test_an_empty_answer_is_an_outage(company, run, hidden, reason):
     key = key_of(cluster, known)
     server.hide(*hidden)
     try:
-        wait_until(lambda: any("cannot be rechecked" in line and reason in line for line in cluster.log(1).splitlines()),
+        wait_until(lambda: any("cannot be rechecked" in line and reason in line
+                               for line in cluster.log(1).splitlines()),
                    10, "the recheck fails")
         assert cluster.call(1, "/v2/dev/none/tags/list", auth=key).status == 404
         refused = log_in(cluster, new)

@@ -59,7 +59,7 @@ def test_conditions_on_tags_are_decided_once(place):
             manifests = [place.manifest(annotations={"turn": f"{turn} {n}"}) for n in range(8)]
     refused = place.put("raced", manifests[0], {"If-None-Match": "*"})
     assert refused.status == 412 and refused.error()[0] == "DENIED", refused
-    assert "is at sha256:" in refused.error()[1]
+    assert "points to sha256:" in refused.error()[1]
     assert place.put("absent", manifests[0], {"If-Match": f'"{NOWHERE}"'}).status == 412
     # The same for deletes: only the version that the client has seen.
     stands = place.ask("HEAD", "manifests/raced").headers["Docker-Content-Digest"]

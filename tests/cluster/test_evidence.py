@@ -84,7 +84,7 @@ def test_a_signature_lets_a_promotion_through_that_was_blocked(cluster, keys, ru
     user, password = cluster.admin
     login = {"CAISSON_URL": cluster.url(2), "CAISSON_USER": user, "CAISSON_PASSWORD": password}
     why = run("why", promotion, env=login)
-    assert "a signature by ci is missing" in why.stdout and gate["fix"] in why.stdout, why
+    assert "a signature by ci is missing" in why.stdout and gate["remedy"] in why.stdout, why
 
     attacher.sign(2, shop.repository, shop.digest, [keys["stranger"]])
     refused = shop.promote(3)

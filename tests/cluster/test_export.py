@@ -156,7 +156,7 @@ def damage(content):
 
 
 @pytest.mark.parametrize("what, words", [
-    ("cut", "cut short"), ("layer", "damaged"), ("list", "changed after it was signed"), ("name", "signed"),
+    ("cut", "truncated"), ("layer", "damaged"), ("list", "changed after it was signed"), ("name", "signed"),
     ("link", "is a link"), ("outside", "points outside"), ("another key", "--trust"), ("missing", "missing"),
 ])
 def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, words):

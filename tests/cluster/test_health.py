@@ -79,7 +79,7 @@ def test_a_node_that_hangs_is_not_waited_for(run):
 
 
 @pytest.mark.parametrize("arguments, code, words", [
-    (["now"], 64, "no argument 'now'"),
+    (["now"], 64, "does not accept the argument 'now'"),
     (["--config", "x", "--server", "http://127.0.0.1:1"], 64, "cannot be used together"),
     (["--config", "missing.yaml"], 1, "missing.yaml"),
 ])

@@ -205,7 +205,7 @@ def complete(request, installed, tmp_path_factory):
     ("caisson serve --log-level ", {"debug", "info", "warn", "error"}),
     ("caisson stage lockfile prod --format ku", {"kustomize"}),
     ("caisson promotion list --state a", {"awaiting_approval"}),
-    ("caisson hold list -o ", {"json", "table", "yaml"}),
+    ("caisson hold list -o ", {"json", "table", "wide", "yaml"}),
 ])
 def test_a_partial_line_is_completed(complete, line, offered):
     words = set(complete(line))

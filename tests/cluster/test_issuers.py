@@ -99,7 +99,7 @@ def test_one_thing_wrong_at_a_time(trusting, issuer, tmp_path):
     for wrong, token in tokens.items():
         assert exchange(trusting, 2, token).status == 401, wrong
         assert trusting.call(2, "/v2/", auth=("job", token)).status == 401, wrong
-    assert "ended" in trusting.call(2, "/v2/", auth=("job", tokens["ended"])).error()[1]
+    assert "expired" in trusting.call(2, "/v2/", auth=("job", tokens["ended"])).error()[1]
     assert "is wrong" in trusting.call(2, "/v2/", auth=("job", tokens["another issuer"])).error()[1]
     assert exchange(trusting, 2, key.token(good)).status == 200
 
@@ -166,7 +166,7 @@ def test_trust_test_says_which_and_why(trusting, issuer, run, tmp_path):
     assert added.returncode == 0, added
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims()) + "\n")
     told = run("trust", "test", tmp_path / "token", env=env)
-    assert told.returncode == 0 and "web-ci: fits" in told.stdout, told
+    assert told.returncode == 0 and "web-ci: matches" in told.stdout, told
     assert "web-tags: does not match: ref is 'refs/heads/main'" in told.stdout, told
     (tmp_path / "token").write_text(issuer.keys[0].token(issuer.claims(ref="refs/tags/v1")))
     told = run("trust", "test", tmp_path / "token", "-o", "json", env=env)

@@ -119,7 +119,7 @@ def test_empty_nodes_wait_join_and_come_back_under_another_ca(nodes):
     caisson.wait_until(lambda: nodes.call(2, "/healthz").status == 200, 20, "the empty node is alive")
     for path in ("/readyz", "/v2/", "/internal/v1/discovery"):
         answer = nodes.call(2, path)
-        assert answer.status == 503 and "member" in answer.error()[1], answer
+        assert answer.status == 503 and "waiting to be admitted" in answer.error()[1], answer
     assert ask(nodes.address(2), "/internal/v1/discovery").json() == {"state": "empty", "name": "node-2"}
     nodes.serve(1)
     nodes.serve(3, witness=True)
@@ -205,7 +205,8 @@ def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
         done = join("--timeout", "100ms")
         assert done.returncode != 0 and words in done.stderr.splitlines()[-1], done
         nodes.secret(node).write_text(SECRET)
-    assert "cannot join through this node with join.secret_file" in nodes.log(1) and len(nodes.status(1)["members"]) == 1
+    assert "cannot join through this node with join.secret_file" in nodes.log(1)
+    assert len(nodes.status(1)["members"]) == 1
 
     pending = (nodes.data_dir(2) / "joining.json").read_bytes()
 

@@ -87,7 +87,7 @@ def test_every_form_of_name_and_id(site, cluster):
 def test_only_leases_that_are_half_over_are_renewed(site, cluster):
     digest = site.push("1")
     pods = [pod(f"{cluster.url(2).removeprefix('http://')}/{site.web}:1")]
-    assert "Leases of kubernetes for 1 pod: 1 taken" in site.run(pods)
+    assert "Leases of kubernetes for 1 pod: 1 created" in site.run(pods)
     first = site.leases()
     for lifetime in ("1h", "5d"):
         assert "1 unchanged" in site.run(pods, "--for", lifetime) and site.leases() == first
@@ -107,8 +107,8 @@ def test_what_fails_is_said_and_the_rest_is_leased(site, cluster):
     for option in (("--for", "ever"), ("--holder", "revision/x"), ("--registry", "a/b")):
         site.run([good], *option, code=64)
     site.file.write_text(json.dumps({"items": [good, good]})[:-9])
-    assert "1 taken" in command.run(cluster, "lease", "sync", "-f", str(site.file), "--registry", HOST, "--holder", "b",
-                                    code=64)
+    assert "1 created" in command.run(cluster, "lease", "sync", "-f", str(site.file), "--registry", HOST,
+                                      "--holder", "b", code=64)
 
 
 def test_the_action_lease_takes_no_protection_away(site, cluster):

@@ -344,7 +344,7 @@ def test_commands(nodes, hub, remote, tmp_path):
     path = tmp_path / "nightly.yaml"
     path.write_text(f"mirror: nightly\nremote: {remote.name}\nrepositories: [{APP}]\n"
                     "tags: {match: ['#.#'], newest: 5}\nplatforms: [linux/amd64]\nevery: 1h\nbudget: 50\n")
-    assert f"nightly has {APP} of {remote.name}" in run(nodes, "mirror", "put", str(path))
+    assert f"nightly mirrors {APP} from {remote.name}" in run(nodes, "mirror", "put", str(path))
     assert "nightly" in run(nodes, "mirror", "list")
     assert "tags newest" in run(nodes, "mirror", "show", "nightly")
     wait_until(lambda: "complete as of" in run(nodes, "mirror", "test", "nightly"), 60, "the mirror is complete")

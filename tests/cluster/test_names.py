@@ -181,7 +181,7 @@ def test_a_slow_push_does_not_reach_the_former_owner(nodes):
     assert connection.sock.recv(100).startswith(b"HTTP/1.1 100 ")
     put_virtual(nodes, "slow", members=["first", "second"], push="second", claims={"second": ["web"]})
     connection.send(manifest)
-    assert "slow/web assigned to another repository" in expect(receive(connection), 503).error()[1]
+    assert "slow/web was just assigned to another repository" in expect(receive(connection), 503).error()[1]
     connection.close()
     assert nodes.call(1, "/v2/first/web/tags/list").json()["tags"] == ["1"]
 

@@ -122,7 +122,7 @@ def test_a_dead_node_shows_in_the_verdict_with_its_name(cluster, binary):
     done = subprocess.run([binary, "cluster", "status", "--server", cluster.url(other)],
                           capture_output=True, text=True, timeout=20)
     assert done.returncode == 1 and f"node-{node} is not reachable" in done.stdout, done
-    assert done.stdout.startswith(f"NOT WELL: node-{node} is not reachable"), done
+    assert done.stdout.startswith(f"UNHEALTHY: node-{node} is not reachable"), done
     done = subprocess.run([binary, "cluster", "status", "--server", cluster.url(other), "-o", "json"],
                           capture_output=True, text=True, timeout=20)
     assert done.returncode == 1 and not json.loads(done.stdout)["can_lose_a_node"]["yes"], done

@@ -168,7 +168,7 @@ def test_the_command_line_reads_the_usual_variables(cluster, border, binary):
     assert "secret" not in done.stderr
     assert border.seen[-1][0] == "CONNECT"
     done = status(binary, "http://nowhere.example", http_proxy=proxy)
-    assert f"answered 502; http_proxy is {proxy}" in done.stderr, done
+    assert f"responded with status 502; http_proxy is {proxy}" in done.stderr, done
 
 
 def test_this_machine_is_reached_directly(cluster, border, binary):
