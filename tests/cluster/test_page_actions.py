@@ -138,7 +138,7 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     page.press("dialog option", "a day")
     page.fill("reason", "€" * 400, "dialog")  # Fewer characters than the field takes, but too many bytes.
     page.press("dialog button.main")
-    page.until("dialog .refusal", "reason is at most")
+    page.until("dialog .refusal", "reason must be at most")
     page.fill("reason", "stocktaking", "dialog")
     agree(page, "Freeze prod")
     page.until("p.bad", "prod is frozen by admin: stocktaking, until")

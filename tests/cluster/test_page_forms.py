@@ -84,7 +84,7 @@ def test_a_robot(shop, open_browser):
     page = page_as(shop, open_browser, "admin")
     page.go("#/people", "th", "alice")
     form = Form(page, opener="Add a robot")
-    form.refuse("name an existing user", "Add the robot", name="builder", person="nobody", repositories="dev/**")
+    form.refuse("specify an existing user", "Add the robot", name="builder", person="nobody", repositories="dev/**")
     form.take("Add the robot", person="alice")
     key = secret(page, "builder")
     page.until("th", "builder")
@@ -138,7 +138,7 @@ def test_a_key(shop, open_browser):
     page = page_as(shop, open_browser, "erin")
     page.go("#/account", "h1", "erin")
     form = Form(page, opener="Create a key")
-    form.refuse("says where it is used", "Create the key", name="my laptop")
+    form.refuse("describe where the key is used", "Create the key", name="my laptop")
     form.take("Create the key", name="laptop")
     key = secret(page, "erin")
     (kept,) = shop.do("GET", "/access/keys", user="erin")["keys"]

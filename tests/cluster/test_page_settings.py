@@ -121,7 +121,7 @@ def test_a_rule_shows_what_it_removes_and_overwrites_nobody(node, open_browser):
     page.until("dialog p", "Retention then removes 2 tags")
     somebody_keeps(6)
     page.press("dialog button", "Save")
-    refused("changed settings meanwhile")
+    refused("changed the settings in the meantime")
     review(page)
     refused("changed it since you opened it")
     assert documents(node, "retention")["old"]["keep"] == {"newest": 6}

@@ -93,7 +93,7 @@ def test_imports_wait_for_them_too(cluster, tmp_path):
     assert set(re.findall(r"--revision (\S+)", command.run(cluster, *importing, code=3))) == waiting
     stranger = new_approver(cluster, "cyd" + name, f"prod/{name}/**")
     assert cluster.call(1, guarded.path + "/change", auth=stranger).status == 404
-    assert "2 changes wait" in command.run(cluster, "pipeline", "approve", name, auth=guarded.people[0], code=64)
+    assert "2 changes are pending" in command.run(cluster, "pipeline", "approve", name, auth=guarded.people[0], code=64)
     said = guarded.both_approve("--all")
     assert f"import prod/{name}/web" in said and image in said, said
     assert cluster.call(3, f"/v2/prod/{name}/web/tags/list").json()["tags"] == ["1.0", image.replace(":", "-") + ".sig"]
@@ -110,7 +110,7 @@ def test_retention_waits_for_them_too(cluster, tmp_path):
     rule = {"retention": name, "repositories": [f"*/{name}/*"], "stages": ["prod"], "keep": {"newest": 7}}
     (tmp_path / "rule.yaml").write_text(json.dumps(rule))
 
-    assert "not in force yet" in command.run(cluster, "retention", "put", str(tmp_path / "rule.yaml"), code=3)
+    assert "not in effect yet" in command.run(cluster, "retention", "put", str(tmp_path / "rule.yaml"), code=3)
     assert cluster.call(1, f"/api/v1/retention/{name}").status == 404
     assert "keep" in guarded.both_approve()
     assert cluster.call(1, f"/api/v1/retention/{name}").json()["by"] == "admin"
@@ -129,6 +129,6 @@ def test_retention_waits_for_them_too(cluster, tmp_path):
     (tmp_path / "files" / "all.yaml").write_text(json.dumps(
         {"pipelines": [guarded.document], "retention": [rule], "groups": [{"name": name}]}))
     said = command.run(cluster, "config", "apply", "-f", str(tmp_path / "files"), code=3)
-    assert "1 change made" in said and said.count("not in force yet") == 2, said
+    assert "1 change made" in said and said.count("not in effect yet") == 2, said
     guarded.both_approve("--all")
     command.run(cluster, "config", "diff", "-f", str(tmp_path / "files"))

@@ -23,7 +23,7 @@ def test_lint_says_what_is_wrong_without_a_server(run, tmp_path):
     path.write_text(GOOD.format(name="shop", size="1GiB", mode="warn"))
     done = run("policy", "lint", "-f", path)
     assert done.returncode == 0 and "2 warnings" in done.stdout, done
-    assert "needs no approval" in done.stdout and "stops nothing" in done.stdout, done
+    assert "requires no approval" in done.stdout and "does not block promotions" in done.stdout, done
     path.write_text(GOOD.format(name="shop", size="1GiB", mode="perhaps"))
     done = run("policy", "lint", path)
     assert done.returncode == 2 and "stage prod, gate size" in done.stderr, done
@@ -44,8 +44,8 @@ def test_lint_points_out_approvals_that_count_twice(run, tmp_path):
 
     ops, security, legal = {"users": ["ann", "ben"]}, {"users": ["ann", "cem"]}, {"users": ["dan"]}
     for other in security, {"min": 1}, {"users": ["group:security"]}:
-        assert "gate g0: one person can count for several" in lint({"rules": [ops, other]})
-    assert "gates g0 and g1: one person can count for both" in lint({"rules": [ops]}, {"rules": [security]})
+        assert "gate g0: one person can satisfy several" in lint({"rules": [ops, other]})
+    assert "gates g0 and g1: one person can satisfy both" in lint({"rules": [ops]}, {"rules": [security]})
     assert "0 warnings" in lint({"rules": [ops, legal]})
     for distinct in True, False:
         assert "0 warnings" in lint({"rules": [ops, security], "distinct": distinct})

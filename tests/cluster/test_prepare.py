@@ -288,8 +288,8 @@ def test_a_node_starts_without_kubernetes_and_mends_its_secret(pod):
     secret, files = pod.secret(), pod.files(1)
     assert secret["admin-password"] not in log and secret["join-secret"] not in log
     down = {"KUBERNETES_SERVICE_PORT": str(pod.base_port + 3)}
-    assert "does not answer" in pod.prepared(1, **down)
-    assert "not a pod" in pod.prepared(1, KUBERNETES_SERVICE_HOST="")
+    assert "does not respond" in pod.prepared(1, **down)
+    assert "not running in a Kubernetes pod" in pod.prepared(1, KUBERNETES_SERVICE_HOST="")
     pod.prepare(1, f"--cluster-id={OTHER_ID}", **down)
     pod.ends(1, STOPPED, OTHER_ID, secret["cluster-id"])
     for key in ("cluster-id", "join-secret"):
@@ -320,7 +320,7 @@ def test_options_that_do_not_fit_are_refused(pod):
 
 def test_a_volume_with_other_files_is_not_empty(pod):
     pod.data_dir(1).mkdir()
-    for path, text in ((pod.volume(1) / "node.json", "a node lives in"), (pod.data_dir(1) / "photos", "photos")):
+    for path, text in ((pod.volume(1) / "node.json", "a node exists in"), (pod.data_dir(1) / "photos", "photos")):
         path.touch()
         pod.prepare(1)
         pod.ends(1, 1, text)
@@ -329,7 +329,7 @@ def test_a_volume_with_other_files_is_not_empty(pod):
 
 def test_a_wait_is_told_once_keeps_others_out_and_ends_with_sigterm(pod):
     pod.prepare(1, f"--cluster-id={OTHER_ID}", unshare=["--pid", "--fork", "--kill-child", "--mount-proc"])
-    pod.waits(1, "Ways out")
+    pod.waits(1, "To continue, reattach")
     caisson.wait_until(lambda: OTHER_ID in pod.call(1, "/v2/", auth=None).error()[1], 10, "clients are told")
     second = subprocess.run([caisson.BINARY, "cluster", "prepare", *pod.arguments(1)], capture_output=True, text=True,
                             timeout=60, check=False)
@@ -338,7 +338,7 @@ def test_a_wait_is_told_once_keeps_others_out_and_ends_with_sigterm(pod):
     pid = pod.processes[1].pid
     os.kill(int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()), signal.SIGTERM)
     pod.ends(1, 128 + signal.SIGTERM)
-    assert pod.log(1).count("Ways out") == 1 and pod.secret() is None
+    assert pod.log(1).count("To continue, reattach") == 1 and pod.secret() is None
 
 
 def test_no_second_cluster_when_the_secret_and_the_first_volume_are_lost(pods):
@@ -381,7 +381,7 @@ def test_a_recovery_survives_kills_and_keeps_the_old_cluster_out(pods):
     pods.prepare(1)
     pods.waits(1, "waiting for node-2")
     pods.prepare(3)
-    pods.ends(3, STOPPED, "gives up")
+    pods.ends(3, STOPPED, "recovery.of replaces")
     pods.killed_at(2, ["prepare.before_recovery", "recovery.before_commit", "recovery.after_commit",
                        "recovery.between_parts", "recovery.before_identity", "recovery.after_identity",
                        "prepare.before_secret", "prepare.after_secret"])
@@ -415,7 +415,7 @@ def test_a_restore_survives_kills_and_replaces_the_password(pod):
     pod.ends(1, 1, "nothing")
     pod.killed_at(1, ["prepare.after_note", "identity.before_key"], *restore)
     pod.prepare(1)
-    pod.ends(1, STOPPED, "part of a restore")
+    pod.ends(1, STOPPED, "an incomplete restore")
     pod.killed_at(1, ["identity.after_write", "prepare.before_secret", "prepare.after_secret"], *restore)
     cluster = pod.cluster(1)
     pod.options += restore

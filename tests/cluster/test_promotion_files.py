@@ -95,7 +95,7 @@ def test_silent_holders_are_named_at_every_node_and_delay_no_other_promotion(fre
             shown = cluster.call(node, path).json()
             check = next(gate for gate in shown["gates"] if gate["id"] == "replicated")
             assert (shown["state"], check.get("code")) == ("evaluating", "COPIES_UNCONFIRMED"), shown
-            assert any(digest[:19] in check["detail"] for digest in digests) and "no answer from" in check["detail"]
+            assert any(digest[:19] in check["detail"] for digest in digests) and "no response from" in check["detail"]
 
         # Only the leader can commit this one, because its request is answered before the soak is over.
         cluster.push_image(leader, f"dev/{other}/web", "1", other)

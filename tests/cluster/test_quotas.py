@@ -225,7 +225,7 @@ def test_each_node_has_its_own_mark_and_an_upload_may_stall_for_a_while(fresh_cl
     def knows(status):
         full = [member["name"] for member in status["members"]
                 if member.get("free_bytes", 0) <= member.get("kept_free_bytes", 0)]
-        return full == ["node-3"] and "no room on node-3" in str(status["can_lose_a_node"])
+        return full == ["node-3"] and "no space on node-3" in str(status["can_lose_a_node"])
     for node in (1, 2, 3):
         caisson.wait_until(lambda node=node: knows(cluster.status(node)), 30, f"node {node} knows who is full")
     cluster.push_image(3, "room-marks", "1", "through the full node")
@@ -297,8 +297,8 @@ def test_settings_that_stop_every_push_need_force(cluster, run):
     for command, why in (
             (("gc", "update", "--lease", "1s"), "at least 10m"),
             (("gc", "update", "--untagged", "5m", "--repositories", "room-harm/**"), "at least 10m"),
-            (("quota", "create", "room-harm/**", "--bytes", "500"), "takes units"),
-            (("quota", "create", "room-harm/**", "--tags", "0"), "no tags at all")):
+            (("quota", "create", "room-harm/**", "--bytes", "500"), "give --bytes a unit"),
+            (("quota", "create", "room-harm/**", "--tags", "0"), "a limit of 0 tags")):
         refused = says(*command)
         assert refused.returncode == 64 and why in refused.stderr and "--force" in refused.stderr, refused
     assert cluster.call(3, "/api/v1/gc").json()["settings"] == before

@@ -129,7 +129,7 @@ def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry
     assert cluster.is_ready(1)
     hurry()
     cluster.wait_ready()
-    assert cluster.log(3).count("waits no longer") == 1
+    assert cluster.log(3).count("has stopped waiting") == 1
 
 
 def test_a_node_is_safe_although_no_command_follows_its_start(fresh_cluster):

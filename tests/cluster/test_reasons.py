@@ -54,7 +54,7 @@ def test_a_command_reads_the_sentence_only_without_a_reason(run, error, is_earli
     with receiver.Receiver(receiver.Answer(404, json.dumps({"errors": [error]}).encode())) as server:
         done = run("quarantine", caisson.digest_of(b""), "--reason", "bad", "--dry-run", "--server", server.url)
     assert server.requests and done.returncode == 1, done
-    assert ("runs an earlier version" in done.stderr) == is_earlier, done
+    assert ("runs a version that is too old" in done.stderr) == is_earlier, done
 
 
 @pytest.mark.parametrize("details, is_named", [({}, True), ({"reason": "INVALID"}, False)])

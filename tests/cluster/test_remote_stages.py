@@ -47,7 +47,7 @@ def test_a_closed_remote_says_where_its_images_are(nodes, hub, run):
     for wrong in ("direct", "dirct=true", "direct=perhaps"):
         assert run("remote", "put", name, "--set", wrong).returncode != 0
     refused = remote.get("manifests/1.0", 3, repository="app")
-    assert refused.status == 403 and "no stage takes" in refused.error()[1], refused
+    assert refused.status == 403 and "no stage receives" in refused.error()[1], refused
     answer = nodes.call(1, f"/api/v1/pipelines/{name}", "PUT", {"stages": [
         {"name": "upstream", "repos": f"{name}/library/*", "write": "remote"},
         {"name": "incoming", "repos": f"in-{name}/*", "write": "promotion-only", "from": "upstream", "auto": "newest"},
@@ -202,4 +202,4 @@ def test_a_remote_stage_takes_no_push_even_without_its_remote(nodes):
         {"name": "base", "repos": "planned-base/*", "write": "promotion-only", "from": "upstream"}]})
     assert answer.status in (200, 201), answer
     refused = nodes.put_manifest(1, "planned-hub/app", "1.0", b"{}")
-    assert refused.status == 403 and "only has images of a remote" in refused.error()[1], refused
+    assert refused.status == 403 and "contains only images of a remote" in refused.error()[1], refused

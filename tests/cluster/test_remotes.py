@@ -368,6 +368,6 @@ def test_commands(nodes, hub, run, monkeypatch, tmp_path):
     # Another registry does not get the login of the first one.
     assert run("remote", "create", name, "--upstream", hub.url, "--credentials", "secret-file").returncode == 0
     moved = run("remote", "update", name, "--upstream", hub.other_url)
-    assert moved.returncode == 0 and "does not get the login secret-file" in moved.stderr, moved
+    assert moved.returncode == 0 and "will not receive the credentials secret-file" in moved.stderr, moved
     assert "secret-file" not in run("remote", "show", name, "-o", "json").stdout
     assert run("remote", "delete", name).returncode == 0

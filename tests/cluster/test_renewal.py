@@ -61,7 +61,7 @@ def test_the_ca_is_replaced_while_a_node_is_off(fresh_cluster, binary, tmp_path)
     push_everywhere(cluster, (1, 2, 3), "one")
     late = joining.command(tmp_path / "late", f"127.0.0.1:{cluster.base_port + 202}")
     refused = subprocess.run([*late, "--timeout", "2s"], capture_output=True, text=True, timeout=60, check=False)
-    assert refused.returncode == 5 and "not the one that the token names" in refused.stderr, refused
+    assert refused.returncode == 5 and "does not match the CA in the token" in refused.stderr, refused
     actions = [entry["action"] for entry in cluster.call(1, "/api/v1/audit/entries?n=1000").json()["entries"]]
     assert actions.count("ca.replaced") == 2 and actions.count("ca.forgotten") == 2, actions
 

@@ -170,7 +170,7 @@ def test_a_new_name_must_be_free(cluster, name):
         cluster.push_image(1, f"{name}/{repository}", "1", repository)
     for body, status, words in (({"from": f"{name}/a", "to": f"{name}/b"}, 409, "already"),
                                 ({"from": f"{name}/c", "to": f"{name}/d"}, 404, "no repository"),
-                                ({"from": f"{name}/a", "to": "Upper"}, 400, "names of repositories")):
+                                ({"from": f"{name}/a", "to": "Upper"}, 400, "must be repository names")):
         answer = put_json(cluster, 2, f"{API}/renames", body, "POST")
         assert answer.status == status and words in answer.error()[1], answer
     assert cluster.call(3, f"/v2/{name}/a/manifests/1").status == 200

@@ -32,12 +32,12 @@ def test_groups_and_refusals(cluster, name):
     assert pull(cluster, 3, f"{name}/secret", ann) == 200
     assert "there is no such grant" in run(cluster, "access", "revoke", ann[0],
                                            f"pull:{name}/secret", code=1)
-    assert "never themselves" in run(cluster, "group", "update", "in" + name, "--add-member",
+    assert "cannot contain itself" in run(cluster, "group", "update", "in" + name, "--add-member",
                                      "group:out" + name, code=64)
     run(cluster, "group", "delete", "out" + name)
     assert pull(cluster, 1, f"{name}/app", ann) == 403
     renamed = cluster.call(1, f"/api/v1/groups/in{name}", "PUT", {"name": "out" + name})
-    assert renamed.status == 400 and "names do not change" in renamed.error()[1], renamed
+    assert renamed.status == 400 and "names cannot be changed" in renamed.error()[1], renamed
     assert "in" + name in run(cluster, "group", "list")
     assert ann[0] in run(cluster, "group", "show", "in" + name)
 
@@ -91,7 +91,7 @@ def test_public_images(cluster, name):
     assert cluster.call(3, f"/v2/{name}/public/blobs/uploads/", "POST", b"", auth=None).status == 401
     nobody = new_user(cluster, "no" + name, ["pull"], "elsewhere")
     assert pull(cluster, 2, name + "/public", nobody) == 200
-    assert "only be allowed to pull" in run(cluster, "access", "grant", "anonymous",
+    assert "only be granted pull" in run(cluster, "access", "grant", "anonymous",
                                             f"push:{name}/public", code=1)
     run(cluster, "access", "revoke", "anonymous", f"pull:{name}/public")
     assert pull(cluster, 3, name + "/public", None) == 401

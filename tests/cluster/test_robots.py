@@ -35,7 +35,7 @@ def test_a_key_is_a_login(cluster, run, person):
     for login in ((person[0], key), ("robot-ci", wrong), ("robot-ci", "cai_" + "0" * 72), ("nobody", key)):
         assert statuses(cluster, login) == [401] * 3, login
     renamed = cluster.call(1, "/api/v1/robots/robot-cd", "PUT", {"name": "robot-ci", "person": person[0]})
-    assert renamed.status == 400 and "names do not change" in renamed.error()[1], renamed
+    assert renamed.status == 400 and "names cannot be changed" in renamed.error()[1], renamed
     again = run("robot", "add", "robot-ci", "--person", person[0], env=admin_env(cluster, 2))
     assert again.returncode == 4 and "already" in again.stderr and not again.stdout, again
     assert person[0] in run("robot", "list", env=admin_env(cluster, 2)).stdout

@@ -183,7 +183,7 @@ def test_a_receipt_keeps_only_findings_that_exist_and_their_loss_has_a_remedy(fr
         assert done["id"] in text and f"prod/{scanned.name}/web@{scanned.digest}" in text
     show = ("promotion", "receipt", done["id"], "--findings")
     assert "these findings are lost" in run(*show, digest, code=1)
-    assert "the whole digest" in run(*show, digest[7:19], code=64)
+    assert "the full digest" in run(*show, digest[7:19], code=64)
 
     run("gc", "forget", digest)
     assert cluster.call(1, "/api/v1/lost").json()["blobs"] == 0

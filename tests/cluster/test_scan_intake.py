@@ -142,7 +142,7 @@ def test_scan_show_has_the_result_of_any_copy_and_leaves_nothing_out(cluster, wo
     worker.scan(image.digest, [Finding(f"CVE-2026-{n}", "low", f"lib{n}") for n in range(8000)] + BAD)
     scanning.push(cluster, f"not-{worker.name}/web:1", image)
     shown = run(cluster, "scan", "show", f"not-{worker.name}/web:1")
-    assert scanning.CVE in shown and "CVE-2026-7999" in shown and "only counted" not in shown
+    assert scanning.CVE in shown and "CVE-2026-7999" in shown and "not listed" not in shown
 
 
 def test_the_third_failure_is_recorded(cluster, worker):

@@ -148,7 +148,7 @@ def test_a_request_outlasts_its_leader(fresh_cluster):
     cluster = fresh_cluster()
     worker = new_worker(cluster)
     digest = push(worker, "1")
-    assert "no scanner looks at" in run(cluster, "scan", "run", "else/web@" + cluster.push_image(1, "else/web", "1", 1),
+    assert "no scanner covers" in run(cluster, "scan", "run", "else/web@" + cluster.push_image(1, "else/web", "1", 1),
                                         code=1)
     worker.work(wait=30)
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -157,4 +157,4 @@ def test_a_request_outlasts_its_leader(fresh_cluster):
         cluster.kill(cluster.leader())
         caisson.wait_until(lambda: cluster.call(worker.node, f"{API}/scans").status == 200, 60, "a new leader")
         worker.do(worker.job_for(digest))
-        assert "is scanned" in running.result()
+        assert "was scanned" in running.result()

@@ -55,7 +55,7 @@ def test_a_search_says_what_it_did_not_cover(cluster, worker):
     assert not any(findings(worker, "cve=CVE-1", auth=worker.auth)["coverage"].values())
     worker.scan(clean)
     for option in (("--cve", "CVE-2020-1"), ("--package", "zlib")):
-        assert "searched 5 scanned images, 3 of them only in part; 1 was not scanned" in run(
+        assert "searched 5 scanned images, 3 of them only partially; 1 was not scanned" in run(
             cluster, "image", "list", web, *option)
     assert "not scanned" in run(cluster, "search", "CVE-2020-1")
 
@@ -80,7 +80,7 @@ def test_a_search_ignores_spaces_and_refuses_wildcards(cluster, worker):
     assert f"{web}:1" in run(cluster, "image", "list", web, "--cve", f"{scanning.CVE} ")
     for words in (("image", "list", web, "--package", "log4j*"), ("image", "list", web, "--cve", "CVE-2026-*"),
                   ("search", "CVE-2026-*")):
-        assert "takes no wildcards" in run(cluster, *words, code=64)
+        assert "does not accept wildcards" in run(cluster, *words, code=64)
 
 
 def test_a_platform_that_a_remote_has_not_fetched_is_not_scanned(fresh_cluster, hub):
@@ -112,7 +112,7 @@ def test_a_platform_that_a_remote_has_not_fetched_is_not_scanned(fresh_cluster, 
     assert (search()["coverage"]["not_scanned"], search()["findings"][0]["mended_by"]) == (1, None)
 
     remote.digest(parts["linux/arm64"])  # The attestation is still not here.
-    assert "is scanned;" in scan_run(0)
+    assert "was scanned;" in scan_run(0)
     assert "none reported" in run(cluster, "image", "show", f"{app}:2")
     assert (search()["coverage"]["not_scanned"], search()["findings"][0]["mended_by"]["tag"]) == (0, "2")
 

@@ -210,7 +210,7 @@ def test_the_java_index_names_what_trivy_would_drop(site):
 
     damaged = {**scanning.java_index_files(known), "trivy-java.db": b""}
     scanning.push(site.cluster, f"db/{site.name}-java:1", scanning.database_of(damaged))
-    assert "not a file of SQLite" in site.once(1)
+    assert "not an SQLite file" in site.once(1)
 
 
 def test_each_database_is_audited_once_and_a_new_key_reads_the_layers(site):
@@ -266,7 +266,7 @@ def test_real_scanners_refuse_damaged_and_useless_databases(site):
                                              for name, data in files.items()}))
     assert "cannot load" in site.once(1)
     put_database(site, scanning.database(site.tool, [OF_13]))
-    assert "finds nothing in packages of debian 12" in site.once(1)
+    assert "finds no vulnerabilities in debian 12 packages" in site.once(1)
 
 
 def test_only_a_sound_database_is_loaded(site):
@@ -277,7 +277,7 @@ def test_only_a_sound_database_is_loaded(site):
             (scanning.artifact(b"{}", [b"no archive" * 100]), "not a tar"),
             (scanning.database("grype"), "it has no file trivy.db"),
             (scanning.database_of({**files, "../beside": b""}), "../beside"),
-            (scanning.database_of({**files, "metadata.json": b"{}"}), "does not say when it was built"),
+            (scanning.database_of({**files, "metadata.json": b"{}"}), "has no build time"),
             (scanning.database("trivy", age=-2 * 86400), "is in the future")]:
         put_database(site, artifact)
         assert words in site.once(1)
@@ -297,7 +297,7 @@ def test_a_worse_database_does_not_replace_the_loaded_one(site):
     with site.worker():
         scans_debian_13("1")
         site.push_database()
-        refuses("finds nothing in packages of debian 13")
+        refuses("finds no vulnerabilities in debian 13 packages")
         put_database(site, scanning.database("trivy", (*scanning.ADVISORIES, OF_13), age=86400))
-        refuses("older than the loaded one")
+        refuses("before the loaded one")
         scans_debian_13("2")

@@ -151,10 +151,10 @@ def test_a_scanner_that_misbehaves_fails_only_its_image(site, how, cause):
 
 @pytest.mark.parametrize("keys, code, words", [
     ({"colour": "blue"}, 64, 'unknown field "colour"'),
-    ({"private_key": "abc"}, 64, "private_key is 64 hex digits"),
-    ({"scanner": "../x"}, 64, "scanner is a name"),
+    ({"private_key": "abc"}, 64, "private_key must be 64 hex digits"),
+    ({"scanner": "../x"}, 64, "scanner must be a name"),
     ({"timeout": "soon"}, 64, "timeout"),
-    ({"private_key": "ab" * 32}, 2, "is not that of the scanner"),
+    ({"private_key": "ab" * 32}, 2, "does not belong to the scanner"),
     ({"password": "wrong"}, 1, "(401)"),
     ({"program": "/nowhere/trivy"}, 1, "/nowhere/trivy")])
 def test_a_wrong_file_fails_no_image(site, keys, code, words):

@@ -87,14 +87,14 @@ def test_a_robot_that_exists_keeps_its_keys_and_rights(cluster, name, tmp_path):
 def test_nothing_is_made_if_a_part_is_refused(cluster, name, tmp_path):
     path = tmp_path / "file"
     (tmp_path / "key").write_text("no key")
-    for options, code, text in (([], 64, "--worker-file is needed"),
+    for options, code, text in (([], 64, "--worker-file is required"),
                                 (["--key-file", tmp_path / "key"], 64, "public Ed25519 key"),
                                 (["--worker-file", path, "--key-file", path], 64, "not both"),
                                 (["--worker-file", tmp_path / "key" / "file"], 1, "cannot write"),
                                 (["--worker-file", path, "--for", "soon"], 64, "expires"),
                                 (["--worker-file", path, "--database-max-age", "0"], 64, "database_max_age")):
         assert text in create(cluster, name, *options, code=code)
-    assert "--tool is needed" in run(cluster, "scanner", "create", name, "--worker-file", str(path), code=64)
+    assert "--tool is required" in run(cluster, "scanner", "create", name, "--worker-file", str(path), code=64)
     assert cluster.call(1, f"{API}/robots/{name}").status == 404
     assert cluster.call(1, f"{API}/users/{name}", "PUT", {"password": "a long password"}).status == 201
     assert "is a user" in create(cluster, name, "--worker-file", path, code=4)

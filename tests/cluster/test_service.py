@@ -120,7 +120,7 @@ def test_explain_says_why_a_request_failed(cluster):
     assert wrong.status == 400
     assert wrong.error()[1][:60] in run(cluster, "explain", "--request", "explained-2")
     other = new_user(cluster, "explained", ["pull"], "explained/**")
-    assert "no node remembers" in run(cluster, "explain", "--request", "explained-2", auth=other, code=1)
+    assert "no node has a record" in run(cluster, "explain", "--request", "explained-2", auth=other, code=1)
     # Another user with the same id sees only their own request.
     assert cluster.call(1, "/v2/", auth=other, headers={"X-Request-Id": "explained-2"}).status == 200
     answer = caisson.wait_until(
@@ -169,14 +169,14 @@ def test_a_node_reads_its_settings_again(fresh_cluster):
 
     path.write_text(before + "log_level: loud\n")
     told = hang_up(cluster, 1)
-    assert "all settings stay as they are" in told and "log_level" in told, told
+    assert "all settings remain unchanged" in told and "log_level" in told, told
     assert 429 in {cluster.call(1, "/v2/").status for _ in range(100)}
 
     path.write_text(before + "access_log: /no/such/directory/log\n")
     told = hang_up(cluster, 1)
     assert "new values are in use: log_level, requests_per_user, scrub_rate" in told, told
-    caisson.wait_until(lambda: "the access log stays where it was: access_log: /no/such" in cluster.log(1), 10,
-                       "what is wrong with it")
+    caisson.wait_until(lambda: "the access log's destination remains unchanged: access_log: /no/such" in cluster.log(1),
+                       10, "what is wrong with it")
 
     path.write_text(before)
     hang_up(cluster, 1)

@@ -75,7 +75,7 @@ def diff(cluster, folder, *more, code=1):
 def test_what_was_exported_is_no_difference(filled, tmp_path):
     folder = export(filled, tmp_path / "settings")
     assert diff(filled, folder, "--prune", code=0) == []
-    assert "has the settings in the files" in command.run(filled, "config", "apply", "-f", str(folder), "--prune")
+    assert "already match the files" in command.run(filled, "config", "apply", "-f", str(folder), "--prune")
     assert "  - name: web\n" in (folder / "groups.yaml").read_text()
     assert {"repositories": "scratch/**", "kept": "90061s"} in listed(filled, "untagged")
     texts = "".join(path.read_text() for path in folder.iterdir())
@@ -138,7 +138,7 @@ def test_prune_removes_what_its_kind_lacks(filled, tmp_path):
     assert globs == ["cache/**", "dev/**"]  # The size of a cache is a setting of the cache.
     assert filled.call(3, "/api/v1/users/ann").status == 200
     write(tmp_path, "users", [{"name": "ann"}])
-    assert "would remove you" in command.run(filled, "config", "apply", "-f", str(tmp_path), "--prune", code=4)
+    assert "would delete your own user" in command.run(filled, "config", "apply", "-f", str(tmp_path), "--prune", code=4)
 
 
 def test_a_removed_remote_is_gone_whole(filled, tmp_path):
@@ -165,7 +165,7 @@ def test_what_somebody_else_changed_meanwhile_stays(filled):
 
 @pytest.mark.parametrize("settings, said", [
     ({"quota": []}, "is it quotas that"),
-    ({"quotas": {}}, "is no list"),
+    ({"quotas": {}}, "is not a list"),
     ({"quotas": [{"repositories": "a"}]}, "max_bytes"),
     ({"quotas": [{"repositories": "a", "max_tags": 1}] * 2}, "twice"),
     ({"users": [{"name": "ann", "password": "another one"}]}, "password"),

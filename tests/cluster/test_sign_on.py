@@ -76,14 +76,14 @@ def test_what_was_altered_makes_no_account(place):
 def test_groups_from_claims(place):
     assert log_in(place, "dora", {"groups": "backend"}).status == 302, "one group as a text"
     assert log_in(place, "dirk", {"groups": ["/backend"]}).status == 302, "with its path"
-    for claims, words in (({}, "no groups claim"), ({"groups": ["x"]}, "no group of yours"),
+    for claims, words in (({}, "no groups claim"), ({"groups": ["x"]}, "none of your groups"),
                           ({"groups": [f"g{i}" for i in range(100)]}, "Okta"),
                           ({"_claim_names": {"groups": "src1"}, "_claim_sources": {"src1": {}}}, "Entra")):
         refused = log_in(place, "eve", claims)
         assert refused.status == 403 and words in refused.error()[1], refused
     assert place.cluster.call(1, "/api/v1/users/eve").status == 404
     taken = log_in(place, "admin", {"groups": ["backend"]})
-    assert taken.status == 403 and "somebody else" in taken.error()[1], "nobody takes a local name over"
+    assert taken.status == 403 and "belongs to another" in taken.error()[1], "nobody takes a local name over"
 
 
 @contextlib.contextmanager
@@ -129,12 +129,12 @@ def test_what_the_userinfo_endpoint_may_say(cluster, tmp_path):
         begun = cluster.call(1, f"{ACCESS}/device", "POST", {"source": "told"}, auth=None).json()
         person = {"sub": "7", "preferred_username": "uma", "groups": ["backend"]}
         for status, body, wanted, words in (
-                (200, {**person, "sub": "8"}, 403, "somebody else"),
-                (200, {"preferred_username": "uma"}, 403, "somebody else"),
+                (200, {**person, "sub": "8"}, 403, "returned a different user"),
+                (200, {"preferred_username": "uma"}, 403, "returned a different user"),
                 (403, person, 403, "neither preferred_username"),
-                (500, {}, 503, "userinfo endpoint answered with 500"),
+                (500, {}, 503, "userinfo endpoint responded with status 500"),
                 (200, person, 201, None),
-                (429, {}, 503, "userinfo endpoint answered with 429"),
+                (429, {}, 503, "userinfo endpoint responded with status 429"),
                 (503, {}, 503, "userinfo endpoint")):
             issuer.answers["/userinfo_endpoint"] = (status, body)
             done = cluster.call(2, f"{ACCESS}/device", "POST", {"device": begun["device"], "name": "x"}, auth=None)

@@ -201,14 +201,14 @@ def test_access_test_finds_what_a_login_would(sso, cluster, tmp_path):
     expect(1, "E77")
     assert "E77" in command(cluster, tmp_path, "doctor").text, "before anybody has tried"
     sso.answers["/token"] = (400, {"error": "invalid_grant"})
-    expect(0, "Not tested")
+    expect(0, "claims were not tested")
     expect(0, "called ann", preferred_username="Ann")
     assert cluster.call(1, "/api/v1/users/ann").status == 404
-    expect(1, "somebody else", preferred_username="admin")
+    expect(1, "belongs to another", preferred_username="admin")
     expect(1, "no groups claim", groups=None)
     expect(1, "another service", aud="other")
     sso.map()
-    expect(1, "no group here")
+    expect(1, "no group is mapped")
     sso.put(device_client_id="tv")
     expect(1, "invalid_grant")
     sso.answers["/authorization"] = (400, {})

@@ -143,7 +143,7 @@ def test_only_the_cluster_writes_them(cluster, shop):
     shop.wait_for(shop.wanted)
     for method, path in (("POST", "blobs/uploads/"), ("DELETE", f"manifests/{shop.wanted[0]}")):
         answer = cluster.call(2, f"/v2/{shop.receipts}/{path}", method)
-        assert answer.status == 403 and "only the cluster writes" in answer.error()[1], answer
+        assert answer.status == 403 and "only the cluster can write" in answer.error()[1], answer
     assert "only the cluster" in shop.run("repository", "delete", shop.receipts, "--yes", code=2)
     assert "only the cluster" in shop.run("repository", "rename", shop.receipts, shop.name, "--yes", code=2)
     assert shop.tags() == shop.wanted

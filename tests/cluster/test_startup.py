@@ -65,7 +65,7 @@ def test_a_port_in_use(tmp_path, binary, port):
     with first.runs():
         second.configure(*taken)
         message = second.fails()
-        assert f":{taken[port]}: another process does already; stop it" in message
+        assert f":{taken[port]}: the address is already in use; stop the other process" in message
         second.configure(*own)
         with second.runs():
             pass
@@ -77,7 +77,7 @@ def test_a_local_cluster_does_not_take_another_server_for_its_node(tmp_path):
         done = subprocess.run([caisson.ROOT / "scripts/cluster", "start", "--nodes", "1", "--dir",
                                tmp_path / "local", "--base-port", str(base)],
                               capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 1 and f":{base + 101}: another process" in done.stderr, done
+    assert done.returncode == 1 and f":{base + 101}: the address is already in use" in done.stderr, done
 
 
 def test_check_names_what_makes_a_node_useless_but_the_node_starts(tmp_path, binary):
@@ -101,17 +101,17 @@ def test_check_says_what_would_keep_the_node_from_starting(tmp_path, binary):
                               capture_output=True, text=True, timeout=60)
         return done.returncode, done.stdout + done.stderr
     code, said = check(lone)
-    assert code == 0 and "is good" in said and "is the disk mounted?" in said, said
+    assert code == 0 and "is valid" in said and "is the disk mounted?" in said, said
     with other.runs():
         pass
     with lone.runs():
-        assert check(lone) == (0, "The configuration is good.\n")
+        assert check(lone) == (0, "The configuration is valid.\n")
         for offset in (0, 100, 200):
             ports = [other.base + 1, other.base + 101, other.base + 201]
             ports[offset // 100] = lone.base + offset + 1
             other.configure(*ports)
             code, said = check(other)
-            assert code != 0 and f":{lone.base + offset + 1}: another process does" in said, said
+            assert code != 0 and f":{lone.base + offset + 1}: the address is already in use" in said, said
     (other.directory / "node.json").unlink()
     code, said = check(other)
     assert code != 0 and "not a node's data directory" in said, said
@@ -131,7 +131,7 @@ def test_files_beside_the_configuration(tmp_path, binary):
     def check():
         return subprocess.run([binary, "serve", "--check", "--config", lone.config], cwd=tmp_path,
                               capture_output=True, text=True, timeout=60, check=False)
-    assert "is good" in check().stdout, check()
+    assert "is valid" in check().stdout, check()
     (tmp_path / "key.pem").write_text("no key")
     assert check().returncode != 0 and "tls.key key.pem" in check().stderr, check()
 
@@ -139,7 +139,7 @@ def test_files_beside_the_configuration(tmp_path, binary):
 def test_the_directory_in_use(tmp_path, binary):
     lone = Lone(tmp_path / "data", binary)
     with lone.runs():
-        assert "another process runs on" in lone.fails()
+        assert "another process is using" in lone.fails()
     with lone.runs():
         pass
 

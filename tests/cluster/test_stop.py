@@ -55,12 +55,12 @@ def stop_and_start(cluster, node):
     stop(cluster, node)
     text = cluster.log(node)[since:].lower()
     assert "stopped" in text and hands_over(cluster, node, since)
-    has_led = "handing leadership over" in text
+    has_led = "transferring leadership" in text
     since = len(cluster.log(node))
     cluster.restart(node)
     cluster.wait_ready()
     text = cluster.log(node)[since:].lower()
-    assert "log open" in text and "rebuilt" not in text
+    assert "log open" in text and "rebuilt" not in text and "rebuilding" not in text
     return has_led
 
 

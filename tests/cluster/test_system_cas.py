@@ -23,4 +23,4 @@ def test_the_command_line_reads_the_variables_of_openssl(binary, run, tmp_path):
                 done = run(*words, env={**plain, name: str(tmp_path / path)})
                 assert done.returncode == code and said in done.stderr, (name, done)
             done = run(*words, env={**plain, "SSL_CERT_FILE": str(tmp_path / "absent.pem")})
-            assert done.returncode != 0 and "SSL_CERT_FILE names no readable file" in done.stderr, done
+            assert done.returncode != 0 and "SSL_CERT_FILE does not point to a readable file" in done.stderr, done

@@ -70,7 +70,7 @@ def test_a_renewed_certificate(tmp_path, binary):
             assert old.getpeercert(binary_form=True) == node.certificate
             second = make_certificate(tmp_path, "second")
             node.process.send_signal(signal.SIGHUP)
-            node.wait_for_log("SIGHUP: new connections of clients use the certificate that is in")
+            node.wait_for_log("SIGHUP: new client connections now use the certificate in")
             with node.connect() as connection:
                 assert connection.getpeercert(binary_form=True) == second
             assert get(old)[0].startswith(b"HTTP/1.1 200 ")  # Stays open with the certificate that it was shown.
@@ -83,7 +83,7 @@ def test_a_renewed_certificate(tmp_path, binary):
                     (tmp_path / "certificate.pem").write_bytes(broken)
                 since = len(node.log.read_text())
                 node.process.send_signal(signal.SIGHUP)
-                node.wait_for_log("SIGHUP: the certificate for clients stays the old one", since)
+                node.wait_for_log("SIGHUP: the old TLS certificate remains in use", since)
                 assert str(tmp_path / "certificate.pem") in node.log.read_text()[since:]
                 with node.connect() as connection:
                     assert connection.getpeercert(binary_form=True) == second
@@ -112,13 +112,13 @@ def test_changed_files_need_no_signal(tmp_path, binary):
         link("..data", "second")
         link("certificate.pem", "..data/certificate.pem")
         caisson.wait_until(lambda: "\ncaisson_certificate_files_refused 1" in ask("/metrics"), 60, "it is refused")
-        assert "n cannot use what is in its tls.certificate" in ask("/api/v1/cluster")
+        assert "n cannot load its current tls.certificate" in ask("/api/v1/cluster")
         assert shown() == node.certificate
         caisson.let_pass(1.2)  # For another try, which is not logged.
         link("key.pem", "..data/key.pem")
         caisson.wait_until(lambda: shown() == made["second"], 60, "the second certificate")
         assert json.loads(ask("/api/v1/cluster"))["warnings"] == []
-        assert node.log.read_text().count("the private key is not that of the certificate") == 1
+        assert node.log.read_text().count("the private key does not match the certificate") == 1
         # As Kubernetes updates a secret, but the chain is only half there.
         leaf, issuer = ((tmp_path / name / "certificate.pem").read_text() for name in ("third", "second"))
         (tmp_path / "third" / "certificate.pem").write_text(leaf + issuer[:200])
@@ -130,7 +130,7 @@ def test_changed_files_need_no_signal(tmp_path, binary):
         # Whoever sends the signal, or starts a node, gets as much of a chain as there is.
         (tmp_path / "third" / "certificate.pem").write_text(leaf + issuer[:200])
         node.process.send_signal(signal.SIGHUP)
-        node.wait_for_log("SIGHUP: new connections of clients use the certificate that is in")
+        node.wait_for_log("SIGHUP: new client connections now use the certificate in")
 
 
 @pytest.mark.long
@@ -138,7 +138,7 @@ def test_an_expired_certificate_is_never_taken_in_silence(tmp_path, binary):
     with running(tmp_path, binary) as node:
         make_expired(tmp_path)
         node.process.send_signal(signal.SIGHUP)
-        node.wait_for_log("stays the old one")
+        node.wait_for_log("the old TLS certificate remains in use")
         assert "expired at 2020-02-01" in node.log.read_text()
         with node.connect() as connection:
             assert connection.getpeercert(binary_form=True) == node.certificate
@@ -149,7 +149,7 @@ def test_an_expired_certificate_is_never_taken_in_silence(tmp_path, binary):
         node.process.terminate()
         assert node.process.wait(60) == 0
         node.launch(binary)
-        assert "clients refuse it" in node.log.read_text()
+        assert "clients reject it" in node.log.read_text()
 
         def warns():
             with node.connect() as connection:
@@ -163,7 +163,7 @@ def test_an_expired_certificate_is_never_taken_in_silence(tmp_path, binary):
         # A valid certificate ends that.
         fresh = make_certificate(tmp_path, "fresh")
         node.process.send_signal(signal.SIGHUP)
-        node.wait_for_log("use the certificate that is in")
+        node.wait_for_log("now use the certificate in")
         with node.connect() as connection:
             assert connection.getpeercert(binary_form=True) == fresh
         caisson.wait_until(lambda: not warns(), 30, "nothing to warn of")

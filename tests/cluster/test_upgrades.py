@@ -279,5 +279,5 @@ def test_after_a_crash_an_upload_begins_anew(fresh_cluster):
     cluster.restart(1)
     cluster.wait_ready()
     answer = cluster.call(1, begun["Location"], "PATCH", b"more", DATA)
-    assert answer.status == 404 and "start the blob again" in answer.error()[1], answer
+    assert answer.status == 404 and "upload the blob again" in answer.error()[1], answer
     assert not list((cluster.data_dir(1) / "uploads").iterdir()), "its bytes are gone"

@@ -24,7 +24,7 @@ def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):
     run_version(cluster, first, NEXT)
     caisson.wait_until(lambda: max(levels(cluster)[1]) == 1000, 20, "the new level is announced")
     refused = note(cluster, first, "too early")
-    assert refused.status == 400 and "upgrade every member first" in refused.error()[1], refused
+    assert refused.status == 400 and "upgrade all nodes first" in refused.error()[1], refused
     write_at_all(cluster, "one")
     # And back again, because no feature of the new level was used.
     run_version(cluster, first, caisson.BINARY)
@@ -133,7 +133,7 @@ def test_names_of_hosts_wait_for_all_members(fresh_cluster):
 
     for node in (1, 2):
         run_version(cluster, node, caisson.BINARY)
-        caisson.wait_until(lambda: "looks names up" in cluster.log(1), 20, "node 1 says what it waits for")
+        caisson.wait_until(lambda: "supports host names" in cluster.log(1), 20, "node 1 says what it waits for")
         write_at_all(cluster, f"mixed{node}")
         assert set(addresses(3).values()) == {"127.0.0.1"}
     run_version(cluster, 3, caisson.BINARY)

@@ -365,7 +365,7 @@ def test_pushes_reach_the_member_for_them(nodes, hub):
     nodes.push_image(1, f"{virtual.base}/tools", "1.0", "base")
     assert f"{virtual.base}/tools" in refused(nodes, f"{virtual.name}/tools")
     virtual.put(push=None)
-    assert "takes no pushes" in refused(nodes, f"{virtual.name}/team/app")
+    assert "does not accept pushes" in refused(nodes, f"{virtual.name}/team/app")
 
 
 def test_the_virtual_grants_nothing(nodes, hub):

@@ -76,7 +76,7 @@ def test_of_a_release_set_one_sees_the_images_that_one_may_pull(cluster, shop):
                        "committed", 20, "the promotion")
     answers(*lists, f"environments/live/history?pipeline={shop.name}")
     receipt = cluster.call(2, f"/api/v1/promotions/{asked['id']}/receipt", auth=reader)
-    assert receipt.status == 403 and "names all images" in receipt.error()[1], receipt
+    assert receipt.status == 403 and "lists all images" in receipt.error()[1], receipt
     assert cluster.call(2, f"/api/v1/promotions/{asked['id']}/receipt").status == 200
 
 

@@ -75,7 +75,7 @@ def test_mistakes_are_named(node):
     assert "teams" in run(node, f"webhook create wrong --url {URL} --format discord", code=64)
     assert "address such as" in run(node, "webhook create wrong --url hooks.example/s3cret", code=64)
     assert "--url-secret" in run(node, "webhook create wrong", code=64)
-    assert "--after is needed" in run(node, "webhook resend wrong", code=64)
+    assert "--after is required" in run(node, "webhook resend wrong", code=64)
     assert node.call(1, WEBHOOKS, auth=new_approver(node, "reader", "**")).status == 403
 
 
