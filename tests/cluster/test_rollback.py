@@ -53,7 +53,7 @@ def test_prod_goes_back_to_a_revision_and_history_keeps_all_of_it(cluster, run):
     assert environment(cluster, 1, name, "prod", "&revision=2") == {image: two}
     again = run("rollback", "prod", "--pipeline", name, "--to-revision", 1, env=admin_env(cluster, 1))
     assert again.returncode == 0 and "nothing to roll back" in again.stdout, again.stdout
-    assert f"1 tag is newer than revision 1 and stays: prod/{name}/web:extra" in again.stdout, again.stdout
+    assert f"1 tag is newer than revision 1 and remains unchanged: prod/{name}/web:extra" in again.stdout, again.stdout
 
     shown = run("diff", "test", "prod", "--pipeline", name, env=admin_env(cluster, 2))
     assert two[:19] in shown.stdout and one[:19] in shown.stdout and "extra" not in shown.stdout
@@ -81,7 +81,7 @@ def test_a_rollback_undoes_promotions_and_not_retention(cluster, run):
     before = environment(cluster, 1, name, "test")
     assert f"{web}:1.1" not in before
     back = run("rollback", "test", "--pipeline", name, "--to-revision", 22, "--wait", "20s", env=admin_env(cluster, 2))
-    assert back.returncode == 0 and f"after revision 22 and stay: {web}:1.1, {web}:1.2" in back.stdout, back
+    assert back.returncode == 0 and f"after revision 22 and remain unchanged:{web}:1.1, {web}:1.2" in back.stdout, back
     assert environment(cluster, 3, name, "test") == {**before, f"{web}:stable": digests[21]}
 
 
@@ -99,7 +99,7 @@ def test_a_rollback_of_one_image_with_more_tags_than_an_item_holds(cluster, run)
         assert done.returncode == 1 and f"has no repository {wrong}" in done.stderr, done
     user, password = new_approver(cluster, "otto" + name, f"prod/{name}/**")
     blind = run(*back, env={**admin_env(cluster, 1), "CAISSON_USER": user, "CAISSON_PASSWORD": password})
-    assert (blind.returncode, blind.stdout) == (2, "") and "may not read" in blind.stderr, blind
+    assert (blind.returncode, blind.stdout) == (2, "") and "you cannot read" in blind.stderr, blind
     done = run(*back, "--image", f"test/{name}/web", env=admin_env(cluster, 2))
     assert done.returncode == 0, done
     api = f"test/{name}/api:stable"
@@ -115,7 +115,7 @@ def test_a_tag_that_may_no_longer_move_stops_no_rollback(cluster, run):
     for code in (0, 2):
         back = run("rollback", "test", "--pipeline", name, "--to-revision", 1, "--wait", "20s",
                    env=admin_env(cluster, 1))
-        assert back.returncode == code and f"revision 1 and stays: test/{name}/web:latest" in back.stdout, back
+        assert back.returncode == code and f"revision 1 and remains unchanged: test/{name}/web:latest" in back.stdout, back
     assert environment(cluster, 1, name, "test") == {f"test/{name}/web:stable": good, f"test/{name}/web:latest": bad}
 
 

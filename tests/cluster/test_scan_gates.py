@@ -120,7 +120,7 @@ def test_a_verdict_ends_the_wait_and_other_failures_are_told_at_once(cluster, sh
 
     shop.guard("nobody")
     done = promote("1", "1s")
-    assert done.returncode == 2 and done.stderr.count("the gate scan fails") == 1, done
+    assert done.returncode == 2 and done.stderr.count("the gate scan is failing") == 1, done
 
 
 def test_scan_show_exits_with_0_only_if_the_results_cover_the_image(cluster, shop, worker, run):
@@ -186,7 +186,7 @@ def test_a_new_result_keeps_approvals_and_is_told_once(cluster, shop, worker):
 
 def test_a_chart_goes_with_its_image_which_needs_the_newest_database(cluster, shop, worker):
     shop.guard(worker.name, onMissing="pass")
-    assert f"in pipeline {shop.name}, the gate scan of stage prod may refuse" in subprocess.run(
+    assert f"in pipeline {shop.name}, the gate scan of stage prod may reject" in subprocess.run(
         [caisson.BINARY, "doctor"], env=command.environment(cluster, None, 1), capture_output=True, text=True,
         timeout=60, check=False).stdout
 
