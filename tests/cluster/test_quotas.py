@@ -342,7 +342,7 @@ def test_settings_are_checked_and_used(cluster, run):
         assert try_blob(cluster, cluster.leader() if cluster.leader() != 3 else 1, "room-two/a",
                         b"two").status == 201
         refused = try_blob(cluster, 1, "room-all/a", b"three copies")
-        assert refused.status == 503 and "2 of the 3 copies" in refused.error()[1], refused
+        assert refused.status == 503 and "2 of the 3 required copies" in refused.error()[1], refused
     finally:
         cluster.resume(3)
     cluster.wait_ready()

@@ -55,8 +55,9 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
             draft = {"retention": place.name, "repositories": names, "keep": {"versions": 2}}
             (tmp_path / "rule.yaml").write_text(json.dumps(draft))
             shown = command.run(cluster, "retention", "put", str(tmp_path / "rule.yaml"), "--dry-run")
-            assert f"4 of them by {place.name}" in shown and f"{place.web}:4815162 is not a version, and goes" in shown
-            assert f"{place.web}:latest is not a version, and stays" in shown
+            assert f"4 of them by {place.name}" in shown
+            assert f"{place.web}:4815162 is not a version, and is removed" in shown
+            assert f"{place.web}:latest is not a version, and is kept" in shown
 
             path = f"{API}/retention-preview?retention={place.name}&n=1"
             pages = [expect_json(cluster.call(2, path, "POST", draft))]

@@ -78,5 +78,5 @@ def test_rotated_under_load_then_ended(cluster, run, person):
         assert statuses(cluster, ("robot-turn", key)) == [401] * 3
     for node in NODES:
         log = cluster.log(node)
-        assert re.search(rf"robot-turn was refused: the key {keys[0][:12]}\.\.\. ended on 20\d\d-", log)
+        assert re.search(rf"robot-turn was refused: the key {keys[0][:12]}\.\.\. expired on 20\d\d-", log)
         assert not any(key in log for key in keys + [last]), "a key is in the log"

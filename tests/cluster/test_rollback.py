@@ -81,7 +81,7 @@ def test_a_rollback_undoes_promotions_and_not_retention(cluster, run):
     before = environment(cluster, 1, name, "test")
     assert f"{web}:1.1" not in before
     back = run("rollback", "test", "--pipeline", name, "--to-revision", 22, "--wait", "20s", env=admin_env(cluster, 2))
-    assert back.returncode == 0 and f"after revision 22 and remain unchanged:{web}:1.1, {web}:1.2" in back.stdout, back
+    assert back.returncode == 0 and f"after revision 22 and remain unchanged: {web}:1.1, {web}:1.2" in back.stdout, back
     assert environment(cluster, 3, name, "test") == {**before, f"{web}:stable": digests[21]}
 
 
@@ -115,7 +115,8 @@ def test_a_tag_that_may_no_longer_move_stops_no_rollback(cluster, run):
     for code in (0, 2):
         back = run("rollback", "test", "--pipeline", name, "--to-revision", 1, "--wait", "20s",
                    env=admin_env(cluster, 1))
-        assert back.returncode == code and f"revision 1 and remains unchanged: test/{name}/web:latest" in back.stdout, back
+        assert back.returncode == code, back
+        assert f"revision 1 and remains unchanged: test/{name}/web:latest" in back.stdout, back
     assert environment(cluster, 1, name, "test") == {f"test/{name}/web:stable": good, f"test/{name}/web:latest": bad}
 
 

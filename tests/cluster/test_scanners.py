@@ -68,7 +68,7 @@ def test_one_command_makes_the_scanner_its_robot_and_the_file(cluster, name, tmp
     assert settings(cluster, name, auth).status == 401
     assert settings(cluster, name, login_of(tmp_path / "new.yaml")).json()["key"] != shown["key"]
 
-    assert f"All results of {name} go" in run(cluster, "scanner", "delete", name)
+    assert f"All results of {name} will be deleted" in run(cluster, "scanner", "delete", name)
     entries = cluster.call(1, f"{API}/audit/entries?object={name}").json()["entries"]
     assert sorted(entry["action"] for entry in entries if entry["action"].startswith("scanner.")) == [
         "scanner.added", "scanner.changed", "scanner.changed", "scanner.removed"]

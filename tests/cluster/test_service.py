@@ -107,7 +107,8 @@ def test_explain_says_what_each_node_did(cluster):
         nodes = {item["node"] for item in answer["handled"]}
         return answer if {"node-1", "node-2"} <= nodes else None
     answer = caisson.wait_until(ask, 10, "both nodes tell")
-    assert answer["allowed"] and answer["because"] == "node-2 answered 201" and answer["user"] == "admin", answer
+    assert answer["allowed"] and answer["because"] == "node-2 responded with 201", answer
+    assert answer["user"] == "admin", answer
     asked, = (item for item in answer["handled"] if "peer" not in item)  # The others did parts of it.
     assert (asked["node"], asked["method"], asked["status"], asked["received"]) == ("node-2", "PUT", 201, len(blob))
     table = run(cluster, "explain", "--request", "explained-1")

@@ -47,7 +47,7 @@ def test_a_session_is_a_login_at_every_node(cluster, ann):
 def test_a_browser_whose_sign_on_failed_comes_back_to_the_page(cluster):
     browser = {"Accept": "text/html,*/*;q=0.8"}
     sources = "/api/v1/access/sources"
-    for path, words in (("start?source=nobody", "people cannot log in at 'nobody'"),
+    for path, words in (("start?source=nobody", "users cannot log in at 'nobody'"),
                         ("callback?state=x", "began in another browser")):
         program = cluster.call(1, f"/api/v1/access/{path}", auth=None)
         assert program.status >= 400 and words in program.error()[1], program

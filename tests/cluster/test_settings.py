@@ -83,7 +83,7 @@ def test_what_was_exported_is_no_difference(filled, tmp_path):
 
 
 def test_times_for_the_history(filled, tmp_path):
-    assert "from 30d" in command.run(filled, "gc", "update", "--promotions", "29d", "--force", code=64)
+    assert "between 30d" in command.run(filled, "gc", "update", "--promotions", "29d", "--force", code=64)
     assert "whole cluster" in command.run(filled, "gc", "update", "--audit", "90d", "--repositories", "a", code=64)
     command.run(filled, "gc", "update", "--tag-history", "90d")
     assert "audit trail: 400d\nhistory of tags: 90d\nended promotions: forever" in command.run(filled, "gc", "show")
@@ -156,7 +156,7 @@ def test_what_somebody_else_changed_meanwhile_stays(filled):
     seen = filled.call(1, CONFIG, "POST", wanted).json()["revision"]
     put(filled, "quotas", {"repositories": "theirs/**", "max_bytes": 1 << 39})
     late = filled.call(2, CONFIG, "POST", {**wanted, "revision": seen})
-    assert late.status == 409 and "meanwhile" in late.error()[1], late
+    assert late.status == 409 and "in the meantime" in late.error()[1], late
     filled.push_image(1, "dev/web", "1.0", "pushes change no settings")
     seen = filled.call(1, CONFIG, "POST", wanted).json()["revision"]
     filled.push_image(1, "dev/web", "1.1", "nor does this one")
@@ -164,7 +164,7 @@ def test_what_somebody_else_changed_meanwhile_stays(filled):
 
 
 @pytest.mark.parametrize("settings, said", [
-    ({"quota": []}, "is it quotas that"),
+    ({"quota": []}, "did you mean quotas?"),
     ({"quotas": {}}, "is not a list"),
     ({"quotas": [{"repositories": "a"}]}, "max_bytes"),
     ({"quotas": [{"repositories": "a", "max_tags": 1}] * 2}, "twice"),

@@ -154,7 +154,7 @@ def test_a_thousand_groups(sso, cluster):
 def test_of_two_issuers_with_one_url_the_meant_one_refuses(sso, cluster):
     for name in ("a-jobs", "z-jobs"):
         caisson.expect(cluster.call(1, f"/api/v1/issuers/{name}", "PUT", {"url": sso.url, "audience": "jobs"}), 200)
-        for claims, words in (({"aud": "jobs", "exp": 1}, "ended"), ({"aud": "others"}, "the audience jobs")):
+        for claims, words in (({"aud": "jobs", "exp": 1}, "expired"), ({"aud": "others"}, "the audience jobs")):
             token = sso.tokens(**claims)[1]["id_token"]
             assert words in cluster.call(1, "/api/v1/trust", "POST", {"token": token}).json()["problem"]
         caisson.expect(cluster.call(1, f"/api/v1/issuers/{name}", "DELETE"), 204)
@@ -202,7 +202,7 @@ def test_access_test_finds_what_a_login_would(sso, cluster, tmp_path):
     assert "E77" in command(cluster, tmp_path, "doctor").text, "before anybody has tried"
     sso.answers["/token"] = (400, {"error": "invalid_grant"})
     expect(0, "claims were not tested")
-    expect(0, "called ann", preferred_username="Ann")
+    expect(0, "name in Caisson is ann", preferred_username="Ann")
     assert cluster.call(1, "/api/v1/users/ann").status == 404
     expect(1, "belongs to another", preferred_username="admin")
     expect(1, "no groups claim", groups=None)

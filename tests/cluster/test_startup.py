@@ -164,7 +164,7 @@ def test_a_full_disk(tmp_path, binary):
         pytest.skip("cannot mount a tmpfs here")
     try:
         message = lone.fails()
-        assert "no space" in message and "make room" in message
+        assert "no space" in message and "free some space" in message
         subprocess.run(["mount", "-o", "remount,size=400m", str(lone.directory)], check=True)
         with lone.runs():
             pass
