@@ -252,7 +252,7 @@ def _pod(api, tmp_path):
 
 def test_a_founding_survives_a_kill_after_each_step(pod):
     pod.prepare(1, "--dry-run")
-    pod.ends(1, 0, "founding")
+    pod.ends(1, 0, "bootstrapping")
     assert not pod.data_dir(1).exists()
     pod.killed_at(1, ["prepare.after_note", "identity.before_key", "identity.before_write", "identity.after_write",
                       "prepare.before_secret"])
