@@ -95,7 +95,7 @@ def test_who_cannot_sign_on_comes_back_and_reads_why(shop, open_browser):
     page = open_browser(shop.cluster.url(1))
     page.until("form[name=login]")
     page.open("api/v1/access/start?source=nobody")
-    page.until("#notice", "People cannot log in at 'nobody'")
+    page.until("#notice", "Users cannot log in at 'nobody'")
     page.until("form[name=login]")
 
 

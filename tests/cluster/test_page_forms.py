@@ -100,7 +100,7 @@ def test_the_members_of_a_group(shop, open_browser):
     page = page_as(shop, open_browser, "admin")
     page.go("#/person/group:guests", "th", "dave")
     form = Form(page, opener="Add members")
-    form.refuse("no nobody that could be a member", "Add to the group", members="erin, nobody")
+    form.refuse("nobody to the group: no such user", "Add to the group", members="erin, nobody")
     form.take("Add to the group", members="erin, carol")
     page.until("th", "erin")
     assert shop.do("GET", "/groups/guests")["members"] == ["carol", "dave", "erin"]

@@ -53,7 +53,8 @@ def test_the_lines_of_gh_are_one_root(cluster, tmp_path):
         chain for root in roots for chain in root["certificateAuthorities"]]
     for text in ("", "{}", json.dumps(roots[0]) + "\n{"):
         file.write_text(text)
-        assert "not a trusted_root.json" in command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"), code=64)
+        assert "not a trusted_root.json" in command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"),
+                                                        code=64)
 
 
 @pytest.mark.long

@@ -127,8 +127,8 @@ def test_a_full_witness_is_reported_and_stays_a_witness_when_wiped(trio):
     path.write_text(before + "free_space_mark: 1000TiB\n")
     try:
         trio.restart(WITNESS)
-        caisson.wait_until(lambda: all("no space on node-3" in trio.status(i)["can_lose_a_node"]["why"] for i in (1, 3)),
-                           120, "the verdict")
+        caisson.wait_until(lambda: all("no space on node-3" in trio.status(i)["can_lose_a_node"]["why"]
+                                       for i in (1, 3)), 120, "the verdict")
         assert "the disk of the witness node-3 is full" in run(trio, 1, "doctor").stdout
         push(trio, WITNESS, "full/app", 1, 1000)
         trio.kill(2)
