@@ -297,7 +297,7 @@ def test_a_worse_database_does_not_replace_the_loaded_one(site):
     with site.worker():
         scans_debian_13("1")
         site.push_database()
-        refuses("finds no vulnerabilities in debian 13 packages")
+        refuses("finds no vulnerabilities in debian 13")
         put_database(site, scanning.database("trivy", (*scanning.ADVISORIES, OF_13), age=86400))
         refuses("before the loaded one")
         scans_debian_13("2")
