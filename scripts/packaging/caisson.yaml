@@ -1,21 +1,21 @@
-# Configuration of `caisson serve --config FILE`. All keys: docs/reference/configuration.md.
-# Check a change before you restart the node: caisson serve --check --config FILE
+# The configuration for `caisson serve --config FILE`. For all keys, see docs/reference/configuration.md.
+# To check a change before you restart the node, run: caisson serve --check --config FILE
 
-# Everything that this node stores. The directory must exist and belong to the user that runs it.
+# The directory for all of this node's data. It must exist, and belong to the user that runs the node.
 data_dir: /var/lib/caisson
 
-# Where clients connect. With an address that other machines reach, also set a certificate.
+# The address that clients connect to. If other machines can reach it, also configure a TLS certificate.
 listen: 127.0.0.1:5000
 
-# Clients on this machine need no login.
+# Clients on this machine do not have to log in.
 open: loopback
 
 # tls:
 #   certificate: /etc/caisson/tls.crt
 #   key: /etc/caisson/tls.key
 
-# A line for each request. Also "-" (standard output) and syslog.
+# Logs one line for each request. The value is a file, "-" for standard output, or syslog.
 # access_log: /var/log/caisson/access.log
 
-# With less free space than this, the node takes no uploads.
+# The node rejects uploads when it has less free disk space than this.
 # free_space_mark: 20GiB

@@ -1,203 +1,212 @@
 # The manual explains these values: docs/install/kubernetes.md.
 
-# Only for `condition: caisson.enabled` in a parent chart.
+# Used only for `condition: caisson.enabled` in a parent chart.
 enabled: true
 
 image:
-  # No image is published. `scripts/chart --image REPOSITORY` puts yours here.
+  # No image is published. `scripts/chart --image REPOSITORY` sets this to your own repository.
   repository: registry.example/caisson
-  # Empty: the chart's appVersion.
+  # If empty, the chart's appVersion is used.
   tag: ""
-  # sha256:..., which counts in place of the tag.
+  # A digest (sha256:...). If set, it is used instead of the tag.
   digest: ""
   pullPolicy: IfNotPresent
-# Such as [{name: pull-secret}].
+# For example, [{name: pull-secret}].
 imagePullSecrets: []
 
-# In place of RELEASE-caisson, as the start of all names. Never change it: it names the nodes and their claims.
+# Replaces RELEASE-caisson as the prefix of all names. Never change it after the install, because the names of the
+# nodes and their volume claims depend on it.
 fullnameOverride: ""
-# For all objects and pods, but not for the nodes' claims.
+# Labels for all objects and pods, except the nodes' volume claims.
 commonLabels: {}
 
-# 1, 3 or 5 nodes; 0 stops them all. Before you lower it to 1 or 3, remove the last nodes with `caisson node delete`.
+# The number of nodes: 1, 3 or 5. Set it to 0 to stop all nodes. Before you lower it to 1 or 3, remove the
+# highest-numbered nodes with `caisson node delete`.
 replicaCount: 3
 
-# A job refuses an upgrade or a rollback that would leave a member of the cluster without a pod.
+# A job rejects any upgrade or rollback that would leave a node of the cluster without a pod.
 memberCheck:
-  # Set it to false to overrule the check.
+  # Set it to false to skip the check.
   enabled: true
-  # Empty: requests of 10m and 32Mi.
+  # If empty, the job requests 10m of CPU and 32Mi of memory.
   resources: {}
 
 # Each node's volume. To change these after the install, see "Enlarge the volumes" in the manual.
 persistence:
-  # Empty: the default StorageClass.
+  # If empty, the default StorageClass is used.
   storageClass: ""
   size: 100Gi
   annotations: {}
 
 cluster:
-  # Set it after the install, in quotes, and keep it in Git. If the volumes and the identity secret are ever lost
-  # together, the nodes then wait for a restore, and do not found an empty registry.
+  # The cluster's ID, in quotes. Set it after the install, and keep it in Git. If the volumes and the identity secret
+  # are ever lost together, the nodes then wait for a restore instead of creating an empty registry.
   id: ""
-  # Only with identity.existingSecret: true for the first install.
+  # Allows the nodes to bootstrap a new cluster. Set it to true for the first install if you use
+  # identity.existingSecret.
   found: false
 
 identity:
-  # Your own secret in place of the one that the first node writes; the pods then get no rights in Kubernetes.
-  # Its keys: join-secret (32 random characters or more) and, without admin.existingSecret, admin-password.
+  # Your own secret, to use instead of the one that the first node creates. The pods then get no Kubernetes permissions.
+  # It needs the key join-secret (32 or more random characters). Unless you set admin.existingSecret, it also needs the
+  # key admin-password.
   existingSecret: ""
 
 admin:
-  # A secret with the password that the user admin gets when the cluster is founded. Empty: a random password.
+  # A secret with the initial password of the user admin. If empty, a random password is generated.
   existingSecret: ""
   key: admin-password
 
-# After the majority of the volumes was lost: docs/install/kubernetes-recovery.md.
+# Use these values if a majority of the volumes is lost. See docs/install/kubernetes-recovery.md.
 recovery:
-  # The id of the lost cluster. Nothing happens once the cluster has another.
+  # The ID of the lost cluster. It has no effect once the cluster has a different ID.
   of: ""
-  # The pod that becomes the new cluster's first node. Empty: the pods only report what they have.
+  # The pod that becomes the new cluster's first node. If empty, the pods only report what data they have.
   node: ""
-  # Restore the backup on this claim, in place of that pod's own data.
+  # A volume claim with a backup to restore, instead of using that pod's own data.
   backupClaim: ""
-  # The backup's folder on that claim or, without a claim, its address in a bucket.
+  # The backup's directory on that claim. Without a claim, the backup's address in a bucket.
   backup: ""
 
 # Keys of the nodes' configuration file (docs/reference/configuration.md), such as {log_level: debug}.
 config: {}
 
 tls:
-  # A secret with tls.crt and tls.key: the nodes then speak HTTPS. They notice when it is renewed.
+  # A secret with tls.crt and tls.key. If set, the nodes serve HTTPS, and reload the certificate when it is renewed.
   existingSecret: ""
-  # The key in that secret with the CA that jobs and Prometheus trust. Empty: the public CAs.
+  # The key in that secret with the CA that jobs and Prometheus trust. If empty, the public CAs are trusted.
   caKey: ca.crt
-  # A name in the certificate that leads pods to the service. Empty: FULLNAME.NAMESPACE.svc.
+  # A host name in the certificate that pods can use to reach the service. The default is FULLNAME.NAMESPACE.svc.
   serverName: ""
 
 service:
   type: ClusterIP
   port: 5000
-  # For the types NodePort and LoadBalancer; 0: any.
+  # The port for the types NodePort and LoadBalancer. If it is 0, Kubernetes chooses one.
   nodePort: 0
-  # For the same types. Local keeps the clients' addresses, by which wrong passwords are counted.
+  # Applies to the same types. Local preserves the clients' addresses, which are used to limit wrong passwords.
   externalTrafficPolicy: ""
-  # Also lead to nodes that are not ready, as FULLNAME-reads always does. For reads by digest without a majority.
+  # Also route to nodes that are not ready, as the service FULLNAME-reads always does. This allows reads by digest while
+  # there is no quorum.
   publishNotReadyAddresses: false
   annotations: {}
 
-# Also set config.trusted_proxies to the network of the controller's pods, or all clients share one address.
+# Also set config.trusted_proxies to the network of the controller's pods. Otherwise, all clients appear to have the
+# same address.
 ingress:
   enabled: false
   host: ""
   className: ""
-  # Without HTTPS, container engines refuse the registry, and nobody can log in to the web page.
+  # Without HTTPS, container engines refuse to use the registry, and nobody can log in to the web UI.
   tls: true
-  # The secret with the host's certificate. Empty: the controller's own.
+  # The secret with the host's certificate. If empty, the controller's default certificate is used.
   tlsSecret: ""
-  # The chart adds those that ingress-nginx needs for large layers. Yours count first.
+  # The chart adds the annotations that ingress-nginx needs for large layers. Yours take precedence.
   annotations: {}
 
-# Only the nodes may reach each other's ports for the log and content.
+# Allows only the nodes to connect to each other's Raft and data ports.
 networkPolicy:
   enabled: false
-  # Who may reach the registry besides the release's own pods, as `from` of a NetworkPolicy. Empty: everybody.
+  # The clients that may reach the registry besides the release's own pods, in the format of a NetworkPolicy's `from`.
+  # If empty, all clients are allowed.
   from: []
 
 metrics:
   serviceMonitor:
-    # Needs the Prometheus Operator.
+    # Requires the Prometheus Operator.
     enabled: false
     interval: 30s
-    # Those by which your Prometheus selects monitors.
+    # The labels that your Prometheus uses to select ServiceMonitors.
     labels: {}
-    # With config.metrics_login: a secret with the keys username and password.
+    # A secret with the keys username and password. It is required if you set config.metrics_login.
     loginSecret: ""
 
 serviceAccount:
-  # false: the account of serviceAccount.name exists already.
+  # Set it to false to use the existing account in serviceAccount.name.
   create: true
-  # Of the nodes' account. Empty: FULLNAME.
+  # The name of the nodes' service account. The default is FULLNAME.
   name: ""
-  # Such as a cloud's role for a bucket.
+  # For example, the annotation for a cloud role that gives access to a bucket.
   annotations: {}
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 
-# required: each node needs a machine of its own. preferred: nodes may share one, as in a trial.
+# With "required", each node needs its own machine. With "preferred", nodes may share a machine, which suits a trial.
 podAntiAffinity: required
-# With a podAntiAffinity of its own, it replaces the rule above.
+# If this value contains a podAntiAffinity, it replaces the rule above.
 affinity: {}
 nodeSelector: {}
 tolerations: []
-# Empty: the nodes prefer different zones.
+# If empty, the nodes are spread across zones where possible.
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 
-# OpenShift assigns the ids itself: set runAsUser, runAsGroup and fsGroup to null there.
+# On OpenShift, which assigns the IDs itself, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001
   runAsGroup: 10001
   fsGroup: 10001
-  # Saves a walk over all blobs at each start.
+  # Avoids changing the owner of every blob at each start.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
-# For the nodes, such as the files that `config` names.
+# Additions to the nodes' pods, for example to mount the files that `config` refers to.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# The manual explains the values from here on: docs/install/kubernetes-jobs.md.
+# The manual explains the remaining values: docs/install/kubernetes-jobs.md.
 
-# For the pods of all jobs, such as {sidecar.istio.io/inject: "false"}: a job with a mesh's sidecar may never end.
+# Labels and annotations for the pods of all jobs, such as {sidecar.istio.io/inject: "false"}. A job that has a service
+# mesh's sidecar may never finish.
 jobs:
   podLabels: {}
   podAnnotations: {}
 
 # A job runs `caisson apply` after each install and upgrade.
 settings:
-  # Such as [{kind: group, name: web, grants: ["pull,push:dev/web/**"]}].
+  # The documents to apply, such as [{kind: group, name: web, grants: ["pull,push:dev/web/**"]}].
   documents: []
-  # Also remove what no document has, of the kinds that the documents have.
+  # Also delete settings that are not in the documents. This applies only to the kinds that occur in the documents.
   prune: false
-  # A secret whose keys become files in /run/secrets/caisson/files, for password_file and the like.
+  # A secret whose keys become files in /run/secrets/caisson/files, for fields such as password_file.
   filesSecret: ""
-  # A secret with the username and password of an administrator. Empty: admin, with the first password.
+  # A secret with the username and password of an administrator. If empty, the job logs in as admin with the initial
+  # password.
   existingSecret: ""
-  # Includes the wait for the nodes.
+  # This includes the time that the job waits for the nodes.
   timeoutSeconds: 1800
   resources: {}
 
-# An S3-compatible bucket for layers. The job of `settings` gives it to the cluster.
+# An S3-compatible bucket for layers. The `settings` job configures it in the cluster.
 bucket:
-  # s3://NAME/PREFIX
+  # The format is s3://NAME/PREFIX.
   url: ""
   endpoint: ""
   region: ""
-  # disk, both or bucket, for the whole cluster. Empty: as it is.
+  # Where the cluster stores layers: disk, both or bucket. If empty, the current setting is kept.
   store: ""
-  # Server-side encryption: AES256, aws:kms or aws:kms:dsse. Empty: the bucket's default.
+  # Server-side encryption: AES256, aws:kms or aws:kms:dsse. If empty, the bucket's default applies.
   encryption: ""
-  # The id, alias or ARN of the key for aws:kms.
+  # The ID, alias or ARN of the key for aws:kms.
   kmsKey: ""
-  # More keys of the bucket's document, such as {path_style: false, keep_deleted: 14d}.
+  # Additional keys for the bucket's document, such as {path_style: false, keep_deleted: 14d}.
   settings: {}
   # The job fails unless every node can use the bucket.
   test: true
   # A secret whose key `credentials` is KEY:SECRET.
   existingSecret: ""
-  # Instead: web-identity, container or instance. See serviceAccount.annotations and extraEnv.
+  # Use a role instead of a key: web-identity, container or instance. See serviceAccount.annotations and extraEnv.
   role: ""
-  # Those of an endpoint with a private address, such as [10.96.0.0/12].
+  # The networks to allow if the endpoint has a private address, such as [10.96.0.0/12].
   networks: []
-  # Disk space for layers that may leave the disks, such as 50GiB. Empty: half of the volume.
+  # Disk space for caching layers that are stored in the bucket, such as 50GiB. The default is half of the volume.
   cache: ""
-  # A ConfigMap whose key ca.crt has the endpoint's CA. Empty: the public CAs.
+  # A ConfigMap whose key ca.crt has the endpoint's CA. If empty, the public CAs are trusted.
   caConfigMap: ""
 
 backup:
@@ -205,36 +214,38 @@ backup:
   schedule: "17 2 * * *"
   keep: 14
   withoutBucket: false
-  # More frequent backups on the same claim, which leave out what is in the bucket.
+  # More frequent backups on the same claim, which omit the content that is in the bucket.
   second:
-    # Such as "47 * * * *". Empty: none.
+    # For example, "47 * * * *". If empty, these backups are disabled.
     schedule: ""
     keep: 48
-  # A job that takes longer fails, and the next one continues its backup.
+  # A job that takes longer fails, and the next job resumes the backup.
   timeoutSeconds: 86400
-  # Bytes in a second, such as 50MB. Empty: no limit.
+  # The limit in bytes per second, such as 50MB. If empty, there is no limit.
   rate: ""
-  # Empty: the chart makes FULLNAME-backup, with the three values below, and never deletes it.
+  # If empty, the chart creates the claim FULLNAME-backup with the three values below, and never deletes it.
   existingClaim: ""
   storageClass: ""
   size: 100Gi
   accessMode: ReadWriteOnce
-  # A secret with the username and password of an administrator. Empty: admin, with the first password.
+  # A secret with the username and password of an administrator. If empty, the job logs in as admin with the initial
+  # password.
   existingSecret: ""
   resources: {}
 
-# Keeps the images that this Kubernetes runs. Its job may list the pods of all namespaces.
+# Protects the images that run in this Kubernetes cluster from deletion. The job can list the pods of all namespaces.
 leaseSync:
   enabled: false
   schedule: "*/15 * * * *"
-  # Where the pods run, such as cluster/prod-eu.
+  # A name for the place where the pods run, such as cluster/prod-eu.
   holder: kubernetes
   for: 3d
-  # The registry's names in the images of pods, then mirrors such as docker.io=hub. Empty: ingress.host.
+  # The registry's host names as they appear in the pods' images, followed by mirrors such as docker.io=hub. The
+  # default is ingress.host.
   registries: []
-  # Of the token with which the job logs in. Empty: the first of the registries.
+  # The audience of the token that the job logs in with. The default is the first of the registries.
   audience: ""
-  # In place of the token: a secret with the keys username and password.
+  # A secret with the keys username and password, to use instead of the token.
   existingSecret: ""
   resources: {}
 
@@ -243,9 +254,9 @@ scanWorkers:
   replicaCount: 1
   # Your image with caisson, bubblewrap and the scanner.
   image: ""
-  # A secret whose key worker.yaml is the file of `caisson scanner create --worker-file`.
+  # A secret whose key worker.yaml contains the file that `caisson scanner create --worker-file` writes.
   existingSecret: ""
-  # The sandbox makes namespaces and mounts in them, which the runtimes' default profiles forbid.
+  # The sandbox creates namespaces and mounts, which the default profiles of container runtimes forbid.
   seccompProfile: {type: Unconfined}
   appArmorProfile: {type: Unconfined}
   resources:

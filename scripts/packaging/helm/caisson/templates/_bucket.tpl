@@ -41,7 +41,7 @@ bucket_{{ $key }}: {{ toJson $value }}
 {{- define "caisson.bucketCheck" -}}
 {{- range $key, $_ := include "caisson.bucketConfig" . | fromYaml -}}
 {{- if hasKey $.Values.config $key -}}
-{{- fail (printf "config.%s is also set by the values of bucket: remove one" $key) -}}
+{{- fail (printf "config.%s is also set by the bucket values: remove one of them" $key) -}}
 {{- end -}}
 {{- end -}}
 {{- $config := include "caisson.config" . | fromYaml -}}
@@ -50,7 +50,7 @@ bucket_{{ $key }}: {{ toJson $value }}
 {{- end -}}
 {{- with .Values.bucket -}}
 {{- if and (or .url .endpoint .region .store .settings .encryption .kmsKey) (not (and .url .endpoint .region)) -}}
-{{- fail "a bucket needs all of bucket.url, bucket.endpoint and bucket.region" -}}
+{{- fail "a bucket requires bucket.url, bucket.endpoint and bucket.region" -}}
 {{- end -}}
 {{- if and .url (not (or $config.bucket_credentials $config.bucket_role)) -}}
 {{- fail "the nodes need a key or a role for the bucket: set bucket.existingSecret or bucket.role" -}}

@@ -2,7 +2,7 @@
 {{- define "caisson.check" -}}
 {{- $name := include "caisson.fullname" . -}}
 {{- if not (regexMatch "^[a-z][a-z0-9-]*$" $name) -}}
-{{- fail (printf "%s cannot name a service, which begins with a letter and has no dots: set fullnameOverride" $name) -}}
+{{- fail (printf "%s is not a valid service name (start with a letter, use no dots): set fullnameOverride" $name) -}}
 {{- end -}}
 
 {{- if eq (toString .Values.enabled) "false" -}}
@@ -15,10 +15,10 @@
 {{- end -}}
 {{- end -}}
 {{- if hasKey .Values.config "tls" -}}
-{{- fail "config.tls is set by the chart: name the certificate's secret in tls.existingSecret" -}}
+{{- fail "config.tls is set by the chart: set tls.existingSecret to the certificate's secret" -}}
 {{- end -}}
 {{- if hasKey .Values.config "acme" -}}
-{{- fail "config.acme does not work with the chart: let cert-manager write the secret of tls.existingSecret" -}}
+{{- fail "config.acme does not work with the chart: use cert-manager to create the secret for tls.existingSecret" -}}
 {{- end -}}
 {{- include "caisson.checkConfigKeys" . -}}
 
@@ -28,7 +28,7 @@
 {{- range $value, $labels := $podLabels -}}
 {{- range $label, $_ := include "caisson.selectorLabels" $ | fromYaml -}}
 {{- if hasKey ($labels | default dict) $label -}}
-{{- fail (printf "%s cannot change %s, by which the services find the nodes: remove it" $value $label) -}}
+{{- fail (printf "%s cannot change %s, which the services use to find the nodes: remove it" $value $label) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -39,20 +39,20 @@
 {{- end -}}
 {{- with .Values.serviceAccount -}}
 {{- if and (eq (toString .create) "false") (or (not .name) .annotations) -}}
-{{- fail "serviceAccount.create=false needs serviceAccount.name, and your own account must have the annotations" -}}
+{{- fail "serviceAccount.create=false requires serviceAccount.name, and annotations must be on your own account" -}}
 {{- end -}}
 {{- end -}}
 
 {{- if and .Values.cluster.found (not .Values.identity.existingSecret) -}}
-{{- fail "cluster.found is only for identity.existingSecret: without that, the first install founds the cluster" -}}
+{{- fail "cluster.found requires identity.existingSecret: otherwise, the first install creates the cluster" -}}
 {{- end -}}
 {{- if and .Values.cluster.found .Values.cluster.id -}}
-{{- fail "cluster.id says that the cluster exists: remove cluster.found" -}}
+{{- fail "cluster.id is set, so the cluster already exists: remove cluster.found" -}}
 {{- end -}}
 
 {{- with .Values.recovery -}}
 {{- if and (or .node .backup .backupClaim) (not (and .of .node)) -}}
-{{- fail "a recovery needs both recovery.of, the id of the lost cluster, and recovery.node, the pod to begin with" -}}
+{{- fail "a recovery requires both recovery.of (the lost cluster's ID) and recovery.node (the pod to start from)" -}}
 {{- end -}}
 {{- $pods := list -}}
 {{- range until (int $.Values.replicaCount) -}}
@@ -64,16 +64,16 @@
 {{- end -}}
 
 {{- if and .Values.tls.serverName (not .Values.tls.existingSecret) -}}
-{{- fail "tls.serverName is a name in the nodes' certificate: set tls.existingSecret, too" -}}
+{{- fail "tls.serverName is a name in the nodes' certificate: also set tls.existingSecret" -}}
 {{- end -}}
 {{- with .Values.service -}}
 {{- if and (eq .type "ClusterIP") (or .nodePort .externalTrafficPolicy) -}}
-{{- fail "service.nodePort and service.externalTrafficPolicy need service.type NodePort or LoadBalancer" -}}
+{{- fail "service.nodePort and service.externalTrafficPolicy require service.type NodePort or LoadBalancer" -}}
 {{- end -}}
 {{- end -}}
 {{- with .Values.ingress -}}
 {{- if and .enabled (not .host) -}}
-{{- fail "ingress.enabled needs ingress.host, the registry's name, such as registry.example" -}}
+{{- fail "ingress.enabled requires ingress.host, the registry's host name, such as registry.example" -}}
 {{- end -}}
 {{- if and .tlsSecret (not .tls) -}}
 {{- fail "ingress.tlsSecret would not be used: remove it, or set ingress.tls to true" -}}

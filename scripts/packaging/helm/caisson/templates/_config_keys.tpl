@@ -26,7 +26,7 @@ upload_stall_seconds uploads_per_user webhook_ca webhook_networks webhook_secret
 {{- $known := regexFindAll "\\S+" (include "caisson.configKeys" .) -1 -}}
 {{- range $given -}}
 {{- if not (has . $known) -}}
-{{- fail (printf "config.%s is no key of a node's configuration: see docs/reference/configuration.md" .) -}}
+{{- fail (printf "config.%s is not a valid configuration key: see docs/reference/configuration.md" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

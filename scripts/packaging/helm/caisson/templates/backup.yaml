@@ -87,7 +87,7 @@ spec:
 {{ include "caisson.backupCronJob" (list $ "backup" .) }}
 {{- if (.second).schedule }}
 {{- if .withoutBucket }}
-{{- fail "backup.second makes the backups without the bucket: remove backup.withoutBucket" }}
+{{- fail "backup.second already creates the backups without the bucket: remove backup.withoutBucket" }}
 {{- end }}
 {{- $second := dict "schedule" .second.schedule "keep" (.second.keep | default 48) "withoutBucket" true }}
 ---

@@ -3,7 +3,7 @@
 {{- $name := printf "%s-lease-sync" (include "caisson.fullname" $) }}
 {{- $registries := .registries | default (compact (list $.Values.ingress.host)) }}
 {{- if not $registries }}
-{{- fail "leaseSync needs the registry's name in the images of pods: set leaseSync.registries or ingress.host" }}
+{{- fail "leaseSync requires the registry's host name as pods use it: set leaseSync.registries or ingress.host" }}
 {{- end }}
 {{- /* Roles of the whole cluster are in no namespace. */}}
 {{- $role := printf "%s.%s" $name $.Release.Namespace }}

@@ -1,7 +1,7 @@
 {{- with .Values.scanWorkers }}
 {{- if .enabled }}
 {{- if not (and .image .existingSecret) }}
-{{- fail "scanWorkers needs scanWorkers.image, which has the scanner, and scanWorkers.existingSecret" }}
+{{- fail "scanWorkers requires scanWorkers.image (an image with the scanner) and scanWorkers.existingSecret" }}
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment

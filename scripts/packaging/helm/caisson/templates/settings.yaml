@@ -7,11 +7,11 @@
 {{- $replication := list -}}
 {{- range $documents -}}
 {{- if and $bucket.url (eq .kind "bucket") -}}
-{{- fail "settings.documents has a bucket, and so has bucket.url: remove one" -}}
+{{- fail "both settings.documents and bucket.url define a bucket: remove one of them" -}}
 {{- else if eq .kind "replication" -}}
 {{- $replication = append $replication . -}}
 {{- if and $bucket.store (not .name) -}}
-{{- fail "settings.documents has the cluster's replication: move bucket.store into that document" -}}
+{{- fail "settings.documents sets the replication for the whole cluster: move bucket.store into that document" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
