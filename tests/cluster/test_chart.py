@@ -190,25 +190,25 @@ def test_chart__releases_with_the_longest_names_stay_apart():
     ({"ingress": {"hosts": []}}, "hosts"),
     ({"image": {"tag": 1.10}}, "/image/tag"),
     ({"cluster": {"id": "caisson"}}, "/cluster/id"),
-    ({"fullnameOverride": "1st"}, "begins with a letter"),
+    ({"fullnameOverride": "1st"}, "is not a valid service name"),
     ({"config": {"data_dir": "/data"}}, "config.data_dir is set by the chart"),
     ({"config": {"tls": {"key": "/key"}}}, "tls.existingSecret"),
     ({"config": {"acme": {"names": []}}}, "cert-manager"),
     ({"podLabels": {"app.kubernetes.io/name": "x"}}, "podLabels cannot change"),
     ({"jobs": {"podLabels": {"app.kubernetes.io/component": "node"}}}, "jobs.podLabels cannot change"),
     ({"commonLabels": {"helm.sh/chart": "x"}}, "commonLabels cannot change"),
-    ({"config": {"log_levle": "debug"}}, "config.log_levle is no key"),
-    ({"config": {"http": {"prefx": "/a/"}}}, "config.http.prefx is no key"),
+    ({"config": {"log_levle": "debug"}}, "config.log_levle is not a valid configuration key"),
+    ({"config": {"http": {"prefx": "/a/"}}}, "config.http.prefx is not a valid configuration key"),
     ({"config": {"http.prefix": "/a/"}}, "write it nested"),
-    ({"serviceAccount": {"create": False}}, "needs serviceAccount.name"),
+    ({"serviceAccount": {"create": False}}, "requires serviceAccount.name"),
     ({"enabled": False}, "condition: caisson.enabled"),
-    ({"cluster": {"found": True}}, "only for identity.existingSecret"),
+    ({"cluster": {"found": True}}, "cluster.found requires identity.existingSecret"),
     ({**OPENSHIFT, "cluster": {"found": True, "id": ID}}, "remove cluster.found"),
-    ({"recovery": {"backupClaim": "backups"}}, "needs both recovery.of"),
+    ({"recovery": {"backupClaim": "backups"}}, "requires both recovery.of"),
     ({"recovery": {"of": ID, "node": "caisson-3"}}, "one of the pods: caisson-0, caisson-1, caisson-2"),
     ({"tls": {"serverName": "registry.example"}}, "set tls.existingSecret"),
-    ({"service": {"nodePort": 30500}}, "need service.type"),
-    ({"ingress": {"enabled": True}}, "needs ingress.host"),
+    ({"service": {"nodePort": 30500}}, "require service.type"),
+    ({"ingress": {"enabled": True}}, "requires ingress.host"),
     ({"ingress": {"tls": False, "tlsSecret": "certificate"}}, "would not be used"),
     ({"config": {"metrics_login": True}, "metrics": {"serviceMonitor": {"enabled": True}}}, "loginSecret"),
 ], ids=lambda value: value if isinstance(value, str) else "")
@@ -244,4 +244,4 @@ def test_chart__caisson_serves_the_package(cluster, tmp_path):
          text=cluster.admin[1])
     must("helm", "push", "--plain-http", package, f"oci://{host}/own-chart")
     said = must("helm", "install", "caisson", f"oci://{host}/own-chart/caisson", "--plain-http", "--dry-run=client")
-    assert 'image: "ours.example:5000/tools/caisson:1.10"' in said and "put cluster.id into" in said
+    assert 'image: "ours.example:5000/tools/caisson:1.10"' in said and "add cluster.id to" in said

@@ -189,17 +189,17 @@ def test_chart_jobs__a_role_takes_no_secret():
 
 
 @pytest.mark.parametrize("values, words", [
-    ({"bucket": {"store": "both"}}, "needs all of"),
+    ({"bucket": {"store": "both"}}, "a bucket requires bucket.url"),
     ({"bucket": {**BUCKET, "existingSecret": ""}}, "need a key or a role"),
     ({"bucket": {**BUCKET, "role": "instance"}}, "either a key or a role"),
     ({"bucket": BUCKET, "config": {"bucket_credentials": "/key"}}, "config.bucket_credentials is also set"),
-    ({"bucket": BUCKET, "settings": {"documents": [{"kind": "bucket"}]}}, "and so has bucket.url"),
+    ({"bucket": BUCKET, "settings": {"documents": [{"kind": "bucket"}]}}, "and bucket.url define a bucket"),
     ({"bucket": JOBS["bucket"], "settings": {"documents": [{"kind": "replication"}]}}, "move bucket.store"),
     ({"settings": {"documents": [{"name": "web"}]}}, "kind"),
     ({"backup": {"keep": 0}}, "/backup/keep"),
     ({"backup": {**JOBS["backup"], "second": {"schedule": "0 * * * *"}}}, "remove backup.withoutBucket"),
     ({"leaseSync": {"enabled": True}}, "set leaseSync.registries"),
-    ({"scanWorkers": {"enabled": True}}, "needs scanWorkers.image"),
+    ({"scanWorkers": {"enabled": True}}, "requires scanWorkers.image"),
 ], ids=lambda value: value if isinstance(value, str) else "")
 def test_chart_jobs__refuses(values, words):
     done = call("helm", "template", "caisson", CHART, "-f", "-", text=json.dumps(values))

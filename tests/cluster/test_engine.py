@@ -203,7 +203,7 @@ def foreign():
 def test_the_demo_runs_in_podman_and_the_host_can_push(foreign):
     output = foreign.run("scripts/demo --keep")
     assert "runs in a Debian container, with podman" in output and "Nothing was lost" in output, output
-    request = urllib.request.Request(re.search(r"The web page is at (\S+)", output)[1], headers={"Accept": "text/html"})
+    request = urllib.request.Request(re.search(r"The web UI is at (\S+)", output)[1], headers={"Accept": "text/html"})
     with urllib.request.urlopen(request, timeout=30) as page:
         assert b"<html" in page.read()
     commands = [line for line in output.partition("still running")[2].splitlines() if line.startswith("    ")]
