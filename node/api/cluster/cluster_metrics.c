@@ -109,11 +109,11 @@ static const struct member_metric {
      offsetof(struct member_status, progress.applied_index)},
     {"caisson_member_commit_index", "Highest log index that the node knows to be committed.",
      offsetof(struct member_status, progress.commit_index)},
-    {"caisson_node_log_bytes", "Bytes of the member's log segments.",
+    {"caisson_member_log_bytes", "Bytes of the member's log segments.",
      offsetof(struct member_status, progress.log_bytes)},
-    {"caisson_node_free_bytes", "Free bytes on the member's disk.",
+    {"caisson_member_free_bytes", "Free bytes on the member's disk.",
      offsetof(struct member_status, free_bytes)},
-    {"caisson_node_round_trip_microseconds", "Last round trip to the member.",
+    {"caisson_member_round_trip_microseconds", "Last round trip to the member.",
      offsetof(struct member_status, round_trip_us)},
 };
 
