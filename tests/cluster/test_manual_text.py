@@ -179,7 +179,7 @@ def fault_of(words, is_surely_a_command, may_be_old):
     if said.startswith(f"caisson {words[0]}: ") and (len(words) == 1 or words[1] == "--help" or
                                                      re.fullmatch(r"VERB|\.\.\.", words[1])):
         return None  # A noun.
-    if successor := re.search(r"older spelling still works. See `(.*) --help`", said):
+    if successor := re.search(r"older command name still works. See `(.*) --help`", said):
         return None if may_be_old else f"an old spelling of `{successor[1]}`"
     name = re.search(r"^caisson ([a-z -]+)$", said, re.M)
     if not name:
