@@ -10,7 +10,7 @@ say something about the one block that contains TEXT, or with `TEXT #2` about th
     #@ exit 3 TEXT            its last command ends with this code
     #@ file shop.yaml TEXT    it is the content of a file that the reader saves
     #@ output TEXT            the commands before it printed these lines; `...` stands for any text
-    #@ terminal TEXT          its `caisson` commands print to a terminal, where some output differs from a pipe's
+    #@ terminal 120 TEXT      its `caisson` commands print to a terminal with this many columns, instead of a pipe
     #@ service TEXT           `caisson serve ...`: it goes on running, and the next block begins when it serves
     #@ skip TEXT              it cannot run here; a comment below says why
 
@@ -115,7 +115,7 @@ serve() {
 """
 TERMINAL = r"""
 earlier_caisson=$(declare -f caisson || true)
-caisson() { NO_COLOR=1 SHELL=/bin/bash script -qec "stty cols 250; caisson ${*@Q} </dev/null" /dev/null </dev/null; }
+caisson() { NO_COLOR=1 SHELL=/bin/bash script -qec "stty cols WIDTH; caisson ${*@Q} </dev/null" /dev/null </dev/null; }
 """
 
 
@@ -163,8 +163,9 @@ def with_steps(page):
             place = 0 if verb == "start" else find(shown, rest).line + (0.5 if verb == "after" else -0.5)
             placed.append((place, Block(-text.count("\n", 0, match.start()) - 1, "hidden", "", commands)))
         elif verb == "terminal":
-            line, step = find(shown, rest).line, -text.count("\n", 0, match.start()) - 1
-            placed += [(line - 0.25, Block(step, "hidden", "", TERMINAL)),
+            width, words = rest.split(" ", 1)
+            line, step = find(shown, words).line, -text.count("\n", 0, match.start()) - 1
+            placed += [(line - 0.25, Block(step, "hidden", "", TERMINAL.replace("WIDTH", width))),
                        (line + 0.25, Block(step, "hidden", "", 'unset -f caisson; eval "$earlier_caisson"\n'))]
         else:
             assert verb in ("exit", "file", "output", "service", "skip"), match[0]
