@@ -133,7 +133,7 @@ def test_some_hosts_are_reached_without_the_proxy(office, keeper):
         inside.shutdown()
     assert len(keeper.seen) == 1
     port = keeper.server.server_address[1]
-    assert "neither public" in office.failure(f"http://my.direct.localhost:{port}/")
+    assert "its address is not public" in office.failure(f"http://my.direct.localhost:{port}/")
     assert len(keeper.seen) == 1 and office.proxy.seen == []
 
 
