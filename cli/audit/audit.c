@@ -180,7 +180,10 @@ static void add_member(struct buffer *text, const char *key, const json_t *befor
         buffer_append_string(text, before != NULL && after != NULL ? " -> " : "");
         add_value(text, after);
     }
-    text->size = text->size > empty ? text->size : start;
+    if (text->size <= empty) { /* Take the label back. */
+        text->size = start;
+        text->data[start] = '\0';
+    }
 }
 
 static void add_members(struct buffer *text, const json_t *before, const json_t *after)

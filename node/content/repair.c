@@ -341,7 +341,7 @@ static void update_status(struct repair *repair, uint64_t now)
     repair->status.bytes_per_second = transfer_rate_of(&repair->rate, now);
     uv_mutex_unlock(&repair->lock);
     if (repair->replication.lost > lost_before) {
-        LOG_ERROR("%" PRIu64 " blobs have no good copy left on any node: push them again, or bring "
+        LOG_ERROR("%" PRIu64 " blobs have no intact copy on any node: push them again, or bring "
                   "back the disk of a node that had them",
                   repair->replication.lost);
     }

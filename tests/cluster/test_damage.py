@@ -227,7 +227,7 @@ def test_damage_everywhere_is_loud_and_a_push_repairs_it(damaged_cluster):
             assert answer.status >= 500, answer
     caisson.wait_until(lambda: cluster.status()["repair"]["lost_blobs"] == len(blobs) + 1, 30,
                        f"the loss is told\n{cluster.status()}\n{cluster.logs()}")
-    caisson.wait_until(lambda: "no good copy" in cluster.log(1), 10, "its log says so")
+    caisson.wait_until(lambda: "no intact copy" in cluster.log(1), 10, "its log says so")
     answer = cluster.call(1, f"/v2/damage/all/blobs/{blobs[0][0]}")
     assert answer.status == 500 and "push it again" in answer.error()[1], answer
     assert cluster.call(1, f"/v2/damage/all/blobs/{blobs[0][0]}", "HEAD").status == 404
