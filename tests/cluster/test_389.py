@@ -148,7 +148,7 @@ def test_a_lock_that_only_a_filter_shows_ends_access(company):
 
 
 def changes(cluster):
-    return cluster.log(1).count("says something new")
+    return cluster.log(1).count("reports changes for")
 
 
 def wait_for_state(cluster, answers):

@@ -33,7 +33,7 @@ def test_groups_and_refusals(cluster, name):
     assert "there is no such grant" in run(cluster, "access", "revoke", ann[0],
                                            f"pull:{name}/secret", code=1)
     assert "cannot contain itself" in run(cluster, "group", "update", "in" + name, "--add-member",
-                                     "group:out" + name, code=64)
+                                          "group:out" + name, code=64)
     run(cluster, "group", "delete", "out" + name)
     assert pull(cluster, 1, f"{name}/app", ann) == 403
     renamed = cluster.call(1, f"/api/v1/groups/in{name}", "PUT", {"name": "out" + name})
@@ -92,7 +92,7 @@ def test_public_images(cluster, name):
     nobody = new_user(cluster, "no" + name, ["pull"], "elsewhere")
     assert pull(cluster, 2, name + "/public", nobody) == 200
     assert "only be granted pull" in run(cluster, "access", "grant", "anonymous",
-                                            f"push:{name}/public", code=1)
+                                         f"push:{name}/public", code=1)
     run(cluster, "access", "revoke", "anonymous", f"pull:{name}/public")
     assert pull(cluster, 3, name + "/public", None) == 401
 

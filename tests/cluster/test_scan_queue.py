@@ -149,7 +149,7 @@ def test_a_request_outlasts_its_leader(fresh_cluster):
     worker = new_worker(cluster)
     digest = push(worker, "1")
     assert "no scanner covers" in run(cluster, "scan", "run", "else/web@" + cluster.push_image(1, "else/web", "1", 1),
-                                        code=1)
+                                      code=1)
     worker.work(wait=30)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         running = pool.submit(run, cluster, "scan", "run", f"dev/{worker.name}/web:1", node=worker.node)
