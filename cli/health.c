@@ -34,8 +34,10 @@ static const char *const usage =
     "  --safe            also require that the node has fetched all content it missed\n"
     "\n"
     "Reports in one line whether the node is ready to serve clients. The check takes\n"
-    "at most 3 seconds and does not require a login. The exit code is 0 if the node\n"
-    "is ready, 1 if it is not ready, and 5 if it has no quorum or does not respond.\n"
+    "at most 3 seconds and does not require a login.\n"
+    "\n"
+    "Exit codes: 0 if the node is ready; 1 if it is not ready; 5 if it has no quorum\n"
+    "or does not respond.\n"
     "\n"
     "Example:\n"
     "  caisson health --config /etc/caisson/caisson.yaml\n";

@@ -30,7 +30,7 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
         assert "down has failed for" in said and "picky skipped the event" in said
         assert "SKIPPED EVENT" in run("webhook show picky") and "503" in run("webhook test down", code=1)
         down.behave = 200
-        assert "answered 200" in run("webhook test down")
+        assert "responded with 200" in run("webhook test down")
 
         page = open_browser(cluster.url(1)).log_in(new_approver(cluster, "reader", "**"))
         page.go("#/settings?tab=webhook", ".empty", "There is no quota")
