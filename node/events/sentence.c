@@ -302,7 +302,7 @@ static void add_form(struct buffer *out, const json_t *data, const struct form *
     }
     if (json_is_integer(quote)) {
         buffer_print(out, ": %" JSON_INTEGER_FORMAT, json_integer_value(quote));
-    } else if (json_string_length(quote) > 0) {
+    } else if (form->quote != NULL && json_string_length(quote) > 0) {
         const char *text = json_string_value(quote);
         char shown[REMEDY_SIZE];
 
