@@ -2,13 +2,12 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
-#include "promotion/holds.h"
+#include "promotion/hold_check.h"
 #include "promotion/merge.h"
 #include "promotion/override.h"
 #include "promotion/plan.h"
@@ -120,45 +119,13 @@ static void check_attachments(struct catalog_txn *txn, const struct promotion *p
                  : why.text);
 }
 
-/* Freezes and quarantines, which apply whatever the mode of the gates. */
-static void check_holds(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+static void check_holds(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *promotion, uint64_t now_ms,
                         struct evaluation *evaluation)
 {
-    static const char *const codes[] = {[HOLD_FREEZE] = "FROZEN",
-                                        [HOLD_QUARANTINE] = "QUARANTINED",
-                                        [HOLD_AUTOMATIC] = "AUTOMATIC_HELD"};
-    static const char *const words[] = {[HOLD_FREEZE] = "frozen",
-                                        [HOLD_QUARANTINE] = "a digest of it is quarantined",
-                                        [HOLD_AUTOMATIC] = "automatic promotions wait, held"};
-    char until[CLOCK_TEXT_MAX] = "";
-    struct gate_outcome *out;
-    struct hold hold;
-
-    if (!hold_find(txn, promotion, now_ms, &hold)) {
-        return;
-    }
-    out = add_outcome(evaluation, hold_kind_name(hold.kind));
-    out->result = GATE_FAIL;
-    out->code = codes[hold.kind];
-    out->ready_ms = hold.until_ms;
-    out->is_abridged = gate_abridges(txn);
-    snprintf(out->text, sizeof out->text, "%s by %.*s: %.*s",
-             hold.is_found_by_content ? "an image with the same config and layers is quarantined"
-                                      : words[hold.kind],
-             BYTES_ARG(hold.actor), BYTES_ARG(gate_quote(out, hold.reason, 200)));
-    if (!gate_has_new_texts(txn, promotion)) {
-        snprintf(out->next, sizeof out->next, "%s: caisson %s lift %.*s",
-                 hold.until_ms != 0 ? "wait for its end, or somebody who may lifts it"
-                                    : "somebody who may lifts it",
-                 hold.kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold.id));
-        return;
-    }
-    if (hold.until_ms != 0) {
-        clock_format(hold.until_ms, until);
-    }
-    snprintf(out->next, sizeof out->next, "%s%s%sask an administrator to run: caisson %s lift %.*s",
-             hold.until_ms != 0 ? "wait until " : "", until, hold.until_ms != 0 ? ", or " : "",
-             hold.kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold.id));
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    evaluation->n_gates +=
+        hold_check(txn, stage, promotion, now_ms, &evaluation->gates[evaluation->n_gates]);
 }
 
 /* The code of the first check that fails, else of the first that waits. If the plan changed, that
@@ -218,7 +185,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
     check_tag_rules(txn, stage, promotion, evaluation);
     check_attachments(txn, promotion, now_ms, evaluation);
     storage_check(txn, promotion, add_outcome(evaluation, "replicated"));
-    check_holds(txn, promotion, now_ms, evaluation);
+    check_holds(txn, stage, promotion, now_ms, evaluation);
     for (i = 0; i < stage->n_gates; i++) {
         if (!gate_applies(stage, &stage->gates[i], promotion)) {
             continue;

@@ -27,7 +27,7 @@ enum verdict {
 /* What a commit would do with the promotion's reservations of content (promotion/storage.h). */
 enum reservation_change { RESERVATION_KEEP, RESERVATION_MAKE, RESERVATION_END };
 
-#define EVALUATION_GATES_MAX (GATES_MAX + 6)
+#define EVALUATION_GATES_MAX (GATES_MAX + 7)
 
 struct evaluation {
     enum verdict verdict;

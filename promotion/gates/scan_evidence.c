@@ -17,6 +17,7 @@
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/scan_exceptions.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/scans/scans.h"
 
@@ -87,9 +88,13 @@ void scan_evidence_add_exception(struct evidence_case *one, json_t *exception)
 {
     json_t *list = json_object_get(one->entry, "exceptions");
     const char *cve = json_member_string(exception, "cve");
+    const char *name = json_member_string(exception, "name");
 
     if (list != NULL && cve != NULL) {
         add_reason(one->input, cve, exception);
+    }
+    if (list != NULL && name != NULL) {
+        json_object_update_new(exception, scan_exception_json(one->input->txn, name));
     }
     if (list != NULL && !has_equal(list, exception)) {
         if (json_array_size(list) < SCAN_EXCEPTIONS_MAX) {

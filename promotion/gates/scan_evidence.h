@@ -33,7 +33,8 @@ void scan_evidence_begin(struct evidence_case *one);
 void scan_evidence_add_report(struct evidence_case *one, const struct evidence_fact *fact);
 void scan_evidence_add_result(struct evidence_case *one, const struct scan_record *row,
                               const json_t *details);
-/* Note an exception, which this takes over. One of the kind "ignore" gets its reason and end. */
+/* Note an exception, which this takes over. One of the kind "ignore" gets its reason and expiry
+ * time. One of the kind "exception" also gets its author. */
 void scan_evidence_add_exception(struct evidence_case *one, json_t *exception);
 /* Count exceptions that are not named. */
 void scan_evidence_omit(struct evidence_case *one, size_t n);

@@ -19,6 +19,7 @@
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/scan_exceptions.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scans.h"
 
@@ -51,6 +52,7 @@ struct judging {
     const json_t *aliases; /* NULL: members with older versions ignore them. */
     struct vex *vex;
     json_t *denied, *ignored; /* The names in the settings, by key. */
+    json_t *accepted;         /* From scan_exceptions_for(), for the target; may be NULL. */
     json_t *known;            /* Results of look_up(), by id. */
     json_t *used;             /* The exceptions that applied, by a key that tells them apart. */
     bool is_current;          /* All members have this version's rules. */
@@ -86,6 +88,7 @@ static void start(struct judging *judging, const struct evidence_case *one, cons
         .vex = vex,
         .denied = json_object(),
         .ignored = json_object(),
+        .accepted = scan_exceptions_for(one->input->txn, one->item->target, one->input->now_ms),
         .known = json_object(),
         .used = json_object(),
         .is_current = level >= EVIDENCE_REPORTS_LEVEL};
@@ -109,6 +112,7 @@ static void finish(struct judging *judging)
 {
     json_decref(judging->denied);
     json_decref(judging->ignored);
+    json_decref(judging->accepted);
     json_decref(judging->known);
     json_decref(judging->used);
 }
@@ -170,14 +174,20 @@ static const json_t *look_up(struct judging *judging, const char *id)
     return known;
 }
 
-/* Read "openssl" or, from the second version on, "openssl@3.0.1". Cuts text before the version. */
-static struct vex_package read_package(const struct judging *judging, char *text)
+/* Read what follows the id in an entry: "openssl" or, from the second version on, "openssl@3.0.1".
+ * The result borrows from text. */
+static struct vex_package read_package(const struct judging *judging, const char *entry,
+                                       char text[ENTRY_MAX])
 {
-    const json_t *versions = json_object_get(json_object_get(judging->details, "versions"), text);
     struct vex_package package = {.name = text,
                                   .arch = json_member_string(judging->details, "arch")};
-    char *version = strrchr(text, '@');
+    const json_t *versions;
+    char *version;
 
+    entry += strcspn(entry, " ");
+    snprintf(text, ENTRY_MAX, "%s", entry + (*entry == ' '));
+    versions = json_object_get(json_object_get(judging->details, "versions"), text);
+    version = strrchr(text, '@');
     if (json_array_size(versions) == 1) {
         package.version = json_string_value(json_array_get(versions, 0));
     } else if (versions == NULL && version != NULL && version != text) {
@@ -200,9 +210,7 @@ static bool is_excused(struct judging *judging, const json_t *known, const char 
     if (vex_is_empty(judging->vex)) {
         return false;
     }
-    entry += strcspn(entry, " ");
-    snprintf(text, sizeof text, "%s", entry + (*entry == ' '));
-    package = read_package(judging, text);
+    package = read_package(judging, entry, text);
     if (json_array_size(cves) < 2) {
         return vex_ask(judging->vex, json_object_get(known, "ids"), &package) == VEX_EXCUSED;
     }
@@ -268,6 +276,31 @@ static void note_ignored(struct judging *judging, const char *id, size_t severit
     }
 }
 
+/* True if exceptions of the catalog cover the entry. They are then noted as used. */
+static bool use_accepted(struct judging *judging, const char *id, size_t severity,
+                         const char *entry)
+{
+    char text[ENTRY_MAX];
+    json_t *names;
+
+    if (judging->accepted == NULL) {
+        return false;
+    }
+    names = scan_exceptions_match(judging->accepted, judging->details, id,
+                                  read_package(judging, entry, text).name);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        json_t *name = json_array_get(names, i), *more = json_pack("{s:O}", "name", name);
+
+        note_exception(judging, "exception", id, severity, json_string_value(name), more);
+        json_decref(more);
+    }
+    if (names == NULL) {
+        return false;
+    }
+    json_decref(names);
+    return true;
+}
+
 static void count_entries(struct judging *judging, size_t severity, const json_t *entries,
                           struct tally *some, struct tally *all)
 {
@@ -290,7 +323,7 @@ static void count_entries(struct judging *judging, size_t severity, const json_t
             note_exception(judging, "vex", id, severity,
                            json_member_string(judging->vex->origin, "document"),
                            judging->vex->origin);
-        } else {
+        } else if (!use_accepted(judging, id, severity, entry)) {
             tally_add(some, entry);
             tally_add(all, entry);
         }
@@ -413,8 +446,9 @@ static void set_outcome(struct evidence_case *one, const struct judgement *judge
 
 /* --- questions and excerpts ------------------------------------------------------------------- */
 
-/* {"denied", "ignored", "limits": {"0": .., by kind and severity}, "vex"}. The limits have keys,
- * because scan_fingerprint() ignores the order of a list. */
+/* {"denied", "ignored", "limits": {"0": .., by kind and severity}, "vex"}, and "accepted" if the
+ * target has exceptions. The limits have keys, because scan_fingerprint() ignores the order of a
+ * list. */
 static json_t *question_of(const struct judging *judging)
 {
     json_t *limits = json_object();
@@ -425,8 +459,9 @@ static json_t *question_of(const struct judging *judging)
         json_object_set_new(limits, key,
                             json_integer(judging->limits[i / SEVERITIES][i % SEVERITIES]));
     }
-    return json_pack("{s:O, s:O, s:o, s:o}", "denied", judging->denied, "ignored", judging->ignored,
-                     "limits", limits, "vex", vex_to_json(judging->vex));
+    return json_pack("{s:O, s:O, s:o, s:o, s:O*}", "denied", judging->denied, "ignored",
+                     judging->ignored, "limits", limits, "vex", vex_to_json(judging->vex),
+                     "accepted", judging->accepted);
 }
 
 /* The first ones as JSON, which are the most severe, and the number of the others. */
@@ -461,6 +496,7 @@ void scan_judge_answer(const json_t *question, const json_t *findings, struct bu
                               .vex = &vex,
                               .denied = json_incref(json_object_get(question, "denied")),
                               .ignored = json_incref(json_object_get(question, "ignored")),
+                              .accepted = json_incref(json_object_get(question, "accepted")),
                               .known = json_object(),
                               .used = json_object(),
                               .is_current = true};

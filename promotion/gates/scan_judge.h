@@ -10,10 +10,10 @@
  *
  * The findings of the registry's scanners are blobs, which apply cannot read. If the counts in the
  * row do not show that the image passes, the gate asks a question: its limits, deny, the entries of
- * ignore that count now, and the OpenVEX statements. A node reads the blob and answers with an
- * excerpt: the first thing that the gate refuses, or that there is none, and the exceptions that it
- * used. The row keeps it under the digest of the question for as long as it has these findings.
- * Until then the gate waits. */
+ * ignore that count now, the exceptions for the target, and the OpenVEX statements. A node reads
+ * the blob and answers with an excerpt: the first thing that the gate refuses, or that there is
+ * none, and the exceptions that it used. The row keeps it under the digest of the question for as
+ * long as it has these findings. Until then the gate waits. */
 
 struct evidence_case;
 struct evidence_fact;

@@ -69,13 +69,17 @@ struct stage {
     bool is_promotion_only;
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
     const struct stage *from; /* NULL if images enter the pipeline at this stage. */
+    /* If "from" is a list: its further stages, which must have the images too. */
+    const struct stage *also_from[STAGES_MAX];
+    size_t n_also_from;
     struct gate gates[GATES_MAX];
     size_t n_gates;
     /* The ids of the gates for a rollback, or NULL if not specified. */
     const json_t *rollback_gates;
     /* The users who together can override gates. If min is 0, nobody can. */
     struct people_rule override;
-    uint64_t override_ms; /* The longest time for an override. */
+    uint64_t override_ms;   /* The longest time for an override. */
+    bool overrides_freezes; /* These users can also exempt a promotion from a freeze. */
     /* The tags that promotions may set. If both are NULL, any tag is allowed. */
     const char *version;
     const json_t *channels;

@@ -16,6 +16,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
@@ -200,8 +201,10 @@ struct sum {
     json_t *entries[SEVERITIES]; /* For the list: by id, package and version. */
     json_t *counted[SEVERITIES]; /* By id and package: platforms may differ in the version. */
     json_t *reports, *unscanned, *absent, *failures;
-    size_t n_read;    /* Entries of blobs. */
-    json_t *to_count; /* Without a list: the numbers of entries of the blobs, by digest. */
+    json_t *exceptions;    /* For the list: from scan_exceptions_for(); may be NULL. */
+    const json_t *details; /* The current report. */
+    size_t n_read;         /* Entries of blobs. */
+    json_t *to_count;      /* Without a list: the numbers of entries of the blobs, by digest. */
     bool is_incomplete, is_unreadable;
 };
 
@@ -237,6 +240,7 @@ static void sum_entry(void *data, const struct scan_entry *entry)
     if (known == NULL) {
         known = scan_entry_json(entry);
         json_object_set_new(known, "platforms", json_array());
+        scan_exceptions_mark(sum->reading.scan->txn, sum->exceptions, sum->details, known);
         json_object_set_new(entries, key, known);
     }
     add_platform(json_object_get(known, "platforms"), sum->platform);
@@ -246,16 +250,15 @@ static void sum_entry(void *data, const struct scan_entry *entry)
 static void sum_blob(struct sum *sum, const struct digest *blob, size_t n)
 {
     struct scan_source *source = sum->reading.scan->source;
-    const json_t *details;
 
     if (sum->n_read + n > ENTRIES_MAX) {
         sum->reading.is_cut = true;
         return;
     }
     sum->n_read += n;
-    details = source->findings(source, blob);
-    sum->is_unreadable = sum->is_unreadable || details == NULL;
-    scan_each(details, sum_entry, sum);
+    sum->details = source->findings(source, blob);
+    sum->is_unreadable = sum->is_unreadable || sum->details == NULL;
+    scan_each(sum->details, sum_entry, sum);
 }
 
 /* Summaries have the numbers, but do not tell which entries two reports have in common. */
@@ -322,7 +325,8 @@ static void sum_report(struct reading *reading, const struct report *report)
         json_object_set_new(counts, severity_names[i], json_integer((json_int_t)n));
     }
     if (!has_blob(report)) {
-        scan_each(report->details, sum_entry, sum);
+        sum->details = report->details;
+        scan_each(sum->details, sum_entry, sum);
     } else if (total > 0 && reading->scan->has_list) {
         sum_blob(sum, &report->result->findings, total);
     } else if (total > 0) {
@@ -443,12 +447,17 @@ json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
         sum.counted[i] = json_object();
     }
     sum.to_count = json_object();
+    if (scan->has_list) {
+        sum.exceptions = scan_exceptions_for(
+            scan->txn, scan->target.size > 0 ? scan->target : scan->repository, scan->now_ms);
+    }
     if (!image_walk_present(scan->txn, scan->repository, root, sum_manifest, &sum)) {
         sum.reading.is_cut = true;
     }
     json_array_extend(sum.unscanned, sum.absent);
     count_blobs(&sum);
     json_decref(sum.to_count);
+    json_decref(sum.exceptions);
     scan->cost += sum.reading.cost + sum.n_read * ENTRY_COST;
     counts = json_object();
     document = json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:b, s:b, s:o*}", "counts", counts,

@@ -10,8 +10,8 @@
 
 /* The vulnerabilities of an image, for people. They come from the reports that gates would read,
  * about the image and each of its platforms: the results of the registry's scanners, and of the
- * attached reports the newest of each scanner and signer, even if it was deleted. The exceptions of
- * gates and OpenVEX are not subtracted, and nothing is verified here. */
+ * attached reports the newest of each scanner and signer, even if it was deleted. Exceptions
+ * and OpenVEX are not subtracted, and nothing is verified here. */
 
 struct catalog_txn;
 struct manifest_record;
@@ -34,6 +34,8 @@ struct image_scan {
     uint64_t now_ms;
     bool has_list; /* Name each vulnerability, not only their numbers. */
     size_t cost;   /* Grows with each call, by about the bytes that it read. */
+    /* The list marks the findings that exceptions cover in this repository. Empty: in its own. */
+    struct bytes target;
 };
 
 /* The schema Vulnerabilities of docs/openapi.yaml; null if neither keys nor scanners apply, and it

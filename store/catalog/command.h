@@ -174,9 +174,14 @@ struct unpacker;
     X(COMMAND_PROMOTION_COMMIT, 112, "promotion.commit")                                           \
     X(COMMAND_PROMOTION_CANCEL, 113, "promotion.cancel")                                           \
     X(COMMAND_PROMOTION_AWAIT, 114, "promotion.await")                                             \
+    X(COMMAND_PROMOTION_CREATE_LINKED, 115, "promotion.create-linked")                             \
+    X(COMMAND_PROMOTION_DECIDE_LINKED, 116, "promotion.decide-linked")                             \
     X(COMMAND_STATUS_PUT, 120, "status.put")                                                       \
     X(COMMAND_HOLD_PUT, 121, "hold.put")                                                           \
     X(COMMAND_HOLD_LIFT, 122, "hold.lift")                                                         \
+    X(COMMAND_EXCEPTION_PUT, 123, "exception.put")                                                 \
+    X(COMMAND_EXCEPTION_DELETE, 124, "exception.delete")                                           \
+    X(COMMAND_EXCEPTION_NOTICE, 125, "exception.notice")                                           \
     X(COMMAND_PROMOTION_OVERRIDE, 130, "promotion.override")                                       \
     X(COMMAND_PIPELINE_DECIDE, 131, "pipeline.decide")                                             \
     X(COMMAND_SIGNING_KEY_PUT, 140, "signing-key.put")                                             \

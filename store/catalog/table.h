@@ -131,7 +131,8 @@ struct unpacker;
     X(TABLE_STATISTICS, "statistics")                                                              \
     X(TABLE_BUCKET, "bucket")                                                                      \
     X(TABLE_OBJECTS, "objects")                                                                    \
-    X(TABLE_UNFILED, "unfiled")
+    X(TABLE_UNFILED, "unfiled")                                                                    \
+    X(TABLE_EXCEPTIONS, "exceptions")
 
 enum table {
 #define X(id, name) id,
