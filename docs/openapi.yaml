@@ -6129,6 +6129,16 @@ components:
             required: [vulnerability, package, version, severity, is_fixable, fixed_in]
             properties:
               platforms: {type: array, items: {type: string}, description: Those of an index in which it was found}
+              exception: {$ref: '#/components/schemas/FindingException'}
+    FindingException:
+      type: object
+      description: The exception that covers a finding in this repository. It is absent if there is none
+      required: [name, reason, author, until]
+      properties:
+        name: {type: string}
+        reason: {type: string}
+        author: {type: string}
+        until: {type: string, format: date-time}
     BoardImage:
       type: object
       required: [name, cells]
@@ -6331,6 +6341,7 @@ components:
         is_fixable: {type: boolean}
         is_cut: {type: boolean, description: "With installed: the list of packages was truncated, so the image may have it"}
         fixed_in: {type: string, nullable: true, description: 'The version of the package with the fix, if it is known'}
+        exception: {$ref: '#/components/schemas/FindingException'}
         repository: {type: string}
         digest: {type: string, description: Of the image that was scanned}
         tags: {type: array, items: {type: string}}

@@ -8,6 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Bounds the work for a report with thousands of findings that share thousands of aliases. */
+#define ALIASES_MAX 64u
+
 json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms)
 {
     struct exception_record exception;
@@ -63,14 +66,12 @@ static bool is_cve(const char *id)
     return strcmp(prefix, "CVE-") == 0;
 }
 
-json_t *scan_exceptions_match(const json_t *set, const json_t *details, const char *id,
-                              const char *package)
+static json_t *match(const json_t *set, const char *id, const json_t *aliases, const char *package)
 {
-    const json_t *aliases = json_object_get(json_object_get(details, "aliases"), id);
-    json_t *name = set != NULL ? find_name(set, id, package) : NULL, *of_cves;
+    json_t *name = find_name(set, id, package), *of_cves;
     size_t n_cves = is_cve(id);
 
-    if (set == NULL || name != NULL) {
+    if (name != NULL || json_array_size(aliases) > ALIASES_MAX) {
         return name != NULL ? json_pack("[O]", name) : NULL;
     }
     of_cves = json_array();
@@ -91,6 +92,17 @@ json_t *scan_exceptions_match(const json_t *set, const json_t *details, const ch
     return n_cves <= 1 && name != NULL ? json_pack("[O]", name) : NULL;
 }
 
+static const json_t *aliases_in(const json_t *details, const char *id)
+{
+    return json_object_get(json_object_get(details, "aliases"), id);
+}
+
+json_t *scan_exceptions_match(const json_t *set, const json_t *details, const char *id,
+                              const char *package)
+{
+    return set != NULL ? match(set, id, aliases_in(details, id), package) : NULL;
+}
+
 json_t *scan_exception_json(struct catalog_txn *txn, const char *name)
 {
     struct exception_record exception;
@@ -108,10 +120,15 @@ void scan_exceptions_mark(struct catalog_txn *txn, const json_t *set, const json
 {
     const char *id = json_member_string(finding, "vulnerability");
     const char *package = json_member_string(finding, "package");
-    json_t *names =
-        id != NULL ? scan_exceptions_match(set, details, id, package != NULL ? package : "") : NULL;
-    json_t *exception = scan_exception_json(txn, json_string_value(json_array_get(names, 0)));
+    json_t *names, *exception;
 
+    if (set == NULL || id == NULL) {
+        return;
+    }
+    names = match(set, id,
+                  details != NULL ? aliases_in(details, id) : json_object_get(finding, "aliases"),
+                  package != NULL ? package : "");
+    exception = scan_exception_json(txn, json_string_value(json_array_get(names, 0)));
     if (exception != NULL) {
         json_object_set_new(finding, "exception", exception);
     }

@@ -18,7 +18,8 @@ json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, ui
 /* The names of the exceptions in the set that cover a finding, as a new list; NULL: it is not
  * covered. details is the report with the finding, for its aliases, and may be NULL. package is ""
  * if the report names none. An advisory about several CVEs is covered only under its own id, or if
- * each of the CVEs is. Any thread. */
+ * each of the CVEs is. One with more than 64 aliases is covered only under its own id. Any thread.
+ */
 json_t *scan_exceptions_match(const json_t *set, const json_t *details, const char *id,
                               const char *package);
 
@@ -26,7 +27,8 @@ json_t *scan_exceptions_match(const json_t *set, const json_t *details, const ch
  * exist. */
 json_t *scan_exception_json(struct catalog_txn *txn, const char *name);
 
-/* Set "exception" to that document in a finding from scan_entry_json(), if the set covers it. */
+/* Set "exception" to that document in a finding from scan_entry_json(), if the set covers it.
+ * If details is NULL, the aliases are those in the finding. */
 void scan_exceptions_mark(struct catalog_txn *txn, const json_t *set, const json_t *details,
                           json_t *finding);
 

@@ -268,9 +268,15 @@ static bool is_wanted(const struct search *search, const char *id)
 
 bool scan_match_is_new(json_t *seen, const json_t *match)
 {
-    char *key = json_dumps(match, JSON_COMPACT);
-    bool is_new = key != NULL && json_object_get(seen, key) == NULL;
+    json_t *bare = json_copy((json_t *)(uintptr_t)match);
+    char *key;
+    bool is_new;
 
+    /* Two scanners may know different aliases for the same finding. */
+    json_object_del(bare, "aliases");
+    key = json_dumps(bare, JSON_COMPACT);
+    json_decref(bare);
+    is_new = key != NULL && json_object_get(seen, key) == NULL;
     if (is_new) {
         json_object_set_new(seen, key, json_true());
     }
@@ -293,7 +299,13 @@ static void take_entry(void *data, const struct scan_entry *entry)
 
     if (is_wanted(search, entry->id) &&
         is_wanted_package(search->query, bytes_of_string(entry->package))) {
-        add(search, scan_entry_json(entry));
+        json_t *match = scan_entry_json(entry);
+        json_t *aliases = json_object_get(json_object_get(search->details, "aliases"), entry->id);
+
+        if (json_array_size(aliases) > 0) {
+            json_object_set(match, "aliases", aliases);
+        }
+        add(search, match);
     }
 }
 

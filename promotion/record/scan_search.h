@@ -65,8 +65,9 @@ bool scan_installed_is_cut(struct bytes installed);
 /* True if these packed facts may match. Quick, so that a search has to parse only a few. */
 bool scan_query_may_match(const struct scan_query *query, struct bytes facts);
 
-/* Append each matching entry of the fact's details that is not yet in the list, as JSON. Returns
- * false if none matches, but the vulnerability may be among those that a long report left out. */
+/* Append each matching entry of the fact's details that is not yet in the list, as JSON with its
+ * "aliases", if it has any. Returns false if none matches, but the vulnerability may be among those
+ * that a long report left out. */
 bool scan_query_match(const struct scan_query *query, const json_t *details, json_t *list);
 /* Then the same for the packages that a scanner saw (promotion/evidence/scan_result.h): an entry
  * without a vulnerability for each version that the list lacks, and one with "is_cut" and no

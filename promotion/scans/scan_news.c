@@ -11,6 +11,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/scan_changes.h"
 #include "promotion/scans/scan_marks.h"
@@ -181,6 +182,14 @@ static void write_record(const struct news *news, json_t *place, json_t *change,
         json_object_set(details, "more", more);
     }
     json_decref(more);
+    /* An exception for one repository must not mark an event about several. */
+    if (json_object_get(place, "other_places") == NULL) {
+        json_t *exceptions = scan_exceptions_for(
+            news->context->txn, json_member_bytes(place, "repository"), news->context->time_ms);
+
+        scan_exceptions_mark(news->context->txn, exceptions, NULL, details);
+        json_decref(exceptions);
+    }
     audit_append(news->context, "vulnerability.found", json_member_bytes(place, "pipeline"),
                  BYTES_NONE, details);
 }

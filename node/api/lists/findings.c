@@ -22,6 +22,7 @@
 #include "promotion/evidence/facts.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/finding_records.h"
+#include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
@@ -157,6 +158,7 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
                                .source = scan_reader_source(listing->search->reader),
                                .now_ms = listing->now_ms};
     struct mending *mending;
+    json_t *exceptions = scan_exceptions_for(listing->txn, repository, listing->now_ms);
     json_t *place, *match;
     size_t i;
 
@@ -173,6 +175,8 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
         json_t *finding = json_copy(match);
 
         json_object_update(finding, place);
+        scan_exceptions_mark(listing->txn, exceptions, NULL, finding);
+        json_object_del(finding, "aliases");
         json_object_set_new(finding, "mended_by",
                             id == NULL ||
                                     listing->mending_cost + mending_cost(mending) > MENDING_COST_MAX
@@ -183,6 +187,7 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
     listing->mending_cost += mending_cost(mending);
     mending_close(mending);
     json_decref(place);
+    json_decref(exceptions);
 }
 
 /* The findings of the current image in each repository, as a new list. */

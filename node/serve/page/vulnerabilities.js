@@ -65,8 +65,16 @@ export function scanSummary(scan) {
     return marks.length > 0 ? marks : mark('good', 'none found');
 }
 
-function findingCells({vulnerability, severity, package: name, version, is_fixable: isFixable, fixed_in: fixedIn}) {
-    return [vulnerability, mark(SEVERITIES[severity], severity), name && [name, ' ', version],
+/* A finding's id, and the exception that covers it, if there is one. */
+export function findingName({vulnerability, exception}) {
+    return [vulnerability, exception && [' ', mark('place', 'exception'), h('div', {class: 'soft'},
+        `Accepted by ${exception.author} until `, day(exception.until), `: ${exception.reason}`)]];
+}
+
+function findingCells(finding) {
+    const {severity, package: name, version, is_fixable: isFixable, fixed_in: fixedIn} = finding;
+
+    return [findingName(finding), mark(SEVERITIES[severity], severity), name && [name, ' ', version],
         fixedIn ?? (isFixable ? 'a later version' : name && 'no fix yet')];
 }
 
@@ -119,9 +127,9 @@ export function vulnerabilitiesTab(scan, place, fileName) {
         return empty('No scanner is configured for this repository', 'An administrator can add one with ',
             code('caisson scanner create'), '.');
     }
-    const heads = ['vulnerability', 'severity', 'package', 'version', 'fixed in', 'platforms'];
+    const heads = ['vulnerability', 'severity', 'package', 'version', 'fixed in', 'platforms', 'exception'];
     const texts = (one) => [one.vulnerability, one.severity, one.package, one.version,
-        one.fixed_in ?? (one.is_fixable ? 'a later version' : ''), one.platforms.join(' ')];
+        one.fixed_in ?? (one.is_fixable ? 'a later version' : ''), one.platforms.join(' '), one.exception?.name];
     const found = scan.list.filter((one) => hasText(texts(one), place.query.q));
     const first = Math.max(0, Number(place.query.last) || 0), end = first + FINDINGS_SHOWN;
     const unnamed = Object.values(scan.counts).reduce((sum, n) => sum + n, 0) - scan.list.length;
