@@ -3599,6 +3599,8 @@ paths:
         - {name: waits_for, in: query, description: "With me, only open promotions that the caller can approve and has not yet decided on", schema: {type: string, enum: [me]}}
         - {name: repository, in: query, description: A source or target repository of one of the images, schema: {type: string}}
         - {name: requester, in: query, schema: {type: string}}
+        - {name: stage, in: query, description: The target stage, schema: {type: string}}
+        - {name: since, in: query, description: Only promotions that were requested at or after this time, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest], default: oldest}}
         - {name: n, in: query, schema: {type: integer, maximum: 1000}}
         - {name: last, in: query, description: Continue after this id, schema: {type: string}}
@@ -4636,6 +4638,7 @@ paths:
         - {name: at, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: changed, in: query, schema: {type: boolean}, description: Only tags that now point to another image or have been deleted}
         - {name: repository, in: query, schema: {type: string}, description: Only this repository of the stage. Returns 404 if the stage has no such repository}
+        - {name: versions, in: query, schema: {type: boolean}, description: Add the version of its image to each tag}
         - name: rollback
           in: query
           schema: {type: boolean}
@@ -6365,6 +6368,18 @@ components:
           items:
             type: object
             required: [name, digest, since, by, promotion]
+            properties:
+              version: {type: string, nullable: true, description: 'With versions or rollback: the version of the image, or null if it is unknown'}
+              current:
+                type: object
+                nullable: true
+                description: 'With rollback: the image that the tag points to now, or null if the tag was deleted'
+                required: [digest, version]
+              undoes:
+                type: object
+                nullable: true
+                description: 'With rollback: the earlier rollback that last moved the tag away from this image, if the history has one'
+                required: [promotion, revision, requester, reason, time]
     Status:
       type: object
       required: [context, reporter, state, url, description, time, until]

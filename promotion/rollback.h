@@ -2,11 +2,13 @@
 #define PROMOTION_ROLLBACK_H
 
 #include "base/bytes.h"
+#include "base/error.h"
 
 /* Which tags a rollback sets. It undoes promotions, and not the work of retention rules: their
  * images may be gone, and the rule would remove the tags again. */
 
 struct catalog_txn;
+struct promotion;
 struct stage;
 struct tag_interval;
 
@@ -23,5 +25,11 @@ enum rollback_effect {
 enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct stage *stage,
                                         struct bytes repository, struct bytes tag,
                                         const struct tag_interval *then);
+
+/* The earlier rollback that would be undone if the tag got the image of `then` back: the one that
+ * last moved the tag away from that image. Release *out with promotion_release().
+ * ERROR_NOT_FOUND: something else moved it, or the promotion was cut from the history. */
+enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository,
+                                const struct tag_interval *then, struct promotion *out) MUST_USE;
 
 #endif

@@ -9,6 +9,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/output.h"
+#include "cli/promotion/tag_move.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
@@ -154,6 +155,27 @@ const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION
     return text;
 }
 
+/* The table has only digests, so name the versions between which the item's channels move. */
+static void print_channel_moves(const json_t *item)
+{
+    const json_t *tags = json_object_get(item, "tags");
+    char text[CLI_TAG_MOVE_TEXT_MAX];
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const json_t *tag = json_array_get(tags, i);
+        const struct cli_tag_move move = {
+            .repository = cli_text(item, "target"),
+            .tag = cli_text(tag, "name"),
+            .from = {cli_text(tag, "expect"), cli_text(tag, "expect_version")},
+            .to = {cli_text(item, "digest"), cli_text(item, "version")}};
+
+        if (strcmp(move.tag, move.to.version) != 0 &&
+            (move.from.version[0] != '\0' || move.to.version[0] != '\0')) {
+            cli_line("%s", cli_tag_move_text(&move, text));
+        }
+    }
+}
+
 void cli_promotion_print_items(const json_t *promotion)
 {
     static const char *const headings[] = {"FROM", "TO", "TAG", "WAS", "BECOMES"};
@@ -179,6 +201,9 @@ void cli_promotion_print_items(const json_t *promotion)
         }
     }
     cli_table_print(&table);
+    for (i = 0; i < json_array_size(items) && !cli_prints_as_released(); i++) {
+        print_channel_moves(json_array_get(items, i));
+    }
 }
 
 const char *cli_promotion_mark(const json_t *promotion)

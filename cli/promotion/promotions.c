@@ -1,7 +1,9 @@
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/instant.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -9,6 +11,7 @@
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "promotion/view.h"
@@ -20,8 +23,9 @@
  * the members that they print; docs/openapi.yaml describes them. */
 
 static struct {
-    const char *pipeline, *state, *findings, *limit;
+    const char *pipeline, *stage, *since, *state, *findings, *limit;
     bool scans;
+    uint64_t since_ms; /* 0: no --since. */
 } given;
 
 /* --- one promotion ---------------------------------------------------------------------------- */
@@ -152,6 +156,24 @@ static bool add_filter(char *path, size_t size, const char *key, const char *val
     return true;
 }
 
+static bool add_since(char *path, size_t size)
+{
+    size_t used = strlen(path);
+    char utc[CLOCK_TEXT_MAX];
+    struct reason why = {""};
+
+    if (given.since == NULL) {
+        return true;
+    }
+    if (instant_parse(bytes_of_string(given.since), clock_wall_ms(), &given.since_ms, &why) != OK) {
+        (void)cli_fail(CLI_USAGE, "--since: %s", why.text);
+        return false;
+    }
+    clock_format(given.since_ms, utc);
+    snprintf(path + used, size - used, "%ssince=%s", strchr(path, '?') == NULL ? "?" : "&", utc);
+    return true;
+}
+
 static void image_cell(struct cli_table *table, const json_t *promotion)
 {
     cli_table_cell(table, "%s%s", CLI_PROMOTION_IMAGE(promotion), cli_promotion_mark(promotion));
@@ -228,23 +250,60 @@ static int check_pipeline(const struct cli_client *client, const char *pipeline)
     return cli_fetch(client, &call, NULL);
 }
 
+/* Check that a stage has this name, for the same reason. */
+static int check_stage(const struct cli_client *client)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/pipelines"};
+    json_t *answer = NULL, *pipeline, *stage;
+    int code = cli_fetch(client, &call, &answer);
+    bool is_found = false;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(answer, "pipelines"), i, pipeline)
+    {
+        json_array_foreach(json_object_get(json_object_get(pipeline, "document"), "stages"), k,
+                           stage)
+        {
+            is_found |=
+                strcmp(cli_text(stage, "name"), given.stage) == 0 &&
+                (given.pipeline == NULL || strcmp(cli_text(pipeline, "name"), given.pipeline) == 0);
+        }
+    }
+    json_decref(answer);
+    return code != CLI_OK || is_found
+               ? code
+               : cli_fail(CLI_FAILED, "there is no stage %s%s: see caisson stage list", given.stage,
+                          given.pipeline != NULL ? " in this pipeline" : "");
+}
+
 #define NOTHING (-1) /* No exit code. */
 
 static int judge_list(const json_t *body)
 {
-    return json_array_size(json_object_get(body, "promotions")) == 0 ? NOTHING : CLI_OK;
+    const json_t *list = json_object_get(body, "promotions");
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *promotion = json_array_get(list, i);
+
+        if ((given.stage != NULL && strcmp(cli_text(promotion, "to"), given.stage) != 0) ||
+            cli_time_of(json_object_get(promotion, "created")) < given.since_ms) {
+            return cli_fail(CLI_FAILED,
+                            "this list is not filtered, because the node runs an older "
+                            "version without --stage and --since: use an upgraded node");
+        }
+    }
+    return json_array_size(list) == 0 ? NOTHING : CLI_OK;
 }
 
 static const struct cli_option list_options[] = {
-    CLI_OPTION("--pipeline", given.pipeline),
-    CLI_OPTION("--state", given.state),
-    CLI_OPTION("--limit", given.limit),
-    {0},
+    CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--stage", given.stage),
+    CLI_OPTION("--since", given.since),       CLI_OPTION("--state", given.state),
+    CLI_OPTION("--limit", given.limit),       {0},
 };
 
 static int run_list(const struct cli_args *args)
 {
-    char path[256] = "/api/v1/promotions";
+    char path[512] = "/api/v1/promotions";
     struct cli_call call = {.method = "GET", .path = path};
     int code;
 
@@ -254,6 +313,7 @@ static int run_list(const struct cli_args *args)
                         given.state);
     }
     if (!add_filter(path, sizeof path, "pipeline", given.pipeline) ||
+        !add_filter(path, sizeof path, "stage", given.stage) || !add_since(path, sizeof path) ||
         !add_filter(path, sizeof path, "state", given.state) ||
         !add_filter(path, sizeof path, "order", given.limit != NULL ? "newest" : NULL) ||
         cli_limit_read(given.limit, &call.most) != CLI_OK) {
@@ -264,7 +324,8 @@ static int run_list(const struct cli_args *args)
     if (code != NOTHING) {
         return code;
     }
-    return given.pipeline != NULL ? check_pipeline(args->client, given.pipeline) : CLI_OK;
+    code = given.pipeline != NULL ? check_pipeline(args->client, given.pipeline) : CLI_OK;
+    return code == CLI_OK && given.stage != NULL ? check_stage(args->client) : code;
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -291,12 +352,16 @@ const struct cli_command cli_promotion_commands[] = {
      "Usage: caisson promotion list [OPTIONS]\n"
      "\n"
      "  --pipeline NAME   list only promotions in this pipeline\n"
+     "  --stage STAGE     list only promotions into this stage, and its rollbacks\n"
+     "  --since TIME      list only promotions requested since a date (2026-11-23), a\n"
+     "                    time, or a duration ago (7d)\n"
      "  --state STATE     evaluating, awaiting_approval, blocked, ready, committed,\n"
      "                    rejected, cancelled, superseded or open (the first four)\n"
      "  --limit N         list only the N newest promotions, newest first\n"
      "\n"
-     "Example:\n"
-     "  caisson promotion list --state open\n",
+     "Examples:\n"
+     "  caisson promotion list --state open\n"
+     "  caisson promotion list --stage prod --since 7d\n",
      &list_action},
     {"promotion show", CLI_KEPT, "show a promotion with its images and gates",
      "Usage: caisson promotion show PROMOTION\n" WHICH_HELP "\nExample:\n"

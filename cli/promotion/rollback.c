@@ -9,6 +9,8 @@
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/stage_argument.h"
+#include "cli/promotion/tag_move.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/name.h"
@@ -20,6 +22,9 @@
 /* `caisson stage rollback`. The server says which tags would go back; a promotion of the kind
  * "rollback" then moves them, through the stage's gates and rules. */
 
+/* For the items and expectations of one request. The API accepts 256 KiB with the other members. */
+#define PART_BYTES_MAX ((size_t)240 * 1024)
+
 static struct {
     const char *pipeline, *revision, *repository, *reason, *wait, *key;
 } given;
@@ -29,6 +34,7 @@ struct rollback_request {
     const char *stage, *revision; /* The number to go back to. */
     char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_stage[CLI_NAME_MAX],
         found_revision[24];
+    json_t *expect; /* The digest that each "repository:tag" had in the plan, or null. */
     uint64_t wait_ms;
     enum cli_spelling spelling;
     bool is_dry_run;
@@ -152,6 +158,42 @@ static json_t *items_of(const json_t *repositories)
     return items;
 }
 
+/* A tag that moves after the plan was read must stop the rollback, which would otherwise undo a
+ * release that the user has not seen. Nodes of earlier versions do not report "current". */
+static json_t *expectations_of(const json_t *repositories)
+{
+    json_t *expect = json_object();
+
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        const json_t *repository = json_array_get(repositories, i), *tag;
+        size_t k;
+
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            json_t *current = json_object_get(tag, "current");
+
+            json_object_set(
+                expect, CLI_TEXT_OF("%s:%s", cli_text(repository, "name"), cli_text(tag, "name")),
+                json_is_null(current) ? current : json_object_get(current, "digest"));
+        }
+    }
+    return expect;
+}
+
+/* Copy the expectations about the item's tags into the object. */
+static void add_expectations(const struct rollback_request *request, const json_t *item,
+                             json_t *expect)
+{
+    const json_t *tags = json_object_get(item, "tags");
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const char *name = CLI_TEXT_OF("%s:%s", cli_text(item, "repo"),
+                                       json_string_value(json_array_get(tags, i)));
+
+        json_object_set(expect, name, json_object_get(request->expect, name));
+    }
+}
+
 /* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it. */
 static void print_staying(const struct rollback_request *request, FILE *out, const json_t *sample,
                           const char *one, const char *many)
@@ -178,13 +220,31 @@ static bool is_same_repository(const json_t *items, size_t i, size_t k)
                       json_object_get(json_array_get(items, k), "repo"));
 }
 
+/* The end of the longest run of items that fits in one request. */
+static size_t part_end(const struct rollback_request *request, const json_t *items, size_t from)
+{
+    size_t end = from, size = 0;
+
+    for (; end < json_array_size(items) && end - from < PROMOTION_ITEMS_MAX; end++) {
+        json_t *expect = json_object();
+
+        add_expectations(request, json_array_get(items, end), expect);
+        size += json_dumpb(json_array_get(items, end), NULL, 0, 0) + json_dumpb(expect, NULL, 0, 0);
+        json_decref(expect);
+        if (size > PART_BYTES_MAX && end > from) {
+            break;
+        }
+    }
+    return end;
+}
+
 /* Split the items into lists that fit in a promotion, between repositories if possible. */
-static json_t *parts_of(const json_t *items)
+static json_t *parts_of(const struct rollback_request *request, const json_t *items)
 {
     json_t *parts = json_array();
 
     for (size_t from = 0, n = json_array_size(items); from < n;) {
-        size_t end = n - from > PROMOTION_ITEMS_MAX ? from + PROMOTION_ITEMS_MAX : n;
+        size_t end = part_end(request, items, from);
         json_t *part = json_array();
 
         if (!is_same_repository(items, from, end)) {
@@ -207,27 +267,33 @@ static int request_part(const struct rollback_request *request, json_t *items, s
 {
     bool has_suffix = given.key != NULL && after > 0;
     char key[2 * PROMOTION_KEY_MAX];
+    json_t *expect = json_object();
 
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        add_expectations(request, json_array_get(items, i), expect);
+    }
     snprintf(key, sizeof key, "%s/%zu", has_suffix ? given.key : "", after);
     return cli_promotion_request(request->client,
-                                 json_pack("{s:s, s:s, s:s, s:s, s:b, s:O}", "pipeline",
+                                 json_pack("{s:s, s:s, s:s, s:s, s:b, s:O, s:o}", "pipeline",
                                            request->pipeline, "kind", "rollback", "to",
                                            request->stage, "reason",
                                            given.reason != NULL ? given.reason : "", "dry_run",
-                                           request->is_dry_run, "items", items),
+                                           request->is_dry_run, "items", items, "expect", expect),
                                  has_suffix ? key : given.key, request->wait_ms, results);
 }
 
 static int request_rollback(const struct rollback_request *request, const json_t *items)
 {
-    json_t *parts = parts_of(items);
+    json_t *parts = parts_of(request, items);
     size_t n = json_array_size(parts);
     /* The released spelling prints a document for each part. */
     json_t *results = n > 1 && cli_wants_data() && request->spelling == CLI_NEW ? json_array()
                                                                                 : NULL;
     int code = CLI_OK;
 
-    if (n > 1) {
+    if (n > 1 && json_array_size(items) <= PROMOTION_ITEMS_MAX) {
+        cli_note("the rollback has too many tags for one request, so it needs %zu promotions", n);
+    } else if (n > 1) {
         cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
                  "needs %zu promotions",
                  json_array_size(items), PROMOTION_ITEMS_MAX, n);
@@ -286,6 +352,65 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
     return code;
 }
 
+/* --- what moves ------------------------------------------------------------------------------- */
+
+static const char *move_text(const json_t *repository, const json_t *tag,
+                             char text[CLI_TAG_MOVE_TEXT_MAX])
+{
+    const json_t *current = json_object_get(tag, "current");
+    const struct cli_tag_move move = {
+        .repository = cli_text(repository, "name"),
+        .tag = cli_text(tag, "name"),
+        .from = {current != NULL ? cli_text(current, "digest") : "unknown",
+                 cli_text(current, "version")},
+        .to = {cli_text(tag, "digest"), cli_text(tag, "version")}};
+
+    return cli_tag_move_text(&move, text);
+}
+
+static void warn_of_undoing(const json_t *undone)
+{
+    const char *reason = cli_text(undone, "reason");
+
+    cli_note("warning: this undoes a rollback, and restores the image that it replaced: revision "
+             "%lld, by %s, %s%s%s",
+             (long long)json_member_int(undone, "revision", 0), cli_text(undone, "requester"),
+             CLI_TIME(cli_time_of(json_object_get(undone, "time"))),
+             reason[0] != '\0' ? ", reason: " : "", reason);
+}
+
+/* On stderr, since scripts read stdout. Moves that undo a rollback are shown in any case, followed
+ * by one warning for each such rollback. */
+static void show_moves(const json_t *repositories, bool shows_all)
+{
+    json_t *undone = json_object(), *one;
+    char text[CLI_TAG_MOVE_TEXT_MAX];
+    const char *id;
+
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        const json_t *repository = json_array_get(repositories, i), *tag;
+        size_t k;
+
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            json_t *undoes = json_object_get(tag, "undoes");
+
+            if (json_is_object(undoes)) {
+                cli_note("%s (undoes revision %lld)", move_text(repository, tag, text),
+                         (long long)json_member_int(undoes, "revision", 0));
+                json_object_set(undone, cli_text(undoes, "promotion"), undoes);
+            } else if (shows_all) {
+                cli_note("%s", move_text(repository, tag, text));
+            }
+        }
+    }
+    json_object_foreach(undone, id, one)
+    {
+        warn_of_undoing(one);
+    }
+    json_decref(undone);
+}
+
 /* --- the commands ----------------------------------------------------------------------------- */
 
 static bool is_stage_or_repository(const char *text)
@@ -333,21 +458,21 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
                           : cli_instant_query(args, request->revision, NULL, request->instant);
 }
 
-/* Ask who named no revision. No release took that command line, so every spelling may. */
+/* Show what moves, and ask if no revision was specified. No release accepted that command line, so
+ * every spelling may ask. */
 static int confirm_revision(const struct cli_args *args, const struct rollback_request *request,
                             const json_t *plan)
 {
     const json_t *repositories = json_object_get(plan, "repositories");
     struct cli_args asking = *args;
+    bool asks;
 
     asking.spelling = CLI_NEW;
-    if (given.revision != NULL || json_array_size(repositories) == 0 || !cli_asks(&asking)) {
-        return CLI_OK;
-    }
-    for (size_t i = 0; i < json_array_size(repositories); i++) {
-        cli_note("%s will be rolled back", cli_text(json_array_get(repositories, i), "name"));
-    }
-    return cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision));
+    asks = given.revision == NULL && json_array_size(repositories) > 0 && cli_asks(&asking);
+    /* Elsewhere, the promotion of a dry run is printed with its versions. */
+    show_moves(repositories, asks || (request->is_dry_run && cli_prints_as_released()));
+    return asks ? cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
+                : CLI_OK;
 }
 
 static int run_rollback(const struct cli_args *args)
@@ -361,8 +486,10 @@ static int run_rollback(const struct cli_args *args)
     int code = read_request(args, &request);
 
     code = code != CLI_OK ? code : get_tags(&request, &plan);
+    request.expect = expectations_of(json_object_get(plan, "repositories"));
     code = code != CLI_OK ? code : confirm_revision(args, &request, plan);
     code = code != CLI_OK ? code : roll_back(&request, plan);
+    json_decref(request.expect);
     json_decref(plan);
     return code;
 }

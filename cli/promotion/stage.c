@@ -11,9 +11,11 @@
 #include "cli/promotion/stage_argument.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* `caisson stage list`, `show`, `history` and `diff`: the content of stages, now and earlier. */
 
@@ -87,11 +89,13 @@ static int run_list(const struct cli_args *args)
 static void print_stage(const json_t *body)
 {
     static const char *const headings[] = {"REPOSITORY", "TAG", "DIGEST", "SINCE"};
+    static const char *const with_version[] = {"REPOSITORY", "TAG", "VERSION", "DIGEST", "SINCE"};
+    bool has_version = terminal_columns(STDOUT_FILENO) > 0; /* Scripts count the columns. */
     const json_t *repository, *tag;
     struct cli_table table;
     size_t i, k;
 
-    cli_table_init(&table, 4, headings);
+    cli_table_init(&table, has_version ? 5 : 4, has_version ? with_version : headings);
     json_array_foreach(json_object_get(body, "repositories"), i, repository)
     {
         cli_ids_shorten(json_object_get(repository, "tags"), "digest", CLI_DIGEST_SHORT);
@@ -101,6 +105,9 @@ static void print_stage(const json_t *body)
             cli_table_cell(&table, "%s%s%s", cli_text(repository, "name"),
                            cli_is_quiet() ? ":" : "", cli_is_quiet() ? cli_text(tag, "name") : "");
             cli_table_cell(&table, "%s", cli_text(tag, "name"));
+            if (has_version) {
+                cli_table_cell(&table, "%s", cli_text_or(tag, "version", "-"));
+            }
             cli_table_cell(&table, "%s", cli_text(tag, "digest"));
             cli_cell_time(&table, json_object_get(tag, "since"));
         }
@@ -126,7 +133,7 @@ static int run_show(const struct cli_args *args)
                : cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
     return code != CLI_OK ? code
                           : cli_get(args->client,
-                                    CLI_PATH("/api/v1/environments/%s?pipeline=%s%s",
+                                    CLI_PATH("/api/v1/environments/%s?pipeline=%s%s&versions=true",
                                              args->items[0], pipeline, instant),
                                     print_stage);
 }

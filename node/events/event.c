@@ -1,11 +1,13 @@
 #include "node/events/event.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/letters.h"
 #include "base/text/wildcard.h"
+#include "node/content/image_version.h"
 #include "promotion/create.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/record/promotion.h"
@@ -294,8 +296,24 @@ static struct bytes repository_of(const struct audit_record *record, const json_
     return json_member_bytes(details, "repository");
 }
 
+/* The version of an item's image, by the tags that it has or will get in the target. */
+static json_t *version_of(struct catalog_txn *txn, const json_t *item, const json_t *tags)
+{
+    struct digest digest;
+    struct version_choice choice = {.in = {txn, NULL, json_member_bytes(item, "to")},
+                                    .digest = &digest};
+
+    if (digest_parse(json_member_bytes(item, "digest"), &digest) != OK) {
+        return json_null();
+    }
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        version_choice_add(&choice, json_bytes(json_array_get(tags, i)));
+    }
+    return version_choice_json(&choice);
+}
+
 /* items: as apply_plan_details() has them. */
-static json_t *images_of(const json_t *items)
+static json_t *images_of(struct catalog_txn *txn, const json_t *items)
 {
     json_t *images = json_array();
 
@@ -307,10 +325,11 @@ static json_t *images_of(const json_t *items)
         {
             json_array_append_new(tags, json_string(tag));
         }
-        json_array_append_new(images, json_pack("{s:O?, s:O?, s:O?, s:o}", "repository",
+        json_array_append_new(images, json_pack("{s:O?, s:O?, s:O?, s:o, s:o}", "repository",
                                                 json_object_get(item, "to"), "from",
                                                 json_object_get(item, "from"), "digest",
-                                                json_object_get(item, "digest"), "tags", tags));
+                                                json_object_get(item, "digest"), "tags", tags,
+                                                "version", version_of(txn, item, tags)));
     }
     return images;
 }
@@ -335,7 +354,7 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
     json_object_set_new(data, "from", text_or_null(promotion.from));
     json_object_set_new(data, "requester", text_or_null(promotion.requester));
     json_object_set_new(data, "reason", text_or_null(promotion.reason));
-    json_object_set_new(data, "images", images_of(json_object_get(plan, "items")));
+    json_object_set_new(data, "images", images_of(txn, json_object_get(plan, "items")));
     json_object_del(details, "items");
     json_decref(plan);
     if (is_known) {

@@ -20,8 +20,8 @@
  *                                  pipeline, stage, promotion, details, before, after.
  *   an action on a promotion       the fields of an action, plus kind, from (a stage), requester,
  *                                  reason, and images:
- *                                  [{repository (the target), from, digest, tags: [name]}].
- *                                  Its details omit the plan's items. */
+ *                                  [{repository (the target), from, digest, tags: [name],
+ * version}]. Its details omit the plan's items. */
 
 struct audit_record;
 struct catalog_txn;

@@ -142,18 +142,39 @@ static void add_digest(struct buffer *out, const json_t *data)
     add_name(out, bytes_slice(text_of(data, "digest"), 0, DIGEST_SHOWN));
 }
 
-/* The sentence names the stage, so prod/shop/web is "shop/web". */
+static bool has_tag(const json_t *image, struct bytes name)
+{
+    const json_t *tags = json_object_get(image, "tags");
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        if (bytes_equal(json_bytes(json_array_get(tags, i)), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "shop/web 1.4.2", or "shop/web 1.4.2 (stable)" if only a channel moves. The sentence names the
+ * stage, so prod/shop/web is "shop/web". */
 static void add_image(struct buffer *out, const json_t *data, const json_t *image)
 {
     struct bytes name = json_member_bytes(image, "repository"), stage = text_of(data, "stage");
     struct bytes tag = json_bytes(json_array_get(json_object_get(image, "tags"), 0));
+    struct bytes version = json_member_bytes(image, "version");
 
     if (bytes_starts_with(name, stage) && bytes_find(name, '/') == (ptrdiff_t)stage.size) {
         name = bytes_slice(name, stage.size + 1, name.size);
     }
     add_name(out, name);
     buffer_append_byte(out, ' ');
-    if (tag.size > 0) {
+    if (version.size > 0) {
+        add_name(out, version);
+        if (tag.size > 0 && !has_tag(image, version)) {
+            buffer_append_string(out, " (");
+            add_name(out, tag);
+            buffer_append_byte(out, ')');
+        }
+    } else if (tag.size > 0) {
         add_name(out, tag);
     } else {
         add_digest(out, image);

@@ -151,7 +151,7 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     with Terminal("rollback", shop.prod, env=shop.env) as terminal:
         terminal.expect("[y/N]")
         terminal.answer("n")
-        assert f"{shop.prod}/web-api will be rolled back" in terminal.wait(1)
+        assert f"{shop.prod}/web-api stable: 2.1 -> 2.0" in terminal.wait(1)
     assert shop.stable() == before
     assert "rolling back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
     shop("rollback", f"{shop.prod}/web:stable", code=64)

@@ -64,13 +64,15 @@ static bool hide_images(const struct access_view *access, json_t *data)
     json_t *images = json_object_get(data, "images");
 
     for (size_t i = json_array_size(images); i-- > 0;) {
-        const json_t *image = json_array_get(images, i);
+        json_t *image = json_array_get(images, i);
         const struct promotion_item item = {.source = json_member_bytes(image, "from"),
                                             .target = json_member_bytes(image, "repository")};
 
         if (!promotion_item_is_visible(access, &item)) {
             json_array_remove(images, i);
             json_object_set_new(data, "details", json_null()); /* They may name that image. */
+        } else if (!access_view_may(access, ACTION_PULL, item.target)) {
+            json_object_set_new(image, "version", json_null()); /* It is a tag of the target. */
         }
     }
     return json_array_size(images) > 0;

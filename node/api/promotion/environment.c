@@ -5,9 +5,12 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/instant.h"
+#include "node/access/decision.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/rollback.h"
 #include "node/api/read.h"
+#include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
@@ -121,12 +124,21 @@ static bool is_selected(struct catalog_txn *txn, const struct stage *stage,
            !digest_equal(&now.digest, &interval->digest);
 }
 
-static json_t *tag_json(const struct tag_interval *interval)
+static json_t *tag_json(const struct tags_view *in, const struct tag_interval *interval,
+                        enum selection selection, bool wants_versions)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(interval->tag), "digest",
-                     json_of_digest(&interval->digest), "since", json_of_time(interval->from_ms),
-                     "by", json_of_text(interval->from_actor), "promotion",
-                     json_of_text(interval->from_promotion));
+    json_t *tag = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(interval->tag), "digest",
+        json_of_digest(&interval->digest), "since", json_of_time(interval->from_ms), "by",
+        json_of_text(interval->from_actor), "promotion", json_of_text(interval->from_promotion));
+
+    if (wants_versions || selection == RESTORED_TAGS) {
+        json_object_set_new(tag, "version", image_version_json(in, &interval->digest));
+    }
+    if (selection == RESTORED_TAGS) {
+        rollback_describe_move(in, interval, tag);
+    }
+    return tag;
 }
 
 /* The number of a position is the log's index at the first page: later pages show the stage as it
@@ -138,8 +150,10 @@ static json_t *repositories_json(struct api_call *call, struct environment_part 
     uint64_t index = catalog_txn_index(call->txn);
     struct bytes repository = BYTES_NONE;
     struct environment_tag tag;
-    bool is_visible = false;
+    struct access_view access;
+    bool is_visible = false, wants_versions = query_is(call->exchange, "versions", "true");
 
+    exchange_view_access(call->exchange, call->txn, &access);
     if (page->after.repository.size > 0) {
         index = page->after.number;
         part.after_repository = page->after.repository;
@@ -165,7 +179,8 @@ static json_t *repositories_json(struct api_call *call, struct environment_part 
             json_array_append_new(repositories, json_pack("{s:o, s:o}", "name",
                                                           json_of_text(repository), "tags", tags));
         }
-        json_array_append_new(tags, tag_json(&tag.interval));
+        json_array_append_new(tags, tag_json(&(struct tags_view){call->txn, &access, repository},
+                                             &tag.interval, selection, wants_versions));
     }
     return repositories;
 }

@@ -3,6 +3,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/instant.h"
+#include "base/text/name.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
@@ -10,6 +12,7 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
+#include "promotion/commands.h"
 #include "promotion/evaluate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
@@ -24,13 +27,20 @@
 /* Promotions to examine for one answer, since only a few of many thousand may match. Lists for
  * earlier clients have no such limit: they could not continue. */
 #define EXAMINED_MAX 5000u
+/* An id begins with the time at which a node proposed the promotion. The record's time is that of
+ * its log entry, which is later by the delay of the proposal and by the error of that node's clock.
+ */
+#define ID_EARLIER_MAX_MS ((uint64_t)10 * 60 * 1000)
+#define ID_TIME_DIGITS    10
 
 struct listing {
     struct exchange *exchange;
     struct catalog_txn *txn;
-    struct bytes pipeline, state, repository, requester; /* Empty: no such filter. */
+    struct bytes pipeline, stage, state, repository, requester; /* Empty: no such filter. */
     struct bytes resolved; /* What repository means today; promotions keep the names they had. */
     bool waits_for_me;
+    uint64_t since_ms;                    /* 0: no such filter. */
+    char id_floor[PROMOTION_ID_SIZE + 1]; /* Lower ids are older than since_ms; may be empty. */
     struct promotion_range range;
 };
 
@@ -51,6 +61,8 @@ static bool is_about(const struct promotion *promotion, struct bytes repository)
 static bool is_wanted(const struct listing *listing, const struct promotion *promotion)
 {
     return (listing->pipeline.size == 0 || bytes_equal(listing->pipeline, promotion->pipeline)) &&
+           (listing->stage.size == 0 || bytes_equal(listing->stage, promotion->to)) &&
+           promotion->created_ms >= listing->since_ms &&
            (listing->requester.size == 0 ||
             bytes_equal(listing->requester, promotion->requester)) &&
            (listing->repository.size == 0 || is_about(promotion, listing->repository) ||
@@ -104,9 +116,15 @@ static json_t *promotion_json(const struct listing *listing, struct bytes id)
     return document;
 }
 
+static bool is_too_old(const struct listing *listing, struct bytes id)
+{
+    return bytes_compare(id, bytes_of_string(listing->id_floor)) < 0;
+}
+
 static json_t *page_json(const struct listing *listing, uint64_t n)
 {
     bool is_limited = listing->repository.size > 0 || listing->requester.size > 0 ||
+                      listing->stage.size > 0 || listing->since_ms > 0 ||
                       listing->range.is_newest_first;
     uint64_t left = is_limited ? EXAMINED_MAX : UINT64_MAX;
     size_t size = 0, size_max = list_size_max(listing->exchange);
@@ -116,6 +134,9 @@ static json_t *page_json(const struct listing *listing, uint64_t n)
     PROMOTION_FOR_EACH (id, listing->txn, &listing->range) {
         json_t *document;
 
+        if (is_too_old(listing, id)) { /* The end of a list that begins with the newest. */
+            break;
+        }
         if (json_array_size(list) == n || left == 0 || size > size_max) {
             last = examined.size > 0 ? json_of_text(examined) : NULL;
             break;
@@ -165,6 +186,39 @@ static enum error read_choices(struct api_call *call, struct listing *listing)
     return OK;
 }
 
+static enum error read_stage(struct api_call *call, struct listing *listing)
+{
+    if (exchange_query(call->exchange, "stage", 0, &listing->stage) &&
+        !pipeline_name_is_valid(listing->stage)) {
+        return fail(call->why, ERROR_INVALID, "stage must be the name of a stage, such as prod");
+    }
+    return OK;
+}
+
+/* Ids sort by time, so older records are not read. Call this after the order is known. */
+static enum error read_since(struct api_call *call, struct listing *listing)
+{
+    struct bytes text;
+
+    if (!exchange_query(call->exchange, "since", 0, &text)) {
+        return OK;
+    }
+    if (instant_parse(text, agreed_time_ms(exchange_worker(call->exchange)), &listing->since_ms,
+                      NULL) != OK) {
+        return fail(call->why, ERROR_INVALID,
+                    "since must be a date such as 2026-11-23, a time such as "
+                    "2026-11-23T18:00:00+01:00, or a duration such as 7d");
+    }
+    if (listing->since_ms > ID_EARLIER_MAX_MS) {
+        promotion_id_make(listing->since_ms - ID_EARLIER_MAX_MS, listing->id_floor);
+        listing->id_floor[ID_TIME_DIGITS] = '\0';
+    }
+    if (!listing->range.is_newest_first && is_too_old(listing, listing->range.last)) {
+        listing->range.last = bytes_of_string(listing->id_floor);
+    }
+    return OK;
+}
+
 enum error promotion_list(struct api_call *call)
 {
     struct listing listing = {.exchange = call->exchange,
@@ -178,6 +232,8 @@ enum error promotion_list(struct api_call *call)
 
     error = error != OK ? error : read_state(call, &listing);
     error = error != OK ? error : read_choices(call, &listing);
+    error = error != OK ? error : read_stage(call, &listing);
+    error = error != OK ? error : read_since(call, &listing);
     if (error == OK) {
         listing.resolved = exchange_repository(call->exchange, listing.repository);
         call->answer = page_json(&listing, n);

@@ -128,12 +128,6 @@ enum error query_stage(struct api_call *call, struct pipeline **pipeline,
 /* The instant given in the query by revision, index or at; default: now. */
 enum error query_instant(struct api_call *call, const struct pipeline *pipeline,
                          const struct stage *stage, struct environment_instant *out) MUST_USE;
-/* What a rollback of this part of a stage to its instant would not change: {"newer", "left",
- * "barred", "has_hidden"}, owned by the caller. The first three have the "count" and the first
- * "tags" of those that came later, were removed or pushed over, or are blocked.
- * ERROR_MANIFEST_UNKNOWN, ERROR_INVALID: it needs an image that is gone, or was never promoted. */
-enum error rollback_survey(struct api_call *call, const struct environment_part *part,
-                           json_t **out) MUST_USE;
 
 /* The evidence about one digest, collected from several repositories. The caller owns the lists. */
 struct digest_evidence {

@@ -1,16 +1,58 @@
-#include "node/api/promotion/promotion.h"
+#include "node/api/promotion/rollback.h"
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/operation.h"
+#include "node/api/version_tags.h"
 #include "node/http/exchange.h"
 #include "promotion/environment.h"
+#include "promotion/record/promotion.h"
 #include "promotion/rollback.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/tags.h"
 
-/* What a rollback would not change, for the person who asks for it. */
+/* What a rollback would change and what it would not, for the user who requests it. */
+
+/* --- tags that move --------------------------------------------------------------------------- */
+
+static json_t *current_json(const struct tags_view *in, struct bytes tag)
+{
+    struct tag_record now;
+
+    if (catalog_tag(in->txn, in->repository, tag, &now) != OK) {
+        return json_null();
+    }
+    return json_pack("{s:o, s:o}", "digest", json_of_digest(&now.digest), "version",
+                     image_version_json(in, &now.digest));
+}
+
+/* A user who may pull from the repository may also see the promotions into it. */
+static json_t *undone_json(const struct tags_view *in, const struct tag_interval *then)
+{
+    struct promotion undone;
+    json_t *value;
+
+    if (rollback_find_undone(in->txn, in->repository, then, &undone) != OK) {
+        return json_null();
+    }
+    value = json_pack("{s:o, s:I, s:o, s:o, s:o}", "promotion", json_of_text(undone.id), "revision",
+                      (json_int_t)undone.stage_revision, "requester",
+                      json_of_text(undone.requester), "reason", json_of_text(undone.reason), "time",
+                      json_of_time(undone.committed_ms));
+    promotion_release(&undone);
+    return value;
+}
+
+void rollback_describe_move(const struct tags_view *in, const struct tag_interval *then,
+                            json_t *tag)
+{
+    json_object_set_new(tag, "current", current_json(in, then->tag));
+    json_object_set_new(tag, "undoes", undone_json(in, then));
+}
+
+/* --- tags that remain ------------------------------------------------------------------------- */
 
 #define NAMED_MAX 10u /* Tags of each kind. */
 

@@ -1,11 +1,12 @@
 /* Requesting a promotion or a rollback: both first show the changes and the results of the gates. */
 
 import {address, link} from './addresses.js';
-import {call, get, part, Silence} from './calls.js';
+import {call, get, part, Refusal, Silence} from './calls.js';
 import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
 import {field, form, formNamed} from './controls.js';
-import {act} from './decisions.js';
+import {act, say, whyNot} from './decisions.js';
 import {h, heading, path, section} from './elements.js';
+import {short} from './formats.js';
 import {splitReference} from './references.js';
 
 /* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary ----------------------------------- */
@@ -97,60 +98,155 @@ async function sendRequest(request) {
     }
 }
 
-/* --- a rollback: #/rollback/PIPELINE/STAGE/REVISION ------------------------------------------------------------ */
+/* --- a rollback: #/rollback/PIPELINE/STAGE/REVISION?repository=NAME&only=NAME,NAME ----------------------------- */
 
-/* The tags of one request item. */
-const TAGS_MOST = 16;
+/* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images. */
+
+const TAGS_MOST = 16;   /* Of one request item. */
+const ITEMS_MOST = 200; /* Of one request. */
+const NONE = '-';       /* For "only": no repository has this name. */
 
 /** @type {import('./views.js').View} */
 export const rollback = {
     menu: 'board',
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
-    async load({rest}) {
-        const [pipeline, to, revision] = rest.split('/');
-        const then = await get(`environments/${part(to)}`, {pipeline, revision, changed: true, rollback: true});
+    async load(place) {
+        const [pipeline, to, revision] = place.rest.split('/');
+        const {repository, only} = place.query;
 
-        if (!then.is_changed_only) {
-            throw new Silence('a node that runs an earlier version sent all tags'); /* Another one may answer next. */
+        if (!revision) {
+            return {pipeline, to, isFound: await goToRevision(place, pipeline, to)};
         }
-        const items = itemsOf(then.repositories);
-        const request = {pipeline, to, kind: 'rollback', items};
-        const hasHidden = then.rollback?.has_hidden;
-        const barred = then.rollback?.barred ?? {count: 0};
+        const then = await get(`environments/${part(to)}`,
+            {pipeline, revision, repository, changed: true, rollback: true});
 
-        if (items.length === 0) {
-            return {request, revision, hasHidden, barred};
+        if (!then.is_changed_only || then.repositories.some(({tags}) => tags[0].current === undefined)) {
+            throw new Silence('this node runs an earlier version'); /* Another one may answer next. */
         }
-        const plan = await tryOut(request);
+        const chosen = then.repositories.filter(({name}) => !only || only.split(',').includes(name));
 
-        return {request, revision, hasHidden, barred, plan, changes: await loadChanges(plan)};
+        return {pipeline, to, revision, repositories: then.repositories, chosen: chosen.map(({name}) => name),
+            hasHidden: then.rollback?.has_hidden, barred: then.rollback?.barred ?? {count: 0},
+            ...await tryRollback(rollbackRequest(pipeline, to, chosen))};
     },
-    draw({request, revision, hasHidden, barred, plan, changes}) {
-        const {pipeline, to} = request;
-        const top = [
-            path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
-            heading(`Roll back ${to} to revision ${revision}`),
-            hasHidden && h('p', {},
-                'Repositories that you do not have permission to read have also changed. They are not rolled back.'),
-            barred.count > 0 && h('p', {}, `The tag rules of ${to} prevent a rollback of these tags: `,
-                barred.tags.join(', '), barred.count > barred.tags.length && ', …')];
+    draw(data, place) {
+        const {pipeline, to, revision, isFound, repositories, hasHidden, barred} = data;
+        const what = place.query.repository ?? to;
+        const top = path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to));
 
-        if (!plan) {
-            return [top, h('p', {}, hasHidden || barred.count > 0 ? 'Nothing would change.'
-                : 'Nothing would change, because no tag has moved since that revision.')];
+        if (!revision) {
+            return [top, heading(`Roll back ${what}`), !isFound && h('p', {}, `${what} has no earlier revision.`)];
         }
         return [
             top,
-            h('p', {class: 'soft'},
-                'Tags that were created after this revision are kept. Tags that retention removed are not restored.'),
-            h('div', {class: 'columns'},
-                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items)),
-                h('div', {}, section('Gates', gateList(plan.gates)),
-                    requestSection(form('rollback', `Roll back ${to}`,
-                        ({reason}) => sendRequest({...request, reason}), reasonField()))))
+            heading(`Roll back ${what} to revision ${revision}`),
+            hasHidden && h('p', {},
+                'Repositories that you do not have permission to read have also changed. They are not rolled back.'),
+            barred.count > 0 && h('p', {}, `The tag rules of ${to} prevent a rollback of these tags: `,
+                barred.tags.join(', '), barred.count > barred.tags.length && ', …'),
+            repositories.length > 0 ? drawRollback(data, place)
+                : h('p', {}, hasHidden || barred.count > 0 ? 'Nothing would change.'
+                    : 'Nothing would change, because no tag has moved since that revision.')
         ];
     }
 };
+
+/* Opens the revision before the last change. It becomes part of the address, so that the view keeps its goal if
+ * somebody else rolls back meanwhile. Returns false if there is no such revision. */
+async function goToRevision(place, pipeline, stage) {
+    const {repository} = place.query, from = location.hash;
+    const hasMoved = ({moved}) => Object.entries(moved).some(([reference, move]) =>
+        move.from !== move.to && (!repository || splitReference(reference)[0] === repository));
+    let before, found;
+
+    do {
+        const page = await get(`environments/${part(stage)}/history`, {pipeline, before, n: 100});
+
+        found = page.revisions.find(hasMoved);
+        before = page.last;
+    } while (!found && before);
+    if (found?.revision > 1 && location.hash === from) {
+        location.replace(address(place.view, `${pipeline}/${stage}/${found.revision - 1}`, place.query));
+    }
+    return found?.revision > 1;
+}
+
+/* With "expect", the request fails if a tag has moved since it was shown. */
+function rollbackRequest(pipeline, to, repositories) {
+    const expect = Object.fromEntries(repositories.flatMap(({name: repository, tags}) =>
+        tags.map(({name, current}) => [`${repository}:${name}`, current?.digest ?? null])));
+
+    return {pipeline, to, kind: 'rollback', items: itemsOf(repositories), expect};
+}
+
+function choiceProblem({items}) {
+    if (items.length > ITEMS_MOST) {
+        return `Select at most ${ITEMS_MOST} images, or run caisson rollback, which creates several promotions.`;
+    }
+    return items.length === 0 && 'Select at least one image.';
+}
+
+/* A refusal does not replace the view, because another choice of images may be accepted. */
+async function tryRollback(request) {
+    const problem = choiceProblem(request);
+
+    try {
+        const plan = problem ? undefined : await tryOut(request);
+
+        return {problem, plan, changes: plan && await loadChanges(plan)};
+    } catch (error) {
+        if (error instanceof Refusal && error.status < 500 && ![401, 429].includes(error.status)) {
+            return {problem: whyNot(error)};
+        }
+        throw error;
+    }
+}
+
+function tickedImages() {
+    return new FormData(formNamed('rollback')).getAll('image');
+}
+
+function drawRollback({pipeline, to, repositories, chosen, problem, plan, changes}, place) {
+    /* The check boxes decide, since the rest of the view follows them only after a moment. */
+    const send = ({reason}) => {
+        const ticked = tickedImages();
+        const request = rollbackRequest(pipeline, to, repositories.filter(({name}) => ticked.includes(name)));
+        const refusal = choiceProblem(request);
+
+        return refusal ? say(refusal, 'bad') : sendRequest({...request, reason});
+    };
+    const onchange = () =>
+        location.replace(address(place.view, place.rest, {...place.query, only: tickedImages().join(',') || NONE}));
+    const ticks = h('fieldset', {onchange}, h('legend', {}, 'Images to roll back'),
+        repositories.map((one) => imageTick(one, chosen.includes(one.name))));
+
+    return [
+        h('p', {class: 'soft'},
+            'Tags that were created after this revision are kept. Tags that retention removed are not restored.'),
+        h('div', {class: 'columns'},
+            h('div', {}, plan ? drawChanges(`What would change in ${to}`, changes, plan.items)
+                : h('p', {class: 'bad'}, problem)),
+            h('div', {}, plan && section('Gates', gateList(plan.gates)),
+                requestSection(form('rollback', `Roll back ${place.query.repository ?? to}`, send,
+                    ticks, reasonField()))))
+    ];
+}
+
+/* "prod/web stable: 3.8.0 → 3.7.0", with a warning for each rollback that this undoes. */
+function imageTick({name, tags}, checked) {
+    const nameOf = ({version, digest}, tag) => (version && version !== tag ? version : short(digest));
+    const moves = tags.map((tag) =>
+        `${tag.name}: ${tag.current ? nameOf(tag.current, tag.name) : 'absent'} → ${nameOf(tag, tag.name)}`);
+    const undone = new Map(tags.filter(({undoes}) => undoes).map(({undoes}) => [undoes.promotion, undoes]));
+
+    return [
+        h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'image', value: name, checked}),
+            `${name} ${moves.join(', ')}`),
+        [...undone.values()].map(({promotion: id, revision, requester, reason}) => h('p', {class: 'wait'},
+            `This undoes a rollback of ${name}, and restores the image that it replaced: `,
+            link(address('promotion', id), `revision ${revision}`), `, by ${requester}`,
+            reason && `, reason: ${reason}`))];
+}
 
 /* Tags as items of a request: one for each image, or several if it has many tags. */
 function itemsOf(repositories) {

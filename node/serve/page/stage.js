@@ -37,6 +37,8 @@ export const stage = {
         const showThen = ({at}) => {
             location.hash = address('stage', place.rest, {at: fromLocalTime(at)});
         };
+        const canRollBack = !place.query.at && (revisions[0]?.revision > 1 || place.query.before);
+        const drawRow = (row) => stageRow(row, next, canRollBack && place.rest);
 
         return [
             path(link(address('board', pipeline), pipeline), name),
@@ -49,8 +51,7 @@ export const stage = {
             place.query.at && link(address('stage', place.rest), 'Now')),
             h('div', {class: 'columns'},
                 section('Images', !place.query.at && filterField(place, 'Filter by name'),
-                    rows.length > 0 ? table(['image', 'version', 'updated'], rows.map((row) => stageRow(row, next)))
-                        : noImages(place),
+                    rows.length > 0 ? table(['image', 'version', 'updated'], rows.map(drawRow)) : noImages(place),
                     nextPage(place, last),
                     isCut && h('p', {class: 'soft'}, 'Not all images are shown. To list them all, run ',
                         code('caisson stage show'), '.')),
@@ -108,14 +109,16 @@ function noImages({query}) {
         : empty('No images yet', 'Push an image to the first stage of the pipeline, and promote it from there.');
 }
 
-/* next: the stages to which its images can be promoted. */
-function stageRow(row, next) {
+/* next: the stages to which its images can be promoted. rollbackPath: "PIPELINE/STAGE", or false for no link. */
+function stageRow(row, next, rollbackPath) {
     const {repository: name, mayPromote, since, by} = row, tag = tagToPromote(row);
     const asks = mayPromote && tag && next.map(({pipeline, stage: to, arrived}) => h('div', {}, arrived.includes(name)
         ? h('small', {}, `Already in ${to}`)
         : h('a', {class: 'ask', href: address('ask', `${pipeline}/${to}/${name}:${tag}`)}, `Promote to ${to}`)));
+    const wayBack = rollbackPath && h('div', {},
+        h('a', {class: 'ask', href: address('rollback', rollbackPath, {repository: name})}, 'Roll back'));
 
-    return [link(address('repository', name), lastName(name)), tag && [versionLines(name, row), asks],
+    return [link(address('repository', name), lastName(name)), tag && [versionLines(name, row), asks, wayBack],
         since && [ago(since), ' ago by ', by]];
 }
 

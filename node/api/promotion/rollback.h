@@ -1,0 +1,28 @@
+#ifndef NODE_API_PROMOTION_ROLLBACK_H
+#define NODE_API_PROMOTION_ROLLBACK_H
+
+#include "base/error.h"
+
+#include <jansson.h>
+
+struct api_call;
+struct environment_part;
+struct tag_interval;
+struct tags_view;
+
+/* What a rollback of this part of a stage to its instant would not change: {"newer", "left",
+ * "barred", "has_hidden"}, owned by the caller. The first three have the "count" and the first
+ * "tags" of those that came later, were removed or pushed over, or are blocked.
+ * ERROR_MANIFEST_UNKNOWN, ERROR_INVALID: it needs an image that is gone, or was never promoted. */
+enum error rollback_survey(struct api_call *call, const struct environment_part *part,
+                           json_t **out) MUST_USE;
+
+/* Describe the move of a tag that a rollback restores to the interval `then`. Adds to the object:
+ *
+ *   current   {"digest", "version"} of the tag's image now; null if the tag was deleted
+ *   undoes    {"promotion", "revision", "requester", "reason", "time"} of the earlier rollback that
+ *             this move undoes, or null */
+void rollback_describe_move(const struct tags_view *in, const struct tag_interval *then,
+                            json_t *tag);
+
+#endif
