@@ -21,25 +21,34 @@ struct promotion_item;
  * each image must get at least one version tag.
  *
  * The scheme "any" reads tags as people write them, and compares a version with those of its series
- * (base/text/version.h). */
+ * (base/text/version.h). With "line", a version is compared only with those of its release line,
+ * which have the same major number, or the same major and minor numbers. */
 
 #define SCHEME_ANY 2u /* After those of enum version_scheme. */
 
 struct version_settings {
     size_t scheme;
+    size_t line_parts; /* How many leading numbers name a release line; 0: there are no lines. */
 };
 
 static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
 {
     const char *const schemes[] = {"semver", "numbers",
                                    document->level >= LEVEL_GUARANTEES ? "any" : NULL, NULL};
+    static const char *const lines[] = {"major", "minor", NULL};
     struct version_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    size_t line = 0;
     enum error error;
 
     settings->scheme = VERSION_SEMVER;
     error = document_choice(document->object, document->place, "scheme", schemes, &settings->scheme,
                             why);
     gate->level = settings->scheme == SCHEME_ANY ? LEVEL_GUARANTEES : 0;
+    if (error == OK && json_object_get(document->object, "line") != NULL) {
+        error = document_choice(document->object, document->place, "line", lines, &line, why);
+        settings->line_parts = line + 1;
+        gate->level = LEVEL_VERIFIED;
+    }
     return error;
 }
 
@@ -63,6 +72,17 @@ static size_t read_tag(const struct gate_input *input, struct bytes tag, struct 
                : 2;
 }
 
+/* A missing number is 0, as in version_compare(). */
+static bool share_line(const struct version *a, const struct version *b, size_t line_parts)
+{
+    for (size_t i = 0; i < line_parts; i++) {
+        if ((i < a->n ? a->parts[i] : 0) != (i < b->n ? b->parts[i] : 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The tag of the repository's highest version that this tag has to exceed, which goes to *out.
  * Empty: there is none. */
 static struct bytes find_latest(const struct gate_input *input, struct bytes repository,
@@ -75,6 +95,7 @@ static struct bytes find_latest(const struct gate_input *input, struct bytes rep
 
     TAG_FOR_EACH (tag, input->txn, repository, BYTES_NONE) {
         if (read_tag(input, tag, &version) >= sureness &&
+            share_line(&version, &own, settings->line_parts) &&
             (settings->scheme != SCHEME_ANY || version_compare_series(&version, &own) == 0) &&
             (latest.size == 0 || version_compare(&version, out) > 0)) {
             *out = version;
@@ -133,17 +154,20 @@ static void decide_item(const struct gate_input *input, const struct promotion_i
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
+    const struct version_settings *settings = input->gate->settings;
     size_t i;
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         decide_item(input, &input->promotion->items[i], out);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "every version is later than what is there");
+        snprintf(out->text, sizeof out->text, "%s",
+                 settings->line_parts > 0 ? "every version is the latest in its release line"
+                                          : "every version is later than what is there");
     }
 }
 
-static const char *const members[] = {"scheme", NULL};
+static const char *const members[] = {"scheme", "line", NULL};
 
 const struct gate_kind gate_kind_version = {.name = "version",
                                             .members = members,
