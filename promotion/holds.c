@@ -385,6 +385,13 @@ static bool stops(struct hold *hold, const struct search *search)
 bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
                struct hold *out)
 {
+    return hold_find_among(txn, promotion, now_ms, NULL, NULL, out);
+}
+
+bool hold_find_among(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                     bool (*counts)(const void *data, const struct hold *hold), const void *data,
+                     struct hold *out)
+{
     struct search search = {.txn = txn, .promotion = promotion};
     bool is_found = false;
     struct hold hold;
@@ -394,7 +401,7 @@ bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint6
     }
     find_manifests(&search);
     HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (stops(&hold, &search)) {
+        if (stops(&hold, &search) && (counts == NULL || counts(data, &hold))) {
             *out = hold;
             is_found = true;
             break;
@@ -404,6 +411,20 @@ bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint6
     digest_set_release(&search.manifests);
     digest_set_release(&search.fingerprints);
     return is_found;
+}
+
+size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promotion,
+                          uint64_t now_ms, struct hold *out, size_t max)
+{
+    struct hold hold;
+    size_t n = 0;
+
+    HOLD_FOR_EACH (hold, txn, now_ms) {
+        if (hold.kind == HOLD_FREEZE && is_in_scope(&hold, promotion) && n++ < max) {
+            out[n - 1] = hold;
+        }
+    }
+    return n;
 }
 
 static void add_children(const struct manifest_record *manifest, struct digest_set *set)

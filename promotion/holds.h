@@ -8,7 +8,7 @@
 /* Holds stop promotions regardless of their gates: a freeze of a stage, a whole pipeline or some
  * repositories, or a quarantined digest. Each has a scope, a reason and optionally an end; it
  * expires or is lifted, and both leave an audit record. No gate mode or approval bypasses a
- * hold.
+ * hold, but a stage can let people exempt one promotion from a freeze (promotion/hold_check.h).
  *
  * From LEVEL_VERIFIED on, the quarantine of an index also covers the runnable platforms below it,
  * as if each had the same quarantine. They are stored with the hold, so that it outlasts the index.
@@ -69,9 +69,18 @@ bool hold_covers(struct catalog_txn *txn, const struct hold *hold, const struct 
 /* A number that grows when quarantines with blocks_pull cover more platforms, although no hold has
  * changed: their indexes have arrived, or the cluster has reached LEVEL_VERIFIED. */
 uint64_t holds_measure_platforms(struct catalog_txn *txn, uint64_t now_ms);
-/* Find the first hold that stops a planned promotion; false if there is none. out is borrowed. */
+/* Find the first hold that stops a planned promotion; false if there is none. out is borrowed. It
+ * does not look at exemptions: see hold_find_blocking(). */
 bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
                struct hold *out);
+/* The same among the holds for which counts() returns true. NULL: among all. */
+bool hold_find_among(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                     bool (*counts)(const void *data, const struct hold *hold), const void *data,
+                     struct hold *out);
+/* Returns the number of freezes that cover the promotion, which need not be planned. The oldest of
+ * them, up to max, go to out and are borrowed. */
+size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promotion,
+                          uint64_t now_ms, struct hold *out, size_t max);
 /* True if the content may be pulled from the repository at now_ms. manifest: its record, or NULL
  * for a blob. Otherwise the content, or something that the manifest refers to, is quarantined with
  * blocks_pull; *out is the hold. Costs nothing while there are no holds. */

@@ -3,11 +3,13 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
+#include "promotion/holds.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
@@ -15,12 +17,16 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 
-/* promotion.override: [id, gates, reason, time to live, plan hash]. */
+/* promotion.override: [id, gates, reason, time to live, plan hash]. From LEVEL_VERIFIED on, a sixth
+ * element, true, asks for an exemption from freezes. */
 
-#define GATES_TEXT_MAX ((size_t)GATES_MAX * (PIPELINE_NAME_MAX + 1))
+#define GATES_TEXT_MAX   ((size_t)GATES_MAX * (PIPELINE_NAME_MAX + 1))
+#define FREEZE_PREFIX    "freeze:"
+#define FREEZE_NAME_SIZE (sizeof FREEZE_PREFIX + PROMOTION_ID_SIZE) /* With a comma or a NUL. */
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
@@ -92,7 +98,37 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
     }
 }
 
+bool override_exempts(struct catalog_txn *txn, const struct stage *stage,
+                      const struct promotion *promotion, const struct override *override,
+                      struct bytes freeze, uint64_t now_ms)
+{
+    char name[FREEZE_NAME_SIZE];
+
+    snprintf(name, sizeof name, FREEZE_PREFIX BYTES_FMT, BYTES_ARG(freeze));
+    return stage->overrides_freezes && names_gate(override->gates, name) &&
+           override_counts(txn, stage, promotion, override, now_ms);
+}
+
 /* --- the command ------------------------------------------------------------------------------ */
+
+/* What one command asks for. */
+struct request {
+    struct override override; /* Its list of gates may be empty if is_for_freezes is set. */
+    uint64_t ttl_ms;
+    bool is_for_freezes;
+    struct hold freezes[EXEMPTION_FREEZES_MAX];
+    size_t n_freezes;
+};
+
+static void pack_request(struct buffer *out, struct bytes promotion, struct bytes gates,
+                         struct bytes reason, uint64_t ttl_ms, const struct digest *plan_hash)
+{
+    pack_string(out, promotion);
+    pack_string(out, gates);
+    pack_string(out, reason);
+    pack_uint(out, ttl_ms);
+    pack_digest(out, plan_hash);
+}
 
 void command_promotion_override(struct buffer *out, const struct command_id *id, struct bytes actor,
                                 struct bytes promotion, struct bytes gates, struct bytes reason,
@@ -100,11 +136,17 @@ void command_promotion_override(struct buffer *out, const struct command_id *id,
 {
     command_begin(out, COMMAND_PROMOTION_OVERRIDE, id, actor);
     pack_array(out, 5);
-    pack_string(out, promotion);
-    pack_string(out, gates);
-    pack_string(out, reason);
-    pack_uint(out, ttl_ms);
-    pack_digest(out, plan_hash);
+    pack_request(out, promotion, gates, reason, ttl_ms, plan_hash);
+}
+
+void command_promotion_exempt(struct buffer *out, const struct command_id *id, struct bytes actor,
+                              struct bytes promotion, struct bytes gates, struct bytes reason,
+                              uint64_t ttl_ms, const struct digest *plan_hash)
+{
+    command_begin(out, COMMAND_PROMOTION_OVERRIDE, id, actor);
+    pack_array(out, 6);
+    pack_request(out, promotion, gates, reason, ttl_ms, plan_hash);
+    pack_bool(out, true);
 }
 
 static const struct gate *find_gate(const struct stage *stage, struct bytes id)
@@ -129,6 +171,11 @@ static enum error check_gates(const struct stage *stage, struct bytes gates, str
     while (next_gate(&gates, &id)) {
         const struct gate *gate = find_gate(stage, id);
 
+        if (gate == NULL && stage->overrides_freezes && bytes_equal_string(id, "freeze")) {
+            return fail(why, ERROR_NOT_ELIGIBLE,
+                        "a freeze is not a gate: to exempt the promotion from it, use --freeze "
+                        "(in the API, \"freeze\": true)");
+        }
         if (gate == NULL) {
             return fail(why, ERROR_NOT_ELIGIBLE,
                         "stage %s has no gate \"%.*s\"; what is always checked (tags, copies, "
@@ -169,6 +216,32 @@ enum error override_check(struct catalog_txn *txn, const struct stage *stage,
     return OK;
 }
 
+/* Fills in the request's freezes. */
+static enum error find_freezes(const struct command_context *context, const struct stage *stage,
+                               const struct promotion *promotion, struct request *request,
+                               struct reason *why)
+{
+    if (!stage->overrides_freezes) {
+        return fail(why, ERROR_NOT_ELIGIBLE,
+                    "stage %s allows no exemptions from freezes: that requires \"freezes: true\" "
+                    "in its override setting",
+                    stage->name);
+    }
+    request->n_freezes = holds_find_freezes(context->txn, promotion, context->time_ms,
+                                            request->freezes, EXEMPTION_FREEZES_MAX);
+    if (request->n_freezes == 0) {
+        return fail(why, ERROR_NOT_ELIGIBLE,
+                    "no freeze stops this promotion, and an exemption cannot be given in advance");
+    }
+    if (request->n_freezes > EXEMPTION_FREEZES_MAX) {
+        return fail(why, ERROR_NOT_ELIGIBLE,
+                    "%zu freezes stop this promotion, but an exemption can cover at most %d: ask "
+                    "an administrator to lift some of them",
+                    request->n_freezes, EXEMPTION_FREEZES_MAX);
+    }
+    return OK;
+}
+
 static json_t *override_details(const struct override *override, const char *text)
 {
     char plan[DIGEST_TEXT_MAX];
@@ -181,46 +254,69 @@ static json_t *override_details(const struct override *override, const char *tex
                      (json_int_t) override->until_ms, "text", text);
 }
 
-/* One override per account and plan: a later one replaces the earlier. NULL if there is no more
- * room. */
-static struct override *override_slot(struct promotion *promotion, const struct override *override)
+static bool is_exemption(const struct override *override)
+{
+    return bytes_starts_with(override->gates, BYTES_LITERAL(FREEZE_PREFIX));
+}
+
+/* Each account has one override and one exemption per plan: a later one replaces the earlier.
+ * False if there is no more room. */
+static bool put_override(struct promotion *promotion, const struct override *override)
 {
     size_t i;
 
     for (i = 0; i < promotion->n_overrides; i++) {
         if (bytes_equal(promotion->overrides[i].actor, override->actor) &&
-            digest_equal(&promotion->overrides[i].plan_hash, &override->plan_hash)) {
-            return &promotion->overrides[i];
+            digest_equal(&promotion->overrides[i].plan_hash, &override->plan_hash) &&
+            is_exemption(&promotion->overrides[i]) == is_exemption(override)) {
+            promotion->overrides[i] = *override;
+            return true;
         }
     }
-    /* promotion_load() leaves room for one more. */
-    return promotion->n_overrides < OVERRIDES_MAX ? &promotion->overrides[promotion->n_overrides++]
-                                                  : NULL;
+    if (i == OVERRIDES_MAX) {
+        return false;
+    }
+    promotion->overrides = memory_resize(promotion->overrides, (i + 1) * sizeof *override);
+    promotion->overrides[promotion->n_overrides++] = *override;
+    return true;
 }
 
-static void save_override(const struct command_context *context, struct promotion *promotion,
-                          const struct override *override, struct outcome *outcome)
+static void save_request(const struct command_context *context, struct promotion *promotion,
+                         const struct request *request, struct outcome *outcome)
 {
-    struct override *slot = override_slot(promotion, override);
+    char names[EXEMPTION_FREEZES_MAX * FREEZE_NAME_SIZE] = "";
+    struct override given[] = {request->override, request->override}; /* Gates, and freezes. */
+    size_t first = request->override.gates.size > 0 ? 0 : 1, end = request->is_for_freezes ? 2 : 1;
+    size_t used = 0;
 
-    if (slot == NULL) {
-        (void)outcome_fail(
-            outcome, ERROR_TOO_LARGE,
-            "this promotion has reached the limit of %d overrides: request a new promotion",
-            OVERRIDES_MAX);
-        return;
+    for (size_t i = 0; i < request->n_freezes; i++) {
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s" FREEZE_PREFIX BYTES_FMT,
+                                 i > 0 ? "," : "", BYTES_ARG(request->freezes[i].id));
     }
-    *slot = *override;
+    given[1].gates = bytes_of(names, used);
+    for (size_t i = first; i < end; i++) {
+        if (!put_override(promotion, &given[i])) {
+            (void)outcome_fail(
+                outcome, ERROR_TOO_LARGE,
+                "this promotion has reached the limit of %d overrides: request a new promotion",
+                OVERRIDES_MAX);
+            return;
+        }
+    }
     promotion->updated_ms = context->time_ms;
     promotion_save(context->txn, promotion);
-    audit_append(context, "override.given", promotion->pipeline, promotion->id,
-                 override_details(override, ""));
+    for (size_t i = first; i < end; i++) {
+        audit_append(context, "override.given", promotion->pipeline, promotion->id,
+                     override_details(&given[i], ""));
+    }
     apply_answer(outcome, promotion->id, OK, "", "", false);
 }
 
 static void give(const struct command_context *context, struct promotion *promotion,
-                 struct override *override, uint64_t ttl_ms, struct outcome *outcome)
+                 struct request *request, struct outcome *outcome)
 {
+    struct override *override = &request->override;
+    uint64_t ttl_ms = request->ttl_ms;
     struct pipeline *pipeline = NULL;
     const struct stage *stage;
     struct reason why = {""};
@@ -244,9 +340,13 @@ static void give(const struct command_context *context, struct promotion *promot
     if (error == OK) {
         error = check_gates(stage, override->gates, &why);
     }
+    if (error == OK && request->is_for_freezes) {
+        error = find_freezes(context, stage, promotion, request, &why);
+    }
     if (error == OK) {
-        save_override(context, promotion, override, outcome);
+        save_request(context, promotion, request, outcome);
     } else {
+        override->gates = override->gates.size > 0 ? override->gates : BYTES_LITERAL("freeze");
         audit_append(context, "override.refused", promotion->pipeline, promotion->id,
                      override_details(override, why.text));
         apply_answer(outcome, promotion->id, ERROR_NOT_ELIGIBLE, "NOT_ELIGIBLE", why.text, false);
@@ -257,24 +357,27 @@ static void give(const struct command_context *context, struct promotion *promot
 void apply_promotion_override(const struct command_context *context, struct unpacker *body,
                               struct outcome *outcome)
 {
-    struct override override = {.actor = context->actor, .time_ms = context->time_ms};
+    struct request request = {.override = {.actor = context->actor, .time_ms = context->time_ms}};
+    struct override *override = &request.override;
     struct promotion promotion;
-    struct bytes id;
-    uint64_t ttl_ms;
+    size_t n = unpack_array(body);
+    struct bytes id = unpack_string(body, PROMOTION_ID_SIZE);
 
-    unpack_array_of(body, 5);
-    id = unpack_string(body, PROMOTION_ID_SIZE);
-    override.gates = unpack_string(body, GATES_TEXT_MAX);
-    override.reason = unpack_string(body, PROMOTION_TEXT_MAX);
-    ttl_ms = unpack_uint(body);
-    unpack_digest(body, &override.plan_hash);
-    if (unpack_end(body) != OK || override.gates.size == 0 || override.reason.size == 0) {
+    override->gates = unpack_string(body, GATES_TEXT_MAX);
+    override->reason = unpack_string(body, PROMOTION_TEXT_MAX);
+    request.ttl_ms = unpack_uint(body);
+    unpack_digest(body, &override->plan_hash);
+    request.is_for_freezes = n == 6 && unpack_bool(body);
+    if (unpack_end(body) != OK || override->reason.size == 0 ||
+        (!request.is_for_freezes && (n != 5 || override->gates.size == 0))) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "an override requires a list of gates and a reason");
-        return;
-    }
-    if (apply_load_plan(context, id, &override.plan_hash, &promotion, outcome)) {
-        give(context, &promotion, &override, ttl_ms, outcome);
+    } else if (request.is_for_freezes && catalog_level(context->txn) < LEVEL_VERIFIED) {
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "an exemption from a freeze requires a newer version on all nodes: "
+                           "upgrade them first");
+    } else if (apply_load_plan(context, id, &override->plan_hash, &promotion, outcome)) {
+        give(context, &promotion, &request, outcome);
         promotion_release(&promotion);
     }
 }

@@ -5,6 +5,7 @@
 #include "base/text/name.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 
@@ -31,6 +32,7 @@ enum error stage_override_parse(const json_t *object, const json_t *groups, unsi
                                 struct stage *out, struct reason *why)
 {
     static const char *const allowed[] = {"group", "users", "min", "ttl", NULL};
+    static const char *const newer[] = {"freezes", NULL};
     char place[PIPELINE_NAME_MAX + 32];
     enum error error;
 
@@ -39,7 +41,11 @@ enum error stage_override_parse(const json_t *object, const json_t *groups, unsi
     }
     snprintf(place, sizeof place, "stage %s, override", out->name);
     out->override_ms = TTL_DEFAULT_MS;
-    error = document_check_members(object, place, allowed, NULL, why);
+    error =
+        document_check_members(object, place, allowed, level >= LEVEL_VERIFIED ? newer : NULL, why);
+    if (error == OK) {
+        error = document_bool(object, place, "freezes", &out->overrides_freezes, why);
+    }
     if (error == OK) {
         error = people_parse(object, place, groups, &out->override, why);
     }

@@ -11,6 +11,7 @@
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kinds.h"
+#include "promotion/hold_check.h"
 #include "promotion/override.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
@@ -65,9 +66,22 @@ static bool has_to_override(const struct stage *stage, const struct evaluation *
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         for (size_t k = 0; k < stage->n_gates; k++) {
             if (!gate_result_passes(evaluation->gates[i].result) && !stage->gates[k].is_mandatory &&
+                !hold_is_outcome(&evaluation->gates[i]) &&
                 strcmp(evaluation->gates[i].id, stage->gates[k].id) == 0) {
                 return true;
             }
+        }
+    }
+    return false;
+}
+
+/* Is the promotion blocked by a freeze from which people may exempt it? */
+static bool has_to_exempt(const struct stage *stage, const struct evaluation *evaluation)
+{
+    for (size_t i = 0; i < evaluation->n_gates && stage->overrides_freezes; i++) {
+        if (evaluation->gates[i].result == GATE_FAIL &&
+            strcmp(evaluation->gates[i].code, "FROZEN") == 0) {
+            return true;
         }
     }
     return false;
@@ -127,6 +141,8 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
                       gates_check_approver(txn, stage, promotion, actor, false, &ignored) == OK;
     out->may_override = has_to_override(stage, evaluation) &&
                         override_check(txn, stage, promotion, actor, &ignored) == OK;
+    out->may_exempt = has_to_exempt(stage, evaluation) &&
+                      override_check(txn, stage, promotion, actor, &ignored) == OK;
     if (out->may_approve && has_approved(txn, promotion, actor)) {
         out->may_approve = false;
         (void)fail(&out->why_not, ERROR_NOT_ELIGIBLE, "you have approved it");
@@ -167,6 +183,7 @@ json_t *promotion_you_json(const struct promotion_you *you)
     } all[] = {{you->may_approve, "approve"},
                {you->may_reject, "reject"},
                {you->may_override, "override"},
+               {you->may_exempt, "exempt"},
                {you->may_cancel, "cancel"}};
     json_t *may = json_array();
     char shown[REMEDY_SIZE];

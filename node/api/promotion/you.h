@@ -15,7 +15,7 @@ struct promotion;
 struct stage;
 
 struct promotion_you {
-    bool may_approve, may_reject, may_override, may_cancel;
+    bool may_approve, may_reject, may_override, may_exempt, may_cancel;
     bool is_awaited;        /* An approval is missing, and the caller may give it. */
     bool approval_finishes; /* With that approval, every gate would pass. */
     bool owns_requester; /* The requester is another account of the same person, such as a robot. */
