@@ -1,5 +1,6 @@
 #include "base/bytes.h"
 #include "base/escape.h"
+#include "base/reason_code.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -203,6 +204,86 @@ static int run_quarantine(const struct cli_args *args)
 
 /* --- delete, unfreeze, unquarantine ----------------------------------------------------------- */
 
+/* The promotions that lifting all these holds would release. The caller owns *out, which is NULL
+ * if the server is too old to tell. */
+static int fetch_released(const struct cli_args *args, const json_t *holds, json_t **out)
+{
+    struct cli_reply reply;
+    struct buffer path;
+    int code;
+
+    buffer_init(&path, SIZE_MAX / 8);
+    for (size_t i = 0; i < json_array_size(holds); i++) {
+        buffer_append_string(&path, i == 0 ? "/api/v1/holds/" : i == 1 ? "?with=" : "&with=");
+        escape_form(&path, bytes_of_string(cli_text(json_array_get(holds, i), "id")));
+        buffer_append_string(&path, i == 0 ? "/promotions" : "");
+    }
+    code = cli_request(args->client,
+                       &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, &reply);
+    *out = NULL;
+    if (code == CLI_OK && reply.why.code != REASON_ROUTE_UNKNOWN) {
+        code = cli_reply_check(&reply);
+        *out = json_incref(json_object_get(reply.body, "promotions"));
+    }
+    cli_reply_release(&reply);
+    buffer_release(&path);
+    return code;
+}
+
+/* A dry run has the list as its result. Otherwise it is a warning, which goes to stderr. */
+static void say(const struct cli_args *args, const char *line)
+{
+    if (args->is_dry_run) {
+        cli_line("%s", line);
+    } else {
+        cli_note("%s", line);
+    }
+}
+
+static void say_released(const struct cli_args *args, const json_t *entry)
+{
+    const json_t *promotion = json_object_get(entry, "promotion");
+    const json_t *waits = json_object_get(entry, "waits_for");
+    struct buffer line;
+
+    buffer_init(&line, SIZE_MAX / 8);
+    buffer_append_string(&line, json_is_true(json_object_get(entry, "commits"))
+                                    ? "will commit: "
+                                    : "will still wait: ");
+    if (promotion == NULL) {
+        buffer_append_string(&line, "a promotion that you may not see");
+    } else {
+        buffer_print(&line, "%s %s%s, requested by %s", cli_text(promotion, "id"),
+                     CLI_PROMOTION_IMAGE(promotion), cli_promotion_mark(promotion),
+                     cli_text(promotion, "requester"));
+    }
+    for (size_t i = 0; i < json_array_size(waits); i++) {
+        const char *gate = json_string_value(json_array_get(waits, i));
+
+        buffer_print(&line, "%s%s", i == 0 ? "; not passed: " : ", ", gate != NULL ? gate : "?");
+    }
+    say(args, buffer_string(&line));
+    buffer_release(&line);
+}
+
+/* Show what lifting the holds sets in motion, and ask unless that is known to be nothing. */
+static int confirm_lift(const struct cli_args *args, const json_t *released)
+{
+    if (cli_asks(args) || (!cli_wants_data() && !cli_is_quiet())) {
+        if (released == NULL) {
+            say(args, "the server is too old to list the promotions that will commit");
+        } else if (json_array_size(released) == 0 && args->is_dry_run) {
+            say(args, "no open promotion will commit");
+        }
+        for (size_t i = 0; i < json_array_size(released); i++) {
+            say_released(args, json_array_get(released, i));
+        }
+    }
+    return released != NULL && json_array_size(released) == 0
+               ? CLI_OK
+               : cli_confirm(args, "Lift the hold, and let the promotions continue?");
+}
+
 static int lift_one(const struct cli_args *args, const char *id)
 {
     struct cli_call call = {.method = "DELETE"};
@@ -237,6 +318,13 @@ static int lift(const struct cli_args *args, const json_t *holds)
     json_t *changes = json_array(), *result = json_pack("{s:o}", "changes", changes);
     int code = CLI_OK;
 
+    if (args->spelling == CLI_NEW) {
+        json_t *released;
+
+        code = fetch_released(args, holds, &released);
+        code = code != CLI_OK ? code : confirm_lift(args, released);
+        json_object_set_new(result, "promotions", released != NULL ? released : json_null());
+    }
     for (size_t i = 0; i < json_array_size(holds) && code == CLI_OK; i++) {
         json_t *hold = json_array_get(holds, i);
 
@@ -445,6 +533,9 @@ static int run_unfreeze(const struct cli_args *args)
     "  --for DURATION       how long the hold lasts, such as 4h\n"
 #define PIPELINE_HELP "  --pipeline NAME      required if several pipelines have this stage\n"
 #define LIFT_HELP     "  --reason TEXT        a reason to record in the audit trail\n"
+#define RELEASE_HELP                                                                               \
+    "Promotions that were blocked continue automatically. The command lists them\n"                \
+    "first, and asks for confirmation at a terminal. --dry-run only lists them.\n"
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--stage", given.stage),
@@ -488,9 +579,7 @@ const struct cli_command cli_hold_commands[] = {
      "  caisson hold create --pipeline shop --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_create, {0, 0, NO_SCOPE}, create_options, .changes = true)},
     {"hold delete", CLI_NEW, "lift a freeze or a quarantine",
-     "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP "\n"
-     "Promotions that the hold blocked continue automatically.\n"
-     "\n"
+     "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP "\n" RELEASE_HELP "\n"
      "Example:\n  caisson hold delete 01KAEXAMP1E000\n",
      &delete_action},
     {"stage freeze", CLI_NEW, "block promotions to a stage",
@@ -498,7 +587,7 @@ const struct cli_command cli_hold_commands[] = {
      "\nExample:\n  caisson stage freeze prod --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
     {"stage unfreeze", CLI_NEW, "lift the freezes of a stage",
-     "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP "\n"
+     "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP "\n" RELEASE_HELP
      "Holds with a different scope remain active and are listed. To lift them, use\n"
      "`caisson hold delete`.\n"
      "\n"

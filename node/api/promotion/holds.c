@@ -8,6 +8,7 @@
 #include "base/text/name.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
+#include "node/api/promotion/hold_promotions.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/read.h"
 #include "node/api/readable.h"
@@ -256,6 +257,8 @@ const struct route routes_holds[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/holds", ACCESS_ADMIN, .body = API_BODY_JSON, .reads_first = true,
               .patterns = "holds", .change = freeze_post, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/holds/{id}", ACCESS_ADMIN, .change = hold_delete),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds/{id}/promotions", ACCESS_ADMIN,
+              .view = hold_promotions_list),
     API_ROUTE(HTTP_POST_, "/api/v1/quarantines", ACCESS_ADMIN, .body = API_BODY_JSON,
               .reads_first = true, .change = quarantine_post, .status = 201),
     {0},

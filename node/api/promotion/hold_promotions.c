@@ -1,0 +1,154 @@
+#include "node/api/promotion/hold_promotions.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "node/api/list_page.h"
+#include "node/api/operation.h"
+#include "node/api/promotion/visible.h"
+#include "node/core/log_time.h"
+#include "node/http/exchange.h"
+#include "promotion/evaluate.h"
+#include "promotion/gates/gate.h"
+#include "promotion/hold_check.h"
+#include "promotion/holds.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy_load.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/content/read_only.h"
+#include "store/catalog/table.h"
+
+#define LIST_MAX 1000u
+/* Limits of one page: the promotions that are evaluated, and the bytes of those that are listed. */
+#define EXAMINED_MAX  100u
+#define PAGE_SIZE_MAX ((size_t)1024 * 1024)
+
+/* promotion: after evaluate_stored(). */
+static bool is_released(struct api_call *call, const struct promotion *promotion,
+                        struct bytes lifted, uint64_t now_ms)
+{
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = NULL;
+    struct hold hold;
+    bool is_free;
+
+    if (policy_load(call->txn, promotion->pipeline, &pipeline, NULL) == OK) {
+        stage = pipeline_stage(pipeline, promotion->to);
+    }
+    is_free = stage != NULL &&
+              !hold_find_blocking(call->txn, stage, promotion, now_ms, lifted, &hold);
+    pipeline_release(pipeline);
+    return is_free;
+}
+
+static bool is_held(const struct evaluation *evaluation)
+{
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        if (hold_is_outcome(&evaluation->gates[i]) && evaluation->gates[i].result == GATE_FAIL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What stops the promotion apart from holds. */
+static json_t *find_waits(struct catalog_txn *txn, const struct promotion *promotion,
+                          const struct evaluation *evaluation)
+{
+    json_t *waits = json_array();
+    struct read_only read_only;
+
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *gate = &evaluation->gates[i];
+
+        if (!hold_is_outcome(gate) && !gate_result_passes(gate->result)) {
+            json_array_append_new(waits, json_string(gate->id));
+        }
+    }
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (catalog_is_read_only(txn, promotion->items[i].target, &read_only)) {
+            json_array_append_new(waits, json_string("read-only"));
+            break;
+        }
+    }
+    return waits;
+}
+
+/* NULL: lifting the holds does not release this promotion. */
+static json_t *released_json(struct api_call *call, struct bytes id, struct bytes lifted)
+{
+    uint64_t now_ms = agreed_time_ms(call->worker);
+    struct evaluation evaluation;
+    struct promotion promotion;
+    json_t *entry = NULL;
+
+    if (promotion_load(call->txn, id, &promotion) != OK) {
+        return NULL;
+    }
+    evaluate_stored(call->txn, &promotion, now_ms, &evaluation);
+    if (is_held(&evaluation) && is_released(call, &promotion, lifted, now_ms)) {
+        json_t *waits = find_waits(call->txn, &promotion, &evaluation);
+
+        /* A hidden promotion is counted, or the list would say that nothing commits. */
+        entry = json_pack("{s:b}", "commits", json_array_size(waits) == 0);
+        if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
+            json_object_set(entry, "waits_for", waits);
+            json_object_set_new(
+                entry, "promotion",
+                promotion_visible_view(call->exchange, call->txn, &promotion, &evaluation));
+        }
+        json_decref(waits);
+    }
+    promotion_release(&promotion);
+    return entry;
+}
+
+static json_t *page_json(struct api_call *call, struct bytes lifted, uint64_t n_max)
+{
+    const struct promotion_range range = {.is_open = true, .last = api_query(call, "last")};
+    json_t *list = json_array(), *last = NULL;
+    struct bytes id, examined = BYTES_NONE;
+    size_t n = 0, size = 0;
+
+    PROMOTION_FOR_EACH (id, call->txn, &range) {
+        json_t *entry;
+
+        if (n++ == EXAMINED_MAX || json_array_size(list) == n_max || size > PAGE_SIZE_MAX) {
+            last = json_of_text(examined);
+            break;
+        }
+        examined = id;
+        entry = released_json(call, id, lifted);
+        size += entry != NULL ? list_add_item(list, entry) : 0;
+    }
+    return json_pack("{s:o, s:o?}", "promotions", list, "last", last);
+}
+
+enum error hold_promotions_list(struct api_call *call)
+{
+    struct bytes id = call->name, record;
+    struct buffer lifted;
+    size_t i = 0;
+    uint64_t n;
+    enum error error = api_query_uint(call, "n", EXAMINED_MAX, LIST_MAX, &n);
+
+    if (error == OK && n == 0) {
+        error = fail(call->why, ERROR_INVALID, "n must be at least 1");
+    }
+    if (error != OK) {
+        return error;
+    }
+    buffer_init(&lifted, SIZE_MAX / 8);
+    do {
+        if (id.size != PROMOTION_ID_SIZE || table_get(call->txn, TABLE_HOLDS, id, &record) != OK) {
+            error = fail(call->why, ERROR_NOT_FOUND,
+                         "there is no active freeze or quarantine with this id");
+        }
+        buffer_append(&lifted, id);
+    } while (error == OK && exchange_query(call->exchange, "with", i++, &id));
+    if (error == OK) {
+        call->answer = page_json(call, buffer_view(&lifted), n);
+    }
+    buffer_release(&lifted);
+    return error;
+}
