@@ -114,6 +114,7 @@ static const struct answer_form forms[] = {
     PAGES("groups", "groups", by_name),
     ONE("groups/*", "members"),
     LIST("holds", "holds"),
+    PAGES("holds/*/promotions", "promotions", by_last),
     PAGES("images", "images", by_last),
     LIST("issuers", "issuers"),
     PAGES("leases", "leases", by_last),

@@ -3707,9 +3707,10 @@ paths:
           application/json:
             schema:
               type: object
-              required: [gates, reason]
+              required: [reason]
               properties:
-                gates: {type: array, minItems: 1, items: {type: string}, description: Ids of the gates}
+                gates: {type: array, minItems: 1, items: {type: string}, description: Ids of the gates; required unless freeze is true}
+                freeze: {type: boolean, description: "Exempt the promotion from the freezes that stop it now. The stage's override must have freezes: true"}
                 reason: {type: string, description: Recorded in the audit trail}
                 ttl: {type: string, description: "Duration, such as 30m; limited by the stage"}
                 plan_hash: {type: string, description: Fail if the plan has changed}
@@ -5025,6 +5026,38 @@ paths:
       responses:
         '204': {description: The hold was lifted}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/holds/{id}/promotions:
+    parameters: [{$ref: '#/components/parameters/id'}]
+    get:
+      summary: List the open promotions that would continue if this hold were lifted
+      operationId: listHoldPromotions
+      tags: [Promotions]
+      x-caisson-right: admin
+      parameters:
+        - {name: with, in: query, description: The ids of further holds to treat as lifted, schema: {type: array, items: {type: string}}}
+        - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: last, in: query, description: The value of last in the previous page, schema: {type: string}}
+      responses:
+        '200':
+          description: The promotions that no hold would stop any more, oldest first. A page may be empty although more follow
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [promotions, last]
+                properties:
+                  promotions:
+                    type: array
+                    items:
+                      type: object
+                      required: [commits]
+                      properties:
+                        commits: {type: boolean, description: 'Nothing else stops it. Of several that set the same tag, only one commits'}
+                        waits_for: {type: array, items: {type: string}, description: 'The ids of the gates that have not passed, and "read-only" if a target is read-only'}
+                        promotion: {$ref: '#/components/schemas/Promotion'}
+                      description: If the caller may not see the promotion, only commits is present
+                  last: {type: string, nullable: true, description: Null on the last page}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/quarantines:
     post:
       summary: Quarantine a digest and every image that contains it
@@ -5987,7 +6020,7 @@ components:
           description: The actions that the caller may take; only while it is open
           required: [may, why_not]
           properties:
-            may: {type: array, items: {type: string, enum: [approve, reject, override, cancel]}}
+            may: {type: array, items: {type: string, enum: [approve, reject, override, exempt, cancel]}}
             owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/text/letters.h"
+#include "promotion/hold_check.h"
 #include "promotion/holds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
@@ -18,13 +19,14 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 
-static enum error check_holds(struct catalog_txn *txn, const struct promotion *promotion,
-                              uint64_t now_ms, struct reason *why)
+static enum error check_holds(struct catalog_txn *txn, const struct stage *stage,
+                              const struct promotion *promotion, uint64_t now_ms,
+                              struct reason *why)
 {
     char digest[DIGEST_TEXT_MAX], reason[200];
     struct hold hold;
 
-    if (!hold_find(txn, promotion, now_ms, &hold)) {
+    if (!hold_find_blocking(txn, stage, promotion, now_ms, BYTES_NONE, &hold)) {
         return OK;
     }
     letters_copy(reason, sizeof reason, (const char *)hold.reason.data, hold.reason.size);
@@ -56,7 +58,7 @@ enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
             return read_only_refuse(promotion->items[i].target, &read_only, why);
         }
     }
-    error = check_holds(txn, promotion, now_ms, why);
+    error = check_holds(txn, stage, promotion, now_ms, why);
     return error != OK ? error : stage_tags_check(txn, stage, promotion, &code, why);
 }
 

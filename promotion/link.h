@@ -7,7 +7,7 @@
 
 /* The one way into a stage's repositories, which are closed to pushes: for promotions of every
  * kind, and for imports. Gates, overrides and votes are decided before; the checks here hold
- * whatever they say. */
+ * whatever they say, except that a promotion can be exempt from a freeze. */
 
 struct catalog_txn;
 struct command_context;

@@ -394,38 +394,31 @@ void stage_receipts_configure(const struct command_context *context, struct byte
 
 /* --- finding work ----------------------------------------------------------------------------- */
 
-/* A gate may have the id "freeze" as well, so only the type identifies an exemption. */
-static void add_overrides(const struct promotion *promotion, json_t *predicate)
+static json_t *overridden_gates(const struct promotion *promotion)
 {
     json_t *gates = json_loadb((const char *)promotion->gates.data, promotion->gates.size, 0, NULL);
     json_t *ids = json_array(), *gate;
     size_t i;
 
-    json_object_set_new(predicate, "overridden", ids);
     json_array_foreach(gates, i, gate)
     {
-        if (!bytes_equal_string(json_member_bytes(gate, "result"), "overridden")) {
-            continue;
-        }
-        json_array_append(ids, json_object_get(gate, "id"));
-        if (bytes_equal_string(json_member_bytes(gate, "type"), hold_kind_name(HOLD_FREEZE))) {
-            json_object_set(predicate, "freeze_exemption", json_object_get(gate, "detail"));
+        if (bytes_equal_string(json_member_bytes(gate, "result"), "overridden")) {
+            json_array_append(ids, json_object_get(gate, "id"));
         }
     }
     json_decref(gates);
+    return ids;
 }
 
-/* Everybody who deploys can read it, so it names no people, except in an exemption from a freeze.
- */
+/* It names no people, since everybody who deploys can read it. */
 static json_t *statement_of(const struct receipted_image *image, const struct promotion *promotion,
                             const struct digest *part)
 {
     char hex[DIGEST_HEX_MAX];
-    json_t *statement;
 
     digest_format_hex(part, hex);
-    statement = json_pack(
-        "{s:s, s:[{s:o, s:{s:s}}], s:o, s:{s:o, s:o, s:o, s:o, s:o, s:o}}", "_type",
+    return json_pack(
+        "{s:s, s:[{s:o, s:{s:s}}], s:o, s:{s:o, s:o, s:o, s:o, s:o, s:o, s:o}}", "_type",
         "https://in-toto.io/Statement/v1", "subject", "name", json_of_text(image->repository),
         "digest", digest_algorithm_name((enum digest_algorithm)part->algorithm), hex,
         "predicateType",
@@ -434,9 +427,7 @@ static json_t *statement_of(const struct receipted_image *image, const struct pr
         "predicate", "pipeline", json_of_text(image->pipeline), "stage", json_of_text(image->stage),
         "image", json_of_digest(&image->root), "promotion", json_of_text(promotion->id),
         "plan_hash", json_of_digest(&promotion->plan_hash), "committed",
-        json_of_time(promotion->committed_ms));
-    add_overrides(promotion, json_object_get(statement, "predicate"));
-    return statement;
+        json_of_time(promotion->committed_ms), "overridden", overridden_gates(promotion));
 }
 
 static void want_receipts(struct catalog_txn *txn, const struct receipted_image *image,

@@ -17,6 +17,7 @@
 static struct {
     const char *plan, *reason, *lifetime;
     struct cli_list gates;
+    bool freeze;
 } given;
 
 struct decision {
@@ -116,6 +117,9 @@ static int bind_plan(const struct cli_client *client, const json_t *promotion, j
     if (!cli_wants_data() && !cli_is_quiet()) {
         cli_promotion_print_items(promotion);
         printf("plan %s\n\n", plan);
+        if (given.freeze) {
+            cli_promotion_print_gates(promotion); /* They name the freezes. */
+        }
         if (strcmp(cli_text(body, "decision"), "approve") == 0) {
             print_earlier_approval(client, promotion);
         }
@@ -176,10 +180,11 @@ static int run_override(const struct cli_args *args)
 {
     json_t *body;
 
-    if (given.gates.n == 0 || given.reason == NULL) {
+    if ((given.gates.n == 0 && !given.freeze) || given.reason == NULL) {
         return cli_usage(args);
     }
-    body = json_pack("{s:s, s:s*}", "reason", given.reason, "ttl", given.lifetime);
+    body = json_pack("{s:s, s:s*, s:o*}", "reason", given.reason, "ttl", given.lifetime, "freeze",
+                     given.freeze ? json_true() : NULL);
     cli_add_list(body, "gates", &given.gates);
     return decide(args, &(struct decision){"override", "overrides", true}, body);
 }
@@ -203,12 +208,13 @@ static const struct cli_option released_vote_options[] = {
 static const struct cli_option cancel_options[] = {
     REASON_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
 static const struct cli_option override_options[] = {
-    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--for", given.lifetime), {0}};
+    GATE_OPTION, CLI_OPTION("--freeze", given.freeze), REASON_OPTION,
+    PLAN_OPTION, CLI_OPTION("--for", given.lifetime),  {0}};
 static const struct cli_option released_override_options[] = {
     GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {0}};
 
 #define OVERRIDE_ARITY                                                                             \
-    {1, 1, "specify one promotion, the gates with --gate, and a reason with --reason"}
+    {1, 1, "specify one promotion, the gates with --gate or --freeze, and a reason with --reason"}
 
 #define WHICH_HELP                                                                                 \
     "\n"                                                                                           \
@@ -243,13 +249,16 @@ const struct cli_command cli_decision_commands[] = {
      CLI_ACTION(run_cancel, ONE_PROMOTION, cancel_options, .changes = true)},
     {"promotion override", CLI_NEW, "override gates, together with a second person",
      "Usage: caisson promotion override PROMOTION --gate GATE --reason TEXT [OPTIONS]\n"
+     "       caisson promotion override PROMOTION --freeze --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --gate GATE      a gate id, as shown by caisson why; may be repeated\n" REASON_HELP
+     "  --gate GATE      a gate id, as shown by caisson why; may be repeated\n"
+     "  --freeze         exempt the promotion from the freezes that stop it now, if\n"
+     "                   the stage's \"override\" setting has \"freezes: true\"\n" REASON_HELP
      "  --for DURATION   how long the override is valid; default: the maximum that the\n"
      "                   stage allows\n" PLAN_HELP WHICH_HELP "\n"
      "Use this in an emergency (break-glass). The stage's \"override\" setting defines\n"
      "how many people must run this command. An override applies only to the plan that\n"
-     "is shown, expires, and is recorded. It cannot bypass mandatory gates, freezes,\n"
+     "is shown, expires, and is recorded. It cannot bypass mandatory gates,\n"
      "quarantines, missing copies or moved tags.\n" EXIT_CODES "\nExample:\n"
      "  caisson promotion override 01KAEXAMP1E000 --gate soak --reason INC-1042\n",
      CLI_ACTION(run_override, OVERRIDE_ARITY, override_options, .changes = true)},

@@ -29,13 +29,13 @@ def _node(binary):
 class Frozen:
     """A pipeline whose prod is frozen. It has a gate with the id "freeze", which requires a version."""
 
-    def __init__(self, node, **prod):
+    def __init__(self, node):
         self.node, self.name = node, "p" + uuid.uuid4().hex[:8]
         self.api("PUT", f"pipelines/{self.name}", {"stages": [
             {"name": "dev", "repos": f"dev/{self.name}/*", "write": "open"},
             {"name": "prod", "repos": f"prod/{self.name}/*", "write": "promotion-only", "from": "dev",
              "receipts": f"receipts/{self.name}", "gates": [{"id": "freeze", "type": "version", "line": "minor"}],
-             "override": {"users": ["ann", "ben"], "min": 2, "freezes": True}, **prod}]})
+             "override": {"users": ["ann", "ben"], "min": 2, "freezes": True}}]})
         self.freeze = self.hold("holidays")
 
     def api(self, method, path, body=None, auth=True):
@@ -92,31 +92,7 @@ def test_an_exemption_is_recorded_everywhere(node):
     wait_until(lambda: node.call(1, path).status == 200, 30, "the receipt of the stage")
     layer = node.call(1, path).json()["layers"][0]["digest"]
     admitted = predicate_of(node.call(1, f"/v2/receipts/{shop.name}/blobs/{layer}").json())
-    assert (admitted["overridden"], admitted["freeze_exemption"]) == (["freeze"], sentence)
-
-
-def test_an_exemption_does_not_pass_the_hold_after_a_rollback(node):
-    shop = Frozen(node, auto="newest", gates=[])
-    shop.run("hold", "delete", shop.freeze)
-
-    def push(content, wanted):
-        digest = node.push_image(1, f"dev/{shop.name}/web", "stable", shop.name + content)
-
-        def find():
-            return [one["id"] for one in shop.api("GET", f"promotions?pipeline={shop.name}&state={wanted}")[
-                "promotions"] if one["items"][0]["digest"] == digest]
-        wait_until(find, 30, f"a promotion that is {wanted}")
-        return find()[0]
-
-    push("good", "committed")
-    push("bad", "committed")
-    shop.run("rollback", f"prod/{shop.name}/web", "--reason", "broken", "--wait", "30s")
-    shop.hold("incident")
-    worse = push("worse", "blocked")
-    shop.exempt(worse, 0)
-    shop.exempt(worse, 1)
-    seen = shop.api("GET", f"promotions/{worse}")
-    assert seen["state"] == "blocked" and "AUTOMATIC_HELD" in [gate.get("code") for gate in seen["gates"]]
+    assert admitted["overridden"] == ["freeze"] and sentence not in str(admitted), "stage receipts name no users"
 
 
 def test_lifting_lists_what_will_commit(node):

@@ -1,9 +1,13 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "promotion/hold_check.h"
 #include "promotion/holds.h"
 #include "promotion/override.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "tests/lib/promotion_fixture.h"
@@ -126,6 +130,64 @@ static void test_exemption__passes_no_quarantine_behind_the_freeze(void **state)
     assert_string_equal(shop_commit(fixture, "A").code, "QUARANTINED");
 }
 
+/* Release two images as "latest", and roll the second back. */
+static void roll_back(struct catalog_fixture *fixture)
+{
+    struct promotion_request_item item = {
+        .source = text_of("prod/shop/web"),
+        .root = fixture_image(fixture, "dev/shop/web", "good", "latest"),
+        .tags = {text_of("latest")},
+        .n_tags = 1};
+    const struct promotion_request rollback = {.pipeline = text_of("shop"),
+                                               .to = text_of("prod"),
+                                               .reason = text_of("broken"),
+                                               .kind = KIND_ROLLBACK,
+                                               .items = &item,
+                                               .n_items = 1};
+    char memory[PROMOTION_ID_SIZE + 1];
+    struct buffer command = fixture_command();
+    struct command_id id;
+
+    assert_int_equal(shop_create(fixture, "G", "prod", "dev/shop/web", "latest").status, OK);
+    assert_int_equal(shop_commit(fixture, "G").status, OK);
+    (void)fixture_image(fixture, "dev/shop/web", "bad", "latest");
+    assert_int_equal(shop_create(fixture, "B", "prod", "dev/shop/web", "latest").status, OK);
+    assert_int_equal(shop_commit(fixture, "B").status, OK);
+    id = fixture_id(fixture);
+    command_promotion_create(&command, &id, text_of("ci"), shop_id("R", memory), &rollback,
+                             text_of(""), &item.root);
+    assert_int_equal(shop_result_of(fixture, &command).status, OK);
+    assert_int_equal(shop_commit(fixture, "R").status, OK);
+}
+
+static void test_exemption__passes_no_hold_after_a_rollback(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct pipeline *pipeline;
+    struct promotion promotion;
+    struct catalog_txn txn;
+    struct hold hold;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", PROD(ALLOWED ",\"auto\":\"newest\"")), OK);
+    roll_back(fixture);
+    request(fixture, "A", "1.0");
+    put_hold(fixture, "F", NULL);
+    exempt(fixture, "alice");
+    exempt(fixture, "bob");
+    promotion = shop_load(fixture, "A");
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(policy_load(&txn, promotion.pipeline, &pipeline, NULL), OK);
+    assert_false(hold_find_blocking(&txn, &pipeline->stages[1], &promotion, fixture->time_ms,
+                                    BYTES_NONE, &hold));
+    promotion.kind = text_of(promotion_kind_name(KIND_AUTOMATIC));
+    assert_true(hold_find_blocking(&txn, &pipeline->stages[1], &promotion, fixture->time_ms,
+                                   BYTES_NONE, &hold));
+    assert_int_equal(hold.kind, HOLD_AUTOMATIC);
+    catalog_read_end(&txn);
+    pipeline_release(pipeline);
+    promotion_release(&promotion);
+}
+
 static void test_exemption__needs_the_setting_and_one_to_eight_freezes(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -210,6 +272,7 @@ int main(void)
         SHOP_TEST(test_exemption__takes_two_people_and_frees_one_promotion),
         SHOP_TEST(test_exemption__ends_with_a_new_freeze_its_time_and_the_plan),
         SHOP_TEST(test_exemption__passes_no_quarantine_behind_the_freeze),
+        SHOP_TEST(test_exemption__passes_no_hold_after_a_rollback),
         SHOP_TEST(test_exemption__needs_the_setting_and_one_to_eight_freezes),
         SHOP_TEST(test_exemption__is_separate_from_a_gate_named_freeze),
         SHOP_TEST(test_version__compares_within_a_release_line),

@@ -86,6 +86,7 @@ const struct form_field form_gate_fields[] = {
     {"max_growth_vs_current", FORM_TEXT, "The maximum growth of an image: 20%",
      .api = "maxGrowthVsCurrent"},
     {"scheme", FORM_TEXT, "The version format", .words = "semver numbers any"},
+    {"line", FORM_TEXT, "Compare versions only within a release line", .words = "major minor"},
     {"bases", FORM_TEXTS, "The approved base images"},
     {"kinds", FORM_TEXTS, "The accepted kinds of drills"},
     {"max_write_gap", FORM_DURATION, "The longest allowed pause of writes in the drill",
@@ -172,6 +173,7 @@ static const struct form_field some_gates[] = {
 static const struct form_field override[] = {
     PEOPLE,
     {"ttl", FORM_DURATION, "How long an override is valid"},
+    {"freezes", FORM_BOOL, "These users can also exempt a promotion from a freeze"},
     {0},
 };
 

@@ -85,6 +85,10 @@ static void propose_decision(struct promotion_call *call, const struct digest *p
     if (call->kind == CALL_DECIDE) {
         command_promotion_decide(&out, &command, actor, id, call->is_approval,
                                  decision_text(call, "comment"), plan_hash);
+    } else if (call->kind == CALL_OVERRIDE &&
+               json_is_true(json_object_get(call->decision, "freeze"))) {
+        command_promotion_exempt(&out, &command, actor, id, bytes_of_string(call->gates),
+                                 decision_text(call, "reason"), call->ttl_ms, plan_hash);
     } else if (call->kind == CALL_OVERRIDE) {
         command_promotion_override(&out, &command, actor, id, bytes_of_string(call->gates),
                                    decision_text(call, "reason"), call->ttl_ms, plan_hash);
@@ -148,8 +152,12 @@ static enum error read_gates(struct promotion_call *call, struct reason *why)
 
 static enum error read_override(struct promotion_call *call, struct reason *why)
 {
-    enum error error = read_gates(call, why);
+    bool is_for_freezes = false;
+    enum error error = document_bool(call->decision, "body", "freeze", &is_for_freezes, why);
 
+    if (error == OK && (!is_for_freezes || json_object_get(call->decision, "gates") != NULL)) {
+        error = read_gates(call, why);
+    }
     if (error == OK && decision_text(call, "reason").size == 0) {
         error = fail(why, ERROR_INVALID, "an override requires a reason");
     }
@@ -163,7 +171,7 @@ static enum error read_override(struct promotion_call *call, struct reason *why)
 static enum error check_members(const struct promotion_call *call, struct reason *why)
 {
     static const char *const approval[] = {"decision", "comment", "plan_hash", NULL};
-    static const char *const override[] = {"gates", "reason", "ttl", "plan_hash", NULL};
+    static const char *const override[] = {"gates", "freeze", "reason", "ttl", "plan_hash", NULL};
     static const char *const cancel[] = {"reason", NULL};
     const char *const *allowed = call->kind == CALL_DECIDE     ? approval
                                  : call->kind == CALL_OVERRIDE ? override

@@ -10,6 +10,7 @@ import {confirmAction} from './dialog.js';
 import {facts, h, mark, onlyThere} from './elements.js';
 import {bytes, code, count, minute, moment, short} from './formats.js';
 import {findRepository, isOfEvidence} from './references.js';
+import {releasedBy} from './released.js';
 import {me} from './visit.js';
 
 /**
@@ -300,9 +301,10 @@ function holdScope({digest, pipeline, stage: name}) {
  */
 export function liftButton(hold) {
     const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
-    const preview = () => [
+    const preview = async () => [
         h('p', {}, hold.mode === 'block-pull' ? 'Pulls and promotions' : 'Promotions',
             ` can proceed immediately, unless something other than this ${what} blocks them.`),
+        await releasedBy(hold.id),
         facts(['Applies to', holdScope(hold)], ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
 
     return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift',

@@ -158,6 +158,7 @@ function commentField(text) {
 function promotionActions({id, to, you, plan_hash: plan, gates}) {
     return [
         you.may.includes('override') && overrideButton(id, plan, gates),
+        you.may.includes('exempt') && exemptButton(id, plan, gates.find((gate) => gate.type === 'freeze')),
         you.may.includes('cancel') && buttonWithDialog('Cancel this promotion', {
             title: `Cancel this promotion to ${to}?`,
             preview: () => closingNote(to),
@@ -166,6 +167,24 @@ function promotionActions({id, to, you, plan_hash: plan, gates}) {
             action: () => act('POST', `promotions/${id}/cancel`, {})
         })
     ];
+}
+
+function exemptButton(id, plan, freeze) {
+    return buttonWithDialog('Exempt from the freeze', {
+        title: 'Exempt this promotion from the freeze?',
+        preview: () => [h('p', {}, sentence(freeze.explanation ?? freeze.detail)),
+            h('p', {}, 'The exemption takes effect as soon as enough users have agreed to it. ',
+                'Other promotions remain frozen, and the gates still apply.')],
+        fields: [field('Reason (recorded in the receipts)', {name: 'reason', required: true, maxlength: 1000})],
+        verb: 'Exempt this promotion',
+        isDestructive: true,
+        action: ({reason}) => act('POST', `promotions/${id}/overrides`, {freeze: true, reason, plan_hash: plan})
+    });
+}
+
+/* A hold is not a gate, although a gate may have the same id. */
+function isOverridable(gate) {
+    return isClosed(gate) && !['freeze', 'quarantine', 'automatic'].includes(gate.type);
 }
 
 function overrideButton(id, plan, gates) {
@@ -184,7 +203,7 @@ function overrideButton(id, plan, gates) {
         title: 'Override gates in an emergency',
         preview: () => h('p', {}, 'The override takes effect as soon as enough users have overridden the same gates.'),
         fields: [
-            h('fieldset', {}, h('legend', {}, 'Gates'), gates.filter(isClosed).map((gate) =>
+            h('fieldset', {}, h('legend', {}, 'Gates'), gates.filter(isOverridable).map((gate) =>
                 h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'gate', value: gate.id}), gate.id))),
             field('Reason (recorded in the audit trail)', {name: 'reason', required: true, maxlength: 1000})],
         verb: 'Override these gates',
