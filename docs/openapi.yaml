@@ -3787,6 +3787,7 @@ paths:
                       properties:
                         name: {type: string}
                         from: {type: string, nullable: true, description: The previous stage}
+                        also_from: {type: array, items: {type: string}, description: "Further stages that must have the images, if there are any"}
                         freezes: {type: array, items: {$ref: '#/components/schemas/Hold'}}
                   moving:
                     type: array
@@ -4720,6 +4721,7 @@ paths:
         - {name: format, in: query, schema: {type: string, enum: [json, env, kustomize, helm]}}
         - {name: tag, in: query, schema: {type: string}, description: "Only images with this tag (default: the newest tag of each repository)"}
         - {name: versions, in: query, schema: {type: boolean}, description: "Add the version of each image, by the tags that it has now"}
+        - {name: charts, in: query, schema: {type: boolean, default: true}, description: "Set to false to omit Helm charts. The format helm always omits them"}
         - {name: registry, in: query, schema: {type: string}, description: "Registry for the image names (default: the Host of the request)"}
         - {name: revision, in: query, schema: {type: integer}}
         - {name: index, in: query, schema: {type: integer}}

@@ -15,6 +15,7 @@
 #include "promotion/policy/stage_tags.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
+#include "promotion/source_check.h"
 #include "promotion/storage.h"
 #include "promotion/webhook.h"
 #include "store/catalog/access/external_identities.h"
@@ -186,6 +187,9 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
     check_attachments(txn, promotion, now_ms, evaluation);
     storage_check(txn, promotion, add_outcome(evaluation, "replicated"));
     check_holds(txn, stage, promotion, now_ms, evaluation);
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    evaluation->n_gates +=
+        source_check(txn, stage, promotion, &evaluation->gates[evaluation->n_gates]);
     for (i = 0; i < stage->n_gates; i++) {
         if (!gate_applies(stage, &stage->gates[i], promotion)) {
             continue;

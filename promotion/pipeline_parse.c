@@ -14,6 +14,7 @@
 #include "promotion/policy/policy_change.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_override.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/policy/stage_tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -266,43 +267,72 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
     return stage_rules(object, pipeline, out, why);
 }
 
-static enum error resolve_from(struct pipeline *pipeline, const json_t *stages, struct reason *why)
+static enum error add_source(const struct pipeline *pipeline, struct stage *stage,
+                             const json_t *name, struct reason *why)
 {
-    size_t i;
+    const struct stage *other, *source = NULL;
+    char names[512];
 
-    for (i = 0; i < pipeline->n_stages; i++) {
-        const json_t *from = json_object_get(json_array_get(stages, i), "from");
-        struct stage *stage = &pipeline->stages[i];
-        char names[512];
-
-        if (from == NULL) {
-            continue;
-        }
-        stage->from = json_is_string(from)
-                          ? pipeline_stage(pipeline, bytes_of_string(json_string_value(from)))
-                          : NULL;
-        if (stage->from == NULL) {
-            pipeline_stage_names(pipeline, names, sizeof names);
-            return fail(why, ERROR_INVALID,
-                        "stage %s: from must be one of the pipeline's stages: %s", stage->name,
-                        names);
+    if (json_is_string(name)) {
+        source = pipeline_stage(pipeline, bytes_of_string(json_string_value(name)));
+    }
+    if (source == NULL) {
+        pipeline_stage_names(pipeline, names, sizeof names);
+        return fail(why, ERROR_INVALID, "stage %s: from must be one of the pipeline's stages: %s",
+                    stage->name, names);
+    }
+    for (size_t i = 0; (other = stage_source_at(stage, i)) != NULL; i++) {
+        if (other == source) {
+            return fail(why, ERROR_INVALID, "stage %s: from lists the stage %s twice", stage->name,
+                        source->name);
         }
     }
+    if (stage->from == NULL) {
+        stage->from = source;
+    } else if (source->is_remote) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s: the remote stage %s can only be the first in from, because any pull "
+                    "adds an image to it",
+                    stage->name, source->name);
+    } else {
+        stage->also_from[stage->n_also_from++] = source;
+    }
     return OK;
+}
+
+static enum error resolve_from(const struct pipeline *pipeline, struct stage *stage,
+                               const json_t *from, struct reason *why)
+{
+    enum error error = OK;
+
+    if (!json_is_array(from)) {
+        return from != NULL ? add_source(pipeline, stage, from, why) : OK;
+    }
+    if (pipeline->level < LEVEL_VERIFIED) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s: from must be one stage, not a list, until all nodes are upgraded",
+                    stage->name);
+    }
+    if (json_array_size(from) == 0) {
+        return fail(why, ERROR_INVALID, "stage %s: from is an empty list: add a stage, or omit it",
+                    stage->name);
+    }
+    for (size_t i = 0; i < json_array_size(from) && error == OK; i++) {
+        error = add_source(pipeline, stage, json_array_get(from, i), why);
+    }
+    return error;
 }
 
 /* Check a stage against the others. */
 static enum error lint_stage(const struct pipeline *pipeline, const struct stage *stage,
                              struct reason *why)
 {
-    const struct stage *up = stage->from;
-    size_t steps = 0, i;
+    const struct stage *source;
+    size_t i;
 
-    for (; up != NULL; up = up->from) {
-        if (up == stage || ++steps > STAGES_MAX) {
-            return fail(why, ERROR_INVALID,
-                        "stage %s is its own source: from must not form a cycle", stage->name);
-        }
+    if (stage_comes_after(stage, stage)) {
+        return fail(why, ERROR_INVALID, "stage %s is its own source: from must not form a cycle",
+                    stage->name);
     }
     if (stage->is_remote && (stage->from != NULL || stage->n_gates > 0)) {
         return fail(why, ERROR_INVALID,
@@ -324,11 +354,13 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
         return fail(why, ERROR_INVALID, "stage %s has auto, but no source stage: set from",
                     stage->name);
     }
-    if (stage->from != NULL && stage->from->repos.wildcard != stage->repos.wildcard) {
-        return fail(why, ERROR_INVALID,
-                    "stages %s and %s need the same wildcard in %s, so that repository names can "
-                    "be mapped between them",
-                    stage->from->name, stage->name, field_name("repos"));
+    for (i = 0; (source = stage_source_at(stage, i)) != NULL; i++) {
+        if (source->repos.wildcard != stage->repos.wildcard) {
+            return fail(why, ERROR_INVALID,
+                        "stages %s and %s need the same wildcard in %s, so that repository names "
+                        "can be mapped between them",
+                        source->name, stage->name, field_name("repos"));
+        }
     }
     for (i = 0; &pipeline->stages[i] != stage; i++) {
         const struct stage *other = &pipeline->stages[i];
@@ -430,7 +462,10 @@ static enum error parse_stages(struct pipeline *out, struct reason *why)
         return error;
     }
     out->n_stages = n;
-    error = resolve_from(out, stages, why);
+    for (i = 0; i < n && error == OK; i++) {
+        error = resolve_from(out, &out->stages[i],
+                             json_object_get(json_array_get(stages, i), "from"), why);
+    }
     for (i = 0; i < n && error == OK; i++) {
         error = lint_stage(out, &out->stages[i], why);
     }

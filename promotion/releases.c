@@ -4,33 +4,28 @@
 #include "base/error.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/name.h"
 #include "store/catalog/statistics/statistics.h"
 
-static bool is_last(const struct pipeline *pipeline, const struct stage *stage)
-{
-    for (size_t i = 0; i < pipeline->n_stages; i++) {
-        if (pipeline->stages[i].from == stage) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* When the item's image first came into a stage before the last one. */
 static uint64_t arrival_ms(const struct command_context *context, const struct stage *last,
                            const struct promotion_item *item)
 {
+    const struct stage *earlier[STAGES_MAX];
+    size_t n = stage_list_earlier(last, earlier);
     uint64_t first_ms = context->time_ms;
     struct manifest_record manifest;
     struct buffer name;
     struct reason why;
 
     buffer_init(&name, (size_t)2 * NAME_MAX_SIZE);
-    for (const struct stage *stage = last->from; stage != NULL; stage = stage->from) {
+    for (size_t i = 0; i < n; i++) {
+        const struct stage *stage = earlier[i];
+
         buffer_clear(&name);
         if (repository_pattern_map(&last->repos, &stage->repos, item->target, &name, &why) == OK &&
             catalog_manifest(context->txn, buffer_view(&name), &item->root, &manifest) == OK &&
@@ -49,7 +44,7 @@ void release_count(const struct command_context *context, const struct pipeline 
     struct bytes name = promotion->pipeline;
     uint64_t lead_ms = UINT64_MAX;
 
-    if (!is_last(pipeline, stage) || promotion_is(promotion, KIND_SYNC) ||
+    if (!stage_is_final(pipeline, stage) || promotion_is(promotion, KIND_SYNC) ||
         promotion->n_items == 0) {
         return;
     }

@@ -23,7 +23,8 @@
 
 /* A changed table wakes the promotions that depend on it:
  *   - promotions: the list of open ones is read again (keys only); its own record, by its key;
- *   - tables of repositories: by the names of its sources and targets;
+ *   - tables of repositories: by the names of its sources and targets, and of the repositories
+ *     that its gates wait for;
  *   - statuses: by the digests of its images; findings about evidence, and scans: by those of
  *     every manifest in them;
  *   - blobs: only if it waited for copies, since a lost blob makes nothing ready;
@@ -264,9 +265,10 @@ static uint64_t digest_topic(enum table table, const struct digest *digest)
     return topic_of(table, change_head(table_key_view(&key)));
 }
 
-static void note_topics(struct watched *watched, const struct promotion *promotion)
+static void note_topics(struct watched *watched, const struct promotion *promotion,
+                        const struct evaluation *evaluation)
 {
-    size_t most = 0, n = 0, i, k;
+    size_t most = evaluation->n_gates, n = 0, i, k;
     uint64_t *topics;
 
     for (i = 0; i < promotion->n_items; i++) {
@@ -284,6 +286,11 @@ static void note_topics(struct watched *watched, const struct promotion *promoti
             if ((item->closure.entries[k].roles & CLOSURE_CHILD) != 0) {
                 topics[n++] = digest_topic(TABLE_EVIDENCE, &item->closure.entries[k].digest);
             }
+        }
+    }
+    for (i = 0; i < evaluation->n_gates; i++) {
+        if (evaluation->gates[i].awaited_repository != 0) {
+            topics[n++] = topic_of(TABLE_REPOSITORIES, evaluation->gates[i].awaited_repository);
         }
     }
     watched->topics = topics;
@@ -408,7 +415,7 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
         return;
     }
     evaluate_stored(txn, &promotion, turn->now_ms, &evaluation);
-    note_topics(watched, &promotion);
+    note_topics(watched, &promotion, &evaluation);
     note_evaluation(watched, &evaluation, turn->now_ms);
     note_waits(watched, &promotion, &evaluation, turn);
     evidence_wanted_find(txn, &promotion, &evaluation, turn->now_ms, &wanted);

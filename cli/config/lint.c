@@ -19,6 +19,7 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,15 +27,6 @@
 #define WARN(warnings, ...) json_array_append_new(warnings, json_sprintf(__VA_ARGS__))
 
 /* --- pipelines -------------------------------------------------------------------------------- */
-
-static bool leads_on(const struct pipeline *pipeline, const struct stage *stage)
-{
-    size_t i;
-
-    for (i = 0; i < pipeline->n_stages && pipeline->stages[i].from != stage; i++) {
-    }
-    return i < pipeline->n_stages;
-}
 
 static void warn_rules(const struct stage *stage, const struct gate *gate, json_t *warnings)
 {
@@ -84,7 +76,7 @@ static void warn_stage(const struct pipeline *pipeline, const struct stage *stag
                  stage->name, gate->id);
         }
     }
-    if (stage->from != NULL && !leads_on(pipeline, stage) && !has_people) {
+    if (stage->from != NULL && stage_is_final(pipeline, stage) && !has_people) {
         WARN(warnings, "stage %s is the final stage, but requires no approval", stage->name);
     }
     if (stage->from != NULL && !stage->is_promotion_only) {

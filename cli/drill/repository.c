@@ -6,6 +6,7 @@
 #include "cli/drill/drill.h"
 #include "cli/drill/http.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -54,9 +55,10 @@ static enum error check_pipeline(const json_t *pipeline, const char *repository,
         const json_t *stage = json_array_get(stages, i);
         struct bytes name = json_member_bytes(pipeline, "name"),
                      to = json_member_bytes(stage, "name");
+        const char *from = stage_document_from(stage);
 
-        if (json_object_get(stage, "auto") != NULL && may_take_canary(stage) &&
-            stage_has(stages, json_member_bytes(stage, "from"), repository)) {
+        if (json_object_get(stage, "auto") != NULL && may_take_canary(stage) && from != NULL &&
+            stage_has(stages, bytes_of_string(from), repository)) {
             return fail(why, ERROR_UNSUPPORTED,
                         "the pipeline %.*s would automatically promote the drill's test images "
                         "from %s to the stage %.*s: specify a --repository outside that pipeline",

@@ -25,6 +25,8 @@ static const struct gate_help {
      "       conditions: [{pointer: /lines, op: \">=\", value: 80}]"},
     {"base-image", "The image is built on an approved base image.", "base",
      " bases: [\"base/debian:12\"], max_age: 30d"},
+    {"chart-images", "A chart's images are in the stage, or in the same promotion.", "chart",
+     " registries: [registry.example]"},
     {"checklist", "The requester answered your questions.", "change",
      "\n"
      "       questions: [{id: ticket, text: \"Which change?\", answer: \"CHG-#\"}]"},

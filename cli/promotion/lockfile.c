@@ -72,6 +72,10 @@ static int get_lock(const struct lock_request *request, const char *tag, const c
     snprintf(path, sizeof path, "/api/v1/environments/%s/lock?pipeline=%s%s", request->stage,
              request->pipeline, request->instant);
     add_query(path, sizeof path, "format", format);
+    /* The Helm format omits charts, so the lists that are checked for it must omit them too. */
+    if (given.format != NULL && strcmp(given.format, "helm") == 0) {
+        add_query(path, sizeof path, "charts", "false");
+    }
     add_query(path, sizeof path, "tag", tag);
     add_query(path, sizeof path, "registry", given.registry);
     add_query(path, sizeof path, "index", index > 0 && !is_earlier ? number : NULL);
@@ -201,7 +205,7 @@ const struct cli_command cli_lockfile_commands[] = {
      "  --pipeline NAME   required if several pipelines have this stage\n"
      "\n"
      "Prints one image for each repository, all from one revision. By default, this is\n"
-     "the image whose tag was set last.\n"
+     "the image whose tag was set last. The helm format omits charts.\n"
      "\n"
      "Examples:\n"
      "  caisson stage lockfile prod --tag stable --strict --format kustomize\n"

@@ -11,6 +11,7 @@
 #include "cli/promotion/stage_argument.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "promotion/policy/stage_sources.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -44,8 +45,24 @@ static void add_stages(json_t *list, const json_t *pipeline)
                                               cli_text(stage, "name"), "pipeline",
                                               cli_text(pipeline, "name"), "repositories",
                                               cli_text(stage, "repos"), "from",
-                                              json_member_string(stage, "from"), "gates", gates));
+                                              stage_document_from(stage), "gates", gates));
+        if (json_array_size(json_object_get(stage, "from")) > 1) {
+            json_t *others = json_copy(json_object_get(stage, "from"));
+
+            json_array_remove(others, 0);
+            json_object_set_new(json_array_get(list, json_array_size(list) - 1), "also_from",
+                                others);
+        }
     }
+}
+
+static void sources_cell(struct cli_table *table, const json_t *stage)
+{
+    json_t *names = json_pack("[s]", cli_text_or(stage, "from", "-"));
+
+    json_array_extend(names, json_object_get(stage, "also_from"));
+    cli_cell_list(table, names);
+    json_decref(names);
 }
 
 static int run_list(const struct cli_args *args)
@@ -54,7 +71,7 @@ static int run_list(const struct cli_args *args)
         {"STAGE", "name"},
         {"PIPELINE", "pipeline"},
         {"REPOSITORIES", "repositories"},
-        {"FROM", "from", .absent = "-", .is_minor = true},
+        {"FROM", NULL, sources_cell, .is_minor = true},
         {"GATES", "gates", cli_cell_list, .blank = "-"},
         {0},
     };

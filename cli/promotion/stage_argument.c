@@ -9,6 +9,7 @@
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
 #include "store/catalog/name.h"
 
 #include <inttypes.h>
@@ -167,7 +168,9 @@ static int take_next(const struct place *place, char to[CLI_NAME_MAX])
 
     json_array_foreach(stages_of(place->pipeline), i, stage)
     {
-        if (strcmp(cli_text(stage, "from"), from) == 0) {
+        const char *source = stage_document_from(stage);
+
+        if (source != NULL && strcmp(source, from) == 0) {
             json_array_append(names, json_object_get(stage, "name"));
         }
     }

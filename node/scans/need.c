@@ -4,6 +4,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "promotion/evidence/scan_gaps.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
+#include "promotion/policy_load.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -12,7 +15,6 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
-#include "store/catalog/stage_rules.h"
 
 #include <string.h>
 
@@ -164,20 +166,21 @@ bool scan_need_for(const struct scan_context *context, const struct scan_image *
 
 enum scan_reason scan_reason_of_tags(struct catalog_txn *txn, struct bytes repository)
 {
-    struct bytes last = BYTES_NONE;
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = NULL;
     struct write_rule own;
-    struct stage_rule rule;
+    bool is_production;
 
     catalog_write_rule(txn, repository, &own);
     if (own.stage.size == 0) {
         return SCAN_REASON_OLD;
     }
-    STAGE_RULE_FOR_EACH (rule, txn) {
-        if (rule.stage.size > 0 && bytes_equal(rule.pipeline, own.pipeline)) {
-            last = rule.stage;
-        }
+    if (policy_load(txn, own.pipeline, &pipeline, NULL) == OK) {
+        stage = pipeline_stage(pipeline, own.stage);
     }
-    return bytes_equal(last, own.stage) ? SCAN_REASON_PRODUCTION : SCAN_REASON_STAGE;
+    is_production = stage == NULL || stage_is_final(pipeline, stage);
+    pipeline_release(pipeline);
+    return is_production ? SCAN_REASON_PRODUCTION : SCAN_REASON_STAGE;
 }
 
 static enum scan_reason use_of(const struct scan_context *context, struct bytes repository,

@@ -259,7 +259,7 @@ void scan_roster_survey(const struct scan_desk *desk, size_t work)
         if (!bytes_equal(repository, table_key_view(&judged))) {
             judged = key_of_name(repository);
             is_covered = scanner_covers(desk->txn, &desk->scanner, repository);
-            of_tags = scan_reason_of_tags(desk->txn, repository);
+            of_tags = is_covered ? scan_reason_of_tags(desk->txn, repository) : SCAN_REASON_OLD;
         }
         if (is_covered) {
             done += scan_needs_each(&context, repository, of_tags, &digest, survey_offer_cb, &copy);

@@ -64,6 +64,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 static const struct gate *nearest(const struct gate_input *input, struct gate_outcome *best)
 {
     const struct gate *gate = input->gate->parts;
+    uint64_t awaited = 0;
     size_t i;
 
     for (i = 0; i < input->gate->n_parts; i++) {
@@ -72,11 +73,13 @@ static const struct gate *nearest(const struct gate_input *input, struct gate_ou
 
         part.gate = &input->gate->parts[i];
         gate_answer(&part, &outcome);
+        awaited = awaited != 0 ? awaited : outcome.awaited_repository;
         if (i == 0 || outcome.result < best->result) {
             *best = outcome;
             gate = part.gate;
         }
     }
+    best->awaited_repository = awaited;
     return gate;
 }
 
@@ -89,6 +92,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     out->result = best.result;
     out->code = best.code;
     out->ready_ms = best.ready_ms;
+    out->awaited_repository = best.awaited_repository;
     memcpy(out->evidence, best.evidence, sizeof out->evidence);
     out->n_evidence = best.n_evidence;
     out->is_for_people = best.is_for_people;

@@ -70,6 +70,7 @@ struct gate_kind {
     bool is_for_people;         /* Pending means that people have to decide. */
     bool is_about_newness;      /* By default left out of rollbacks. */
     bool is_about_evidence;     /* Reads findings: attached evidence has to be verified first. */
+    bool sees_all_kinds;        /* decide() gets the artifacts outside of "appliesTo" as well. */
     /* Fill gate->settings (one allocation, freed with free()), or leave it NULL. Set gate->level if
      * the gate uses members that older versions do not know. The names of all members were checked.
      * ERROR_INVALID with a sentence that begins with the place. */
@@ -97,6 +98,7 @@ struct gate_kind {
     X(approvals)                                                                                   \
     X(attestation)                                                                                 \
     X(base_image)                                                                                  \
+    X(chart_images)                                                                                \
     X(checklist)                                                                                   \
     X(drill)                                                                                       \
     X(human_review)                                                                                \

@@ -165,7 +165,8 @@ unsigned gate_kinds_level(void)
  * the promotion for themselves. */
 static bool sees_only_its_kinds(const struct gate *gate)
 {
-    return gate->applies_to != NULL && !gate->kind->is_for_people && gate->n_parts == 0;
+    return gate->applies_to != NULL && !gate->kind->is_for_people && !gate->kind->sees_all_kinds &&
+           gate->n_parts == 0;
 }
 
 static void pass_over(const struct gate *gate, struct gate_outcome *out)

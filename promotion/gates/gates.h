@@ -27,6 +27,8 @@ struct gate_outcome {
     char text[GATE_TEXT_SIZE]; /* A sentence with the actual and the required state. */
     char next[GATE_NEXT_SIZE]; /* The next step; "" if it passes. */
     uint64_t ready_ms;         /* The time when it passes by itself; 0: not by time alone. */
+    /* The change_head() of another repository whose changes may let it pass, or 0. Not stored. */
+    uint64_t awaited_repository;
     /* The evidence for the outcome, for receipts. */
     struct digest evidence[GATE_EVIDENCE_MAX];
     size_t n_evidence;

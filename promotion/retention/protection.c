@@ -7,6 +7,7 @@
 #include "promotion/holds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/attachment.h"
 #include "promotion/retention/explain.h"
@@ -38,14 +39,6 @@
 #define HOLD_DEPTH_BEFORE 1u
 
 /* --- the repository --------------------------------------------------------------------------- */
-
-static bool comes_after(const struct stage *stage, const struct stage *earlier)
-{
-    while (stage != NULL && stage->from != earlier) {
-        stage = stage->from;
-    }
-    return stage != NULL;
-}
 
 /* The time of the oldest promotion that is kept for rollbacks. They are counted in each repository,
  * since others of the stage may get hundreds while this one gets none. 0: all are kept, also while
@@ -272,7 +265,7 @@ static bool find_later_stage(const struct protection *protection, const struct d
         for (size_t i = 0; i < protection->pipeline->n_stages; i++) {
             const struct stage *stage = &protection->pipeline->stages[i];
 
-            if (comes_after(stage, protection->stage) &&
+            if (stage_comes_after(stage, protection->stage) &&
                 repository_pattern_match(&stage->repos, repository, &capture) &&
                 catalog_manifest(protection->txn, repository, digest, &manifest) == OK) {
                 explain(why, "it is in the stage %s as " BYTES_FMT, stage->name,

@@ -12,6 +12,7 @@
 #include "promotion/record/signing_key.h"
 #include "promotion/record/statuses.h"
 #include "promotion/webhook.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/origins.h"
 #include "tests/lib/registry_scan_fixture.h"
 
@@ -340,6 +341,41 @@ static void pushed_by_job(struct trial *trial)
     annotated_as(trial, "", true);
 }
 
+static void chart_as(struct trial *trial, const char *annotations)
+{
+    struct manifest_put put = fixture_put_of(WEB, "web");
+
+    put.artifact_type = text_of(ARTIFACT_CHART);
+    put.annotations = text_of(annotations);
+    push(trial, &put, false);
+}
+
+/* The promotion has only one artifact, so the chart declares itself. */
+static void chart_complete(struct trial *trial)
+{
+    chart_as(trial, "{\"images\":\"- image: " WEB ":1.0\"}");
+}
+
+static void chart_in_part(struct trial *trial)
+{
+    chart_as(trial, "{\"images\":\"- image: " WEB ":1.0\\n- image: " WEB ":2.0\"}");
+}
+
+static void chart_bare(struct trial *trial)
+{
+    chart_as(trial, "");
+}
+
+static void chart_cut(struct trial *trial)
+{
+    chart_as(trial, ANNOTATIONS_LEFT_OUT);
+}
+
+static void chart_unreadable(struct trial *trial)
+{
+    chart_as(trial, "{\"images\":\"- image: " WEB ":1.0\\n- name: api\"}");
+}
+
 static void based(struct trial *trial)
 {
     (void)runnable_image(&trial->fixture, "base/debian", "debian", "12");
@@ -493,6 +529,9 @@ static const struct row rows[] = {
      SIGNED("ATTESTATION_MISSING", "ATTESTATION_MISSING", "ATTESTATION_DENIED"), "t", "\"predicate\":{}"},
     {"base-image", HOUR ",\"bases\":[\"base/debian\"]", based,
      {{attestation_alone, "BASE_UNKNOWN"}, {base_replaced, "BASE_OUTDATED"}, {one_platform, "BASE_UNKNOWN"}, WHOLE, WHOLE}},
+    {"chart-images", "\"allowEmpty\":true", chart_complete,
+     {{chart_bare, "CHART_IMAGES_UNDECLARED"}, COMPUTED, {chart_in_part, "CHART_IMAGE_MISSING"},
+      {chart_cut, "CHART_IMAGES_UNREADABLE"}, {chart_unreadable, "CHART_IMAGES_UNREADABLE"}}},
     {"checklist", "\"questions\":[{\"id\":\"a\",\"text\":\"?\",\"answer\":\"CHG-#\"},{\"id\":\"b\",\"text\":\"?\"}]", answered,
      {{bare, "ANSWER_MISSING"}, {NULL, "answers belong to one request"}, {answered_in_part, "ANSWER_MISSING"},
       {answer_cut, "ANSWER_DENIED"}, {answers_unreadable, "ANSWER_MISSING"}}},

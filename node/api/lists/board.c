@@ -16,6 +16,7 @@
 #include "promotion/holds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
@@ -278,6 +279,7 @@ static json_t *stages_json(struct board *board)
         json_array_append_new(list, json_pack("{s:s, s:s?, s:o}", "name", stage->name, "from",
                                               stage->from != NULL ? stage->from->name : NULL,
                                               "freezes", freezes_json(board, stage, now_ms)));
+        stage_add_also_from(stage, json_array_get(list, i));
     }
     return list;
 }

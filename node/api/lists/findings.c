@@ -21,6 +21,7 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
@@ -87,29 +88,12 @@ static json_t *text_or_null(struct bytes text)
     return text.size > 0 ? json_of_text(text) : json_null();
 }
 
-/* The number of promotions from the stage to the end of its pipeline, by the longest way. */
-static unsigned stages_after(const struct pipeline *pipeline, const struct stage *stage)
-{
-    unsigned most = 0;
-
-    for (size_t i = 0; i < pipeline->n_stages; i++) {
-        const struct stage *other = &pipeline->stages[i];
-        unsigned n = 0;
-
-        for (; other != NULL && other != stage && n < STAGES_MAX; other = other->from) {
-            n++;
-        }
-        most = other == stage && n > most ? n : most;
-    }
-    return most;
-}
-
 /* The lower, the more urgent: what is in a last stage and runs, what is in one, what runs; then by
  * the way to a last stage, and at the end what has no tag. */
 static unsigned rank_of(const struct pipeline *pipeline, const struct stage *stage, bool has_tags,
                         bool is_running)
 {
-    unsigned way = stage != NULL ? stages_after(pipeline, stage) : STAGES_MAX;
+    unsigned way = stage != NULL ? stage_steps_to_end(pipeline, stage) : STAGES_MAX;
 
     if (is_running) {
         return way == 0 ? 0 : 2;

@@ -16,6 +16,7 @@
 #include "node/http/remote_name.h"
 #include "promotion/candidate.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
@@ -119,6 +120,7 @@ static json_t *view_candidate(const struct access_view *access, struct catalog_t
     }
     for (i = 0; i < pipeline->n_stages; i++) {
         json_array_append_new(stages, view_stage(&residence, &pipeline->stages[i]));
+        stage_add_also_from(&pipeline->stages[i], json_array_get(stages, i));
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_of_digest(&candidate->id), "name",
                      json_of_text(candidate->name), "by", json_of_text(candidate->actor), "time",

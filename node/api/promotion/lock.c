@@ -15,6 +15,8 @@
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 
 #include <stdlib.h>
@@ -42,6 +44,7 @@ struct lock {
     enum lock_format format;
     struct bytes wanted; /* A tag; empty: the newest. */
     struct bytes registry;
+    bool omits_charts;
     struct locked *images;
     size_t n, capacity;
     uint64_t max;
@@ -61,6 +64,14 @@ static struct bytes short_name(const struct stage *stage, struct bytes repositor
     return bytes_slice(repository, i, repository.size);
 }
 
+static bool is_chart(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
+{
+    struct manifest_record manifest;
+
+    return catalog_manifest(txn, repository, digest, &manifest) == OK &&
+           artifact_is_taken_as(&manifest, BYTES_LITERAL("chart")) && !artifact_may_run(&manifest);
+}
+
 static void find_images(struct api_call *call, struct lock *lock)
 {
     struct bytes repository = BYTES_NONE;
@@ -76,7 +87,8 @@ static void find_images(struct api_call *call, struct lock *lock)
             is_listed = false;
         }
         if (!is_visible || (lock->wanted.size > 0 && !bytes_equal(lock->wanted, interval->tag)) ||
-            (is_listed && lock->images[lock->n - 1].from_ms >= interval->from_ms)) {
+            (is_listed && lock->images[lock->n - 1].from_ms >= interval->from_ms) ||
+            (lock->omits_charts && is_chart(call->txn, repository, &interval->digest))) {
             continue;
         }
         if (!is_listed && lock->n == lock->max) {
@@ -224,6 +236,8 @@ static enum error read_query(struct api_call *call, struct lock *lock)
         return fail(call->why, ERROR_INVALID, "format must be json, env, kustomize or helm");
     }
     lock->format = (enum lock_format)i;
+    /* The Helm format is a file of values for a chart, which is not one of its own images. */
+    lock->omits_charts = lock->format == LOCK_HELM || query_is(call->exchange, "charts", "false");
     if (!exchange_query(call->exchange, "registry", 0, &lock->registry)) {
         lock->registry = exchange_header(call->exchange, "Host");
     }

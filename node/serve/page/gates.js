@@ -10,6 +10,7 @@ const DEMANDS = {
     approvals: ({rules}) => rules.map(({min = 1}) => count(min, 'approval')).join(' and '),
     attestation: 'attestation',
     'base-image': 'approved base image',
+    'chart-images': 'images of charts',
     checklist: 'checklist',
     drill: 'recent drill',
     'human-review': 'signed review',
@@ -54,15 +55,25 @@ export function isEnforced({mode = 'enforce'}) {
 }
 
 /**
+ * The stages that an image must be in before it enters this one. Images are copied from the first.
+ * @param {{from?: string | string[]}} rules the stage, as in the document
+ * @returns {string[]}
+ */
+export function sourcesOf({from = []}) {
+    return typeof from === 'string' ? [from] : from;
+}
+
+/**
  * How images get into a stage: "Gates: signature, 2 approvals".
- * @param {{write?: string, from?: string, gates?: any[]}} rules the stage, as in the document
+ * @param {{write?: string, from?: string | string[], gates?: any[]}} rules the stage, as in the document
  */
 export function stageDemands({write, from, gates = []}) {
     const demands = [...new Set(gates.filter(isEnforced).map(gateDemand))];
+    const sources = sourcesOf({from});
 
     if (demands.length > 0) {
-        return `Gates: ${demands.join(', ')}`;
+        return `Gates: ${sources.length > 1 ? `in ${sources.join(' and ')}, ` : ''}${demands.join(', ')}`;
     }
     return {open: 'Open to pushes', remote: 'Cache of another registry'}[write ?? ''] ??
-        (from ? `Promoted from ${from}` : 'Closed to pushes');
+        (from ? `Promoted from ${sources.join(' and ')}` : 'Closed to pushes');
 }

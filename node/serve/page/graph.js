@@ -1,7 +1,8 @@
 /* A pipeline as a graph: its stages with their versions, and between them the gates with the promotions that they hold.
  *
- * A stage has one stage before it at most, so the graph is a tree, or several. It is made of nested lists, which
- * graph.css lays out from left to right, or from top to bottom on a phone. */
+ * A stage is drawn after the first stage in its "from", and any others are listed with its gates. So the graph is a
+ * tree, or several. It is made of nested lists, which graph.css lays out from left to right, or from top to bottom on
+ * a phone. */
 
 import {address, link} from './addresses.js';
 import {frozen, movingFirst} from './board.js';
@@ -10,7 +11,7 @@ import {isClosed, namesOf} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
-import {gateDemand, isEnforced} from './gates.js';
+import {gateDemand, isEnforced, sourcesOf} from './gates.js';
 import {versionLines} from './versions.js';
 
 const GRAPH_IMAGES = 8;
@@ -44,7 +45,7 @@ export async function loadGraph(name, q) {
  */
 export function drawGraph(rules, graph, place) {
     const branches = (from) => {
-        const next = rules.stages.filter((one) => (one.from ?? null) === from);
+        const next = rules.stages.filter((one) => (sourcesOf(one)[0] ?? null) === from);
 
         return next.length > 0 && h('ul', {'aria-label': from ? `After ${from}` : 'Stages'}, next.map((one) =>
             h('li', {}, from && gatesBefore(one, graph.open.filter(({to}) => to === one.name)),
@@ -72,14 +73,18 @@ function stageCard(pipelineName, rules, {stages, rows}) {
 }
 
 /* open: the promotions into the stage. Those that none of its own gates holds come last: a freeze may hold them. */
-function gatesBefore({name, auto, gates = []}, open) {
+function gatesBefore({name, from, auto, gates = []}, open) {
+    const sources = sourcesOf({from}), hasSeveral = sources.length > 1;
     const heldBy = (id) => open.flatMap((one) => one.closed.filter(({gate}) => gate === id)
         .map((held) => ({...one, ...held})));
-    const others = open.filter(({closed}) => !closed.some(({gate}) => gates.some(({id}) => id === gate)));
+    const others = open.filter(({closed}) => !closed.some(({gate}) => (hasSeveral && gate === 'sources') ||
+        gates.some(({id}) => id === gate)));
 
     return h('div', {class: 'graph-edge'}, h('ul', {'aria-label': `Gates before ${name}`},
         auto && h('li', {class: 'soft'}, 'Requested automatically'),
-        gates.length === 0 && h('li', {class: 'soft'}, 'No gates'),
+        hasSeveral && h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, `in ${sources.join(' and ')}`)),
+            heldLinks(heldBy('sources'))),
+        gates.length === 0 && !hasSeveral && h('li', {class: 'soft'}, 'No gates'),
         gates.map((gate) => h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, gateDemand(gate)), ' ',
             h('span', {class: 'soft'}, gate.id, !isEnforced(gate) && ` (${gate.mode})`)),
             heldLinks(heldBy(gate.id)))),

@@ -10,6 +10,7 @@ import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
 import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, minute, moment, short} from './formats.js';
+import {sourcesOf} from './gates.js';
 import {HEADLINES} from './promotion.js';
 import {findRepository, isOfEvidence, lastName, referenceLink, repositoryPath, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
@@ -133,7 +134,8 @@ export function stagesAfter(pipelines, about) {
         return target.replace(/\*+/, () => name.slice(prefix.length, name.length - suffix.length));
     };
 
-    return (policy ? policy.stages : []).filter((one) => one.from === about.stage && one.write === 'promotion-only')
+    return (policy ? policy.stages : [])
+        .filter((one) => sourcesOf(one)[0] === about.stage && one.write === 'promotion-only')
         .map((one) => ({pipeline: about.pipeline, stage: one.name, targetOf: mapTo(one.repos)}));
 }
 

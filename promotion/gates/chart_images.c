@@ -1,0 +1,415 @@
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text/document.h"
+#include "promotion/gates/chart_list.h"
+#include "promotion/gates/gate.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gates.h"
+#include "promotion/gates/scope.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/image_walk.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/changes.h"
+#include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
+
+#include <stdio.h>
+
+/* "chart-images": each image that a Helm chart declares is in the target stage, or in the same
+ * promotion. Charts declare images in annotations of Chart.yaml, which Helm copies into the
+ * manifest from version 3.12 on.
+ *
+ * Readers of a promotion may lack permission for the repositories of those images. So a text quotes
+ * only the chart, and names the chart's repository, by which it is hidden together with the chart.
+ * It is the same whether a repository, a tag or a digest is missing. */
+
+#define CHARTS_MAX           PROMOTION_ITEMS_MAX
+#define IMAGES_MAX           10000u /* Of all charts in a promotion. */
+#define ANNOTATIONS_READ_MAX (1024u * 1024)
+#define FULL_NAME_MAX        512u
+/* Helm sets this annotation whenever it copies those of Chart.yaml. */
+#define TITLE "org.opencontainers.image.title"
+
+/* The annotations of Artifact Hub, of Helm's proposal HIP-15, and of Bitnami. */
+static const char *const list_names[] = {"artifacthub.io/images", "helm.sh/images", "images"};
+
+struct chart_settings {
+    const json_t *registries; /* The hosts by which charts refer to this registry, or NULL. */
+    const json_t *external;   /* Globs of images that need not be in the stage, or NULL. */
+    bool allows_empty;
+    struct repository_pattern stages[STAGES_MAX];
+    size_t n_stages;
+};
+
+static enum error check_lists(const struct chart_settings *settings, const char *place,
+                              struct reason *why)
+{
+    for (size_t i = 0; i < json_array_size(settings->registries); i++) {
+        const json_t *host = json_array_get(settings->registries, i);
+
+        if (!chart_host_is_valid(json_bytes(host))) {
+            return fail(why, ERROR_INVALID,
+                        "%s: registries: \"%.64s\" is not a valid host; write it as in a chart's "
+                        "images, such as registry.example or registry.example:5000",
+                        place, json_string_value(host));
+        }
+    }
+    for (size_t i = 0; i < json_array_size(settings->external); i++) {
+        const json_t *pattern = json_array_get(settings->external, i);
+        struct bytes glob = json_bytes(pattern);
+        ptrdiff_t slash = bytes_find(glob, '/');
+        struct bytes host = slash >= 0 ? bytes_slice(glob, 0, (size_t)slash) : glob;
+        struct bytes name = bytes_slice(glob, host.size, glob.size);
+
+        if (glob.size > NAME_MAX_SIZE || name.size < 2 || bytes_find(name, ':') >= 0 ||
+            bytes_find(name, '@') >= 0 ||
+            (bytes_find(host, '*') < 0 && !chart_host_is_valid(host))) {
+            return fail(why, ERROR_INVALID,
+                        "%s: external: \"%.64s\" is not a valid pattern; write a host and a name "
+                        "without a tag, such as docker.io/library/redis or quay.io/prometheus/*",
+                        place, json_string_value(pattern));
+        }
+    }
+    return OK;
+}
+
+static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
+{
+    struct chart_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    const json_t *stages = json_object_get(document->pipeline, "stages");
+    enum error error = document_list(document->object, document->place, "registries", "hosts",
+                                     &settings->registries, why);
+
+    if (error == OK) {
+        error = document_list(document->object, document->place, "external", "patterns of images",
+                              &settings->external, why);
+    }
+    if (error == OK) {
+        error = document_bool(document->object, document->place, "allowEmpty",
+                              &settings->allows_empty, why);
+    }
+    /* The parser of the stages reports an invalid pattern. */
+    for (size_t i = 0; i < json_array_size(stages) && i < STAGES_MAX; i++) {
+        struct bytes text = json_member_bytes(json_array_get(stages, i), "repos");
+        struct reason ignored;
+
+        settings->n_stages +=
+            repository_pattern_parse(text, &settings->stages[settings->n_stages], &ignored) == OK;
+    }
+    return error != OK ? error : check_lists(settings, document->place, why);
+}
+
+/* --- finding an image ------------------------------------------------------------------------- */
+
+/* Appends the image's repository in the target stage. Returns false if it belongs to no stage. */
+static bool map_to_target(const struct gate_input *input, const struct chart_image *image,
+                          struct buffer *out)
+{
+    const struct chart_settings *settings = input->gate->settings;
+    const struct repository_pattern *target = &input->stage->repos;
+    bool is_ours = image->host.size == 0;
+    struct bytes capture;
+    struct reason why;
+
+    for (size_t i = 0; i < json_array_size(settings->registries); i++) {
+        is_ours |= bytes_equal(image->host, json_bytes(json_array_get(settings->registries, i)));
+    }
+    for (size_t i = 0; i < settings->n_stages && is_ours; i++) {
+        const struct repository_pattern *stage = &settings->stages[i];
+
+        if (repository_pattern_match(stage, image->name, &capture)) {
+            return stage->wildcard == target->wildcard &&
+                   repository_pattern_map(stage, target, image->name, out, &why) == OK;
+        }
+    }
+    return false;
+}
+
+/* Patterns match the name that a container engine would pull, such as docker.io/library/redis. */
+static bool is_external(const struct chart_settings *settings, const struct chart_image *image)
+{
+    struct bytes host = image->host.size > 0 ? image->host : BYTES_LITERAL("docker.io");
+    bool is_official = bytes_equal_string(host, "docker.io") && bytes_find(image->name, '/') < 0;
+    char name[FULL_NAME_MAX];
+
+    snprintf(name, sizeof name, "%.*s/%s%.*s", BYTES_ARG(host), is_official ? "library/" : "",
+             BYTES_ARG(image->name));
+    for (size_t i = 0; i < json_array_size(settings->external); i++) {
+        if (repository_glob_match(json_bytes(json_array_get(settings->external, i)),
+                                  bytes_of_string(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Attachments enter a stage without passing its gates as images, so they are not accepted. Neither
+ * is a manifest without a tag that an index lists, because that index may be an attachment. */
+static bool has_digest(struct catalog_txn *txn, struct bytes repository,
+                       const struct digest *digest)
+{
+    struct manifest_record manifest;
+    bool is_attached = false;
+    struct bytes tag;
+
+    if (catalog_manifest(txn, repository, digest, &manifest) != OK) {
+        return false;
+    }
+    TAG_OF_FOR_EACH (tag, txn, repository, digest) {
+        if (!attachment_tag_is(tag)) {
+            return true;
+        }
+        is_attached = true;
+    }
+    return !is_attached && manifest.subject.algorithm == 0 &&
+           !catalog_is_referred(txn, repository, digest);
+}
+
+static bool sets_tag(const struct promotion_item *item, struct bytes tag)
+{
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (bytes_equal(item->tags[i].name, tag)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if the repository will have the image after the commit. As in container engines, a
+ * digest takes precedence over a tag, and the default tag is "latest". */
+static bool will_have(const struct gate_input *input, struct bytes repository,
+                      const struct chart_image *image)
+{
+    struct bytes tag = image->tag.size > 0 ? image->tag : BYTES_LITERAL("latest");
+    bool is_by_digest = image->digest.algorithm != 0;
+    struct tag_record record;
+
+    for (size_t i = 0; i < input->promotion->n_items; i++) {
+        const struct promotion_item *item = &input->promotion->items[i];
+
+        if (bytes_equal(item->target, repository) &&
+            (is_by_digest ? digest_equal(&item->root, &image->digest) : sets_tag(item, tag))) {
+            return true;
+        }
+    }
+    if (is_by_digest) {
+        return has_digest(input->txn, repository, &image->digest);
+    }
+    return !attachment_tag_is(tag) && catalog_tag(input->txn, repository, tag, &record) == OK;
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+/* The outcome reports the first failure, or else the first image that is missing. */
+struct chart_walk {
+    const struct gate_input *input;
+    const struct chart_settings *settings;
+    struct gate_outcome *out;
+    struct bytes chart; /* The repository of the current chart. */
+    size_t n_charts, n_images, n_external, n_missing, n_empty;
+};
+
+static void refuse_too_many(const struct chart_walk *walk)
+{
+    struct gate_outcome *out = walk->out;
+
+    gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
+    snprintf(out->text, sizeof out->text,
+             "the promotion has more than %d charts, or they declare more than %u images",
+             CHARTS_MAX, IMAGES_MAX);
+    snprintf(out->next, sizeof out->next, "split the promotion");
+}
+
+static void refuse_foreign(const struct chart_walk *walk, const struct chart_image *image)
+{
+    struct gate_outcome *out = walk->out;
+
+    gate_refuse(out, GATE_FAIL, "CHART_IMAGE_FOREIGN");
+    snprintf(out->text, sizeof out->text,
+             "the chart %.*s declares %.*s, which is not an image of this pipeline",
+             BYTES_ARG(walk->chart), BYTES_ARG(image->text));
+    snprintf(out->next, sizeof out->next,
+             "if the image's host is this registry, add the host to the gate's registries; to "
+             "allow an image from outside the pipeline, add a pattern to the gate's external");
+}
+
+static void await_image(const struct chart_walk *walk, const struct chart_image *image,
+                        struct bytes repository)
+{
+    struct gate_outcome *out = walk->out;
+
+    gate_refuse(out, GATE_PENDING, "CHART_IMAGE_MISSING");
+    out->awaited_repository = change_head(repository);
+    snprintf(out->text, sizeof out->text,
+             "the chart %.*s declares %.*s, which is neither in stage %s nor in this promotion",
+             BYTES_ARG(walk->chart), BYTES_ARG(image->text), walk->input->stage->name);
+    snprintf(out->next, sizeof out->next,
+             "promote the chart's images to stage %s; this promotion then continues automatically",
+             walk->input->stage->name);
+}
+
+static void visit_image(void *data, const struct chart_image *image)
+{
+    struct chart_walk *walk = data;
+    struct buffer target;
+
+    if (walk->out->result == GATE_FAIL) {
+        return;
+    }
+    buffer_init(&target, NAME_MAX_SIZE);
+    if (++walk->n_images > IMAGES_MAX) {
+        refuse_too_many(walk);
+    } else if (map_to_target(walk->input, image, &target)) {
+        if (!will_have(walk->input, buffer_view(&target), image) && walk->n_missing++ == 0) {
+            await_image(walk, image, buffer_view(&target));
+        }
+    } else if (is_external(walk->settings, image)) {
+        walk->n_external++;
+    } else {
+        refuse_foreign(walk, image);
+    }
+    buffer_release(&target);
+}
+
+static void read_list(struct chart_walk *walk, const char *name, const json_t *list)
+{
+    struct gate_outcome *out = walk->out;
+    size_t line = json_is_string(list) ? chart_list_read(json_bytes(list), visit_image, walk) : 1;
+
+    if (line > 0 && out->result != GATE_FAIL) {
+        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
+        snprintf(out->text, sizeof out->text,
+                 "the chart %.*s has an error in line %zu of its annotation %s",
+                 BYTES_ARG(walk->chart), line, name);
+        snprintf(out->next, sizeof out->next,
+                 "write the annotation as a YAML block list in which each entry has one line "
+                 "\"image: REFERENCE\", then push and promote the chart again");
+    }
+}
+
+/* Without the title, the manifest does not show what Chart.yaml declares. */
+static void check_empty(struct chart_walk *walk, bool has_title)
+{
+    struct gate_outcome *out = walk->out;
+
+    if (has_title && walk->settings->allows_empty) {
+        walk->n_empty++;
+        return;
+    }
+    gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNDECLARED");
+    snprintf(out->text, sizeof out->text, "the chart %.*s %s", BYTES_ARG(walk->chart),
+             has_title ? "declares no images"
+                       : "was pushed without the annotations of its Chart.yaml");
+    snprintf(out->next, sizeof out->next, "%s",
+             has_title ? "list its images in the annotation artifacthub.io/images of Chart.yaml; "
+                         "for charts without images, set allow_empty in the gate"
+                       : "push the chart with Helm 3.12 or later, and promote it again");
+}
+
+static void check_chart(struct chart_walk *walk, struct bytes text)
+{
+    struct gate_outcome *out = walk->out;
+    size_t n_before = walk->n_images;
+    json_t *annotations = NULL;
+
+    if (text.size > 0 && (json_parse(text, ANNOTATIONS_READ_MAX, &annotations, NULL) != OK ||
+                          !json_is_object(annotations))) {
+        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
+        snprintf(out->text, sizeof out->text,
+                 "the annotations of the chart %.*s are too large or cannot be read",
+                 BYTES_ARG(walk->chart));
+        snprintf(out->next, sizeof out->next,
+                 "shorten the annotations in Chart.yaml, then push and promote the chart again");
+    }
+    for (size_t i = 0; i < sizeof list_names / sizeof list_names[0]; i++) {
+        const json_t *list = json_object_get(annotations, list_names[i]);
+
+        if (list != NULL) {
+            read_list(walk, list_names[i], list);
+        }
+    }
+    if (out->result != GATE_FAIL && walk->n_images == n_before) {
+        check_empty(walk, json_object_get(annotations, TITLE) != NULL);
+    }
+    json_decref(annotations);
+}
+
+static void visit_manifest(void *data, const struct image_manifest *manifest)
+{
+    struct chart_walk *walk = data;
+
+    if (walk->out->result == GATE_FAIL || manifest->is_index ||
+        !(artifact_is_taken_as(manifest->record, BYTES_LITERAL("chart")) ||
+          (artifact_has_unknown_config(manifest->record) && !image_is_attestation(manifest)))) {
+        return;
+    }
+    if (++walk->n_charts > CHARTS_MAX) {
+        refuse_too_many(walk);
+    } else {
+        check_chart(walk, manifest->record->annotations);
+    }
+}
+
+static void conclude(const struct chart_walk *walk)
+{
+    struct gate_outcome *out = walk->out;
+    size_t used = strlen(out->text);
+
+    if (out->result == GATE_PENDING && walk->n_missing > 1) {
+        snprintf(out->text + used, sizeof out->text - used, " (%zu declared images are missing)",
+                 walk->n_missing);
+    } else if (out->result == GATE_PASS && walk->n_charts == 0) {
+        out->code = GATE_NOT_APPLICABLE;
+        snprintf(out->text, sizeof out->text, "nothing was checked: the promotion has no chart");
+    } else if (out->result == GATE_PASS) {
+        used = (size_t)snprintf(out->text, sizeof out->text,
+                                "declared images in stage %s or in this promotion: %zu",
+                                walk->input->stage->name, walk->n_images - walk->n_external);
+        if (walk->n_external > 0) {
+            used += (size_t)snprintf(out->text + used, sizeof out->text - used,
+                                     "; external images, which were not checked: %zu",
+                                     walk->n_external);
+        }
+        if (walk->n_empty > 0) {
+            snprintf(out->text + used, sizeof out->text - used,
+                     "; charts that declare no images: %zu", walk->n_empty);
+        }
+    }
+}
+
+static void decide(const struct gate_input *input, struct gate_outcome *out)
+{
+    struct chart_walk walk = {.input = input, .settings = input->gate->settings, .out = out};
+
+    for (size_t i = 0; i < input->promotion->n_items && out->result != GATE_FAIL; i++) {
+        const struct promotion_item *item = &input->promotion->items[i];
+
+        walk.chart = item->source;
+        if (scope_has_item(input->txn, input->gate, item) &&
+            !image_walk(input->txn, item->source, &item->root, visit_manifest, &walk)) {
+            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
+            snprintf(out->text, sizeof out->text,
+                     "%.*s is incomplete or too large, so it cannot be searched for charts",
+                     BYTES_ARG(item->source));
+            snprintf(out->next, sizeof out->next, "push it again");
+        }
+    }
+    conclude(&walk);
+}
+
+static const char *const members[] = {"registries", "external", "allowEmpty", NULL};
+
+const struct gate_kind gate_kind_chart_images = {.name = "chart-images",
+                                                 .level = LEVEL_VERIFIED,
+                                                 .members = members,
+                                                 .sees_all_kinds = true,
+                                                 .parse = parse,
+                                                 .decide = decide};

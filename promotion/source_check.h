@@ -1,0 +1,22 @@
+#ifndef PROMOTION_SOURCE_CHECK_H
+#define PROMOTION_SOURCE_CHECK_H
+
+#include <stdbool.h>
+
+/* The check "sources" of a stage with several sources: a promotion waits until each image is
+ * in all of them. It is not a gate, so no override applies to it.
+ *
+ * An image is in a stage if a tag there points to it, and no rollback has moved a tag away from it
+ * since it last got one. A rollback keeps the image's version tag, so a tag alone is not enough. */
+
+struct catalog_txn;
+struct gate_outcome;
+struct promotion;
+struct stage;
+
+/* Returns false, and leaves *out unchanged, if the check does not apply: the stage has only one
+ * source, or the promotion is a rollback or a sync, whose images have entered the stage before. */
+bool source_check(struct catalog_txn *txn, const struct stage *stage,
+                  const struct promotion *promotion, struct gate_outcome *out);
+
+#endif

@@ -1,0 +1,151 @@
+"""Promotions that wait for images elsewhere: in all stages of a list in `from`, or those that a Helm chart declares."""
+import json
+import sys
+
+import pytest
+
+import caisson
+import command
+from accounts import new_user
+from client_programs import must
+from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import conda_tool  # noqa: E402
+
+
+def regions(cluster, **more):
+    """Creates a pipeline whose stage "all" follows eu and us, and returns its name."""
+    name = new_name()
+
+    def stage(label, sources, **settings):
+        return {"name": label, "repos": f"{label}/{name}/*", "write": "promotion-only", "from": sources,
+                "tags": {"version": "semver", "channels": ["stable"]}, **settings}
+
+    return put_pipeline(cluster, {"pipeline": name, "stages": [
+        {"name": "dev", "repos": f"dev/{name}/*", "write": "open"},
+        stage("eu", "dev"), stage("us", "dev"), stage("all", ["eu", "us"], **more)]})
+
+
+def release(cluster, name, version, *stages):
+    cluster.push_image(1, f"dev/{name}/web", version, name + version)
+    for stage in stages:
+        command.run(cluster, "promote", f"dev/{name}/web:{version}", "--to", stage, "--tag", version, "--tag", "stable",
+                    "--wait", "20s")
+
+
+def open_promotions(cluster, name, auth=True):
+    return cluster.call(1, f"{PROMOTIONS}?pipeline={name}&state=open", auth=auth).json()["promotions"]
+
+
+def await_tag(cluster, repository, tag):
+    caisson.wait_until(lambda: cluster.call(1, f"/v2/{repository}/manifests/{tag}").status == 200, 10,
+                       f"{repository}:{tag} is promoted")
+
+
+def test_an_automatic_promotion_waits_for_the_other_region(cluster):
+    name = regions(cluster, auto="newest")
+    release(cluster, name, "1.0.0", "eu")
+    (waiting,) = caisson.wait_until(lambda: open_promotions(cluster, name), 10, "the automatic promotion")
+    assert "has no tag in stage us" in command.run(cluster, "why", waiting["id"], code=3)
+    release(cluster, name, "1.0.0", "us")
+    await_tag(cluster, f"all/{name}/web", "1.0.0")
+
+
+def test_an_image_that_was_rolled_back_is_not_in_the_stage(cluster):
+    name = regions(cluster)
+    for version in ("1.0.0", "2.0.0", "3.0.0"):
+        release(cluster, name, version, "eu", "us")
+    command.run(cluster, "rollback", f"us/{name}/web", "--yes", "--wait", "20s")
+    # A later release has replaced 1.0.0, and the rollback has restored 2.0.0. Both are in the stage.
+    for version in ("1.0.0", "2.0.0"):
+        command.run(cluster, "promote", f"eu/{name}/web:{version}", "--tag", "stable", "--wait", "20s")
+    assert "was rolled back in stage us" in command.run(cluster, "promote", f"eu/{name}/web:3.0.0", code=3)
+    assert "specify the image in stage eu" in command.run(cluster, "promote", f"us/{name}/web:2.0.0", "--to", "all",
+                                                          code=1)
+    release(cluster, name, "3.0.0", "us")
+    await_tag(cluster, f"all/{name}/web", "3.0.0")
+
+
+def test_a_rollback_does_not_wait_for_the_sources(cluster):
+    name = regions(cluster)
+    for version in ("1.0.0", "2.0.0"):
+        release(cluster, name, version, "eu", "us")
+        command.run(cluster, "promote", f"eu/{name}/web:{version}", "--tag", "stable", "--wait", "20s")
+    # The second rollback of us undoes the first, so 1.0.0 is no longer accepted as being there.
+    for stage in ("us", "us", "all"):
+        command.run(cluster, "rollback", f"{stage}/{name}/web", "--yes", "--wait", "20s")
+
+
+def test_from_remains_a_string_in_answers(cluster, tmp_path):
+    name = regions(cluster)
+    listed = json.loads(command.run(cluster, "stage", "list", "--pipeline", name, "-o", "json"))
+    for answer in (listed, cluster.call(1, f"/api/v1/board?pipeline={name}").json()):
+        assert [(one["from"], one.get("also_from")) for one in answer["stages"]] == [
+            (None, None), ("dev", None), ("dev", None), ("eu", ["us"])]
+    assert "eu,us" in command.run(cluster, "stage", "list", "--pipeline", name).replace(", ", ",")
+    file = tmp_path / "pipeline.yaml"
+    file.write_text(command.run(cluster, "pipeline", "show", name, "-o", "yaml"))
+    assert "from: [eu, us]" in file.read_text()
+    warnings = command.run(cluster, "config", "lint", "-f", file)
+    assert "stage all is the final stage" in warnings and "stage us is the final stage" not in warnings
+
+
+@pytest.mark.long
+def test_the_graph_shows_what_a_stage_waits_for(cluster, open_browser):
+    name = regions(cluster, gates=[{"id": "chart", "type": "chart-images"}])
+    release(cluster, name, "1.0.0", "eu")
+    command.run(cluster, "promote", f"eu/{name}/web:1.0.0", code=3)
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/board/{name}", ".board thead th", "Gates: in eu and us, images of charts")
+    page.press(".tabs a", "Graph")
+    page.until(".graph-edge li", "in eu and us web 1.0.0 not in all previous stages")
+    assert page.texts(".graph-stage h3") == ["dev", "eu", "all", "us"]
+
+
+@pytest.mark.long
+def test_a_chart_from_helm_travels_with_its_images(cluster, tmp_path):
+    try:
+        helm = conda_tool.install(*conda_tool.HELM)
+    except conda_tool.CannotRun as why:
+        pytest.skip(str(why))
+    name, host = new_name(), cluster.url(1).removeprefix("http://")
+    put_pipeline(cluster, two_stages(name, [
+        {"id": "chart", "type": "chart-images", "registries": [host], "external": ["docker.io/library/redis"]}]))
+    must(helm, "registry", "login", "--plain-http", "--username", cluster.admin[0], "--password-stdin", host,
+         home=tmp_path, text_in=cluster.admin[1])
+    (tmp_path / "shop").mkdir()
+
+    def push_chart(version, annotation=None):
+        images = (f"annotations:\n  {annotation}: |\n    - name: web\n      image: {host}/test/{name}/web:{version}\n"
+                  "      platforms:\n        - linux/amd64\n    - name: cache\n      image: \"redis:7\"\n")
+        (tmp_path / "shop" / "Chart.yaml").write_text(
+            f"apiVersion: v2\nname: shop\nversion: {version}\n{images if annotation else ''}")
+        must(helm, "package", tmp_path / "shop", "--destination", tmp_path, home=tmp_path)
+        must(helm, "push", "--plain-http", tmp_path / f"shop-{version}.tgz", f"oci://{host}/dev/{name}", home=tmp_path)
+        cluster.push_image(1, f"dev/{name}/web", version, name + version)
+        return f"dev/{name}/shop:{version}", f"dev/{name}/web:{version}"
+
+    chart, image = push_chart("1.0.0", "artifacthub.io/images")
+    assert "web:1.0.0, which is neither in stage test" in command.run(cluster, "promote", chart, code=3)
+    command.run(cluster, "promote", image, "--wait", "20s")
+    await_tag(cluster, f"test/{name}/shop", "1.0.0")
+    command.run(cluster, "promote", *push_chart("2.0.0", "helm.sh/images"), "--wait", "20s")
+
+    # A user who sees only an image of the promotion learns nothing from the chart.
+    chart, _ = push_chart("3.0.0", "images")
+    cluster.push_image(1, f"dev/{name}/api", "1", name)
+    command.run(cluster, "promote", chart, f"dev/{name}/api:1", code=3)
+    reader = new_user(cluster, name, ["pull"], f"dev/{name}/api")
+    path = f"{PROMOTIONS}/{open_promotions(cluster, name, reader)[0]['id']}"
+    assert "/web" in json.dumps(cluster.call(1, path).json())
+    hidden = json.dumps(cluster.call(1, path, auth=reader).json())
+    assert "CHART_IMAGE_MISSING" in hidden and "/web" not in hidden and "/shop" not in hidden
+    assert "declares no images" in command.run(cluster, "promote", *push_chart("4.0.0"), code=2)
+
+    lockfile = ("stage", "lockfile", "test", "--pipeline", name)
+    assert f"test/{name}/shop" in command.run(cluster, *lockfile)
+    command.run(cluster, "promote", image, "--tag", "stable", "--wait", "20s")
+    for options in ((), ("--tag", "stable", "--strict")):
+        values = command.run(cluster, *lockfile, "--format", "helm", *options)
+        assert f"test/{name}/web" in values and "shop" not in values
