@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "base/random.h"
+#include "promotion/linked.h"
 #include "promotion/plan.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
@@ -77,6 +78,24 @@ void command_promotion_create(struct buffer *out, const struct command_id *id, s
     pack_string(out, key);
     pack_digest(out, request_hash);
     pack_request(out, request);
+}
+
+void command_promotion_create_linked(struct buffer *out, const struct command_id *id,
+                                     struct bytes actor, struct bytes promotions,
+                                     const struct promotion_request *request,
+                                     const struct linked_stages *stages, struct bytes key,
+                                     const struct digest *request_hash)
+{
+    command_begin(out, COMMAND_PROMOTION_CREATE_LINKED, id, actor);
+    pack_array(out, 11);
+    pack_string(out, promotions);
+    pack_string(out, key);
+    pack_digest(out, request_hash);
+    pack_request(out, request);
+    pack_array(out, stages->n);
+    for (size_t i = 0; i < stages->n; i++) {
+        pack_string(out, stages->names[i]);
+    }
 }
 
 void command_promotion_decide(struct buffer *out, const struct command_id *id, struct bytes actor,

@@ -15,6 +15,7 @@
 
 struct command_id;
 struct digest;
+struct linked_stages;
 struct promotion_request;
 
 /* A ULID of the time and random bytes, with a NUL. */
@@ -28,6 +29,13 @@ void command_pipeline_put(struct buffer *out, const struct command_id *id, struc
 void command_promotion_create(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, const struct promotion_request *request,
                               struct bytes key, const struct digest *request_hash);
+/* The same for several stages (promotion/linked.h). promotions: one id for each stage, without
+ * separators. request->to is the first stage. The result has the id of the first promotion. */
+void command_promotion_create_linked(struct buffer *out, const struct command_id *id,
+                                     struct bytes actor, struct bytes promotions,
+                                     const struct promotion_request *request,
+                                     const struct linked_stages *stages, struct bytes key,
+                                     const struct digest *request_hash);
 /* Approve or reject. plan_hash: the hash of the plan that the user saw. */
 void command_promotion_decide(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, bool is_approval, struct bytes comment,

@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/candidate.h"
+#include "promotion/linked.h"
 #include "promotion/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
@@ -25,6 +26,7 @@
 
 /* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
  *   [[source, root or nil, tag, [tag, ...]], ...], [[target, tag, digest or nil], ...]].
+ * promotion.create-linked has one id for each stage in its first field, and appends [stage, ...].
  *
  *   check the request --> plan --> supersede others --> save it as open
  *
@@ -217,30 +219,61 @@ enum error apply_open(const struct command_context *context, const struct pipeli
     return OK;
 }
 
-static void create(const struct command_context *context, const struct promotion_request *request,
-                   struct promotion *promotion, const struct digest *request_hash,
+/* A command that creates one promotion for each of its stages. */
+struct creation {
+    struct bytes ids, key;
+    struct digest request_hash;
+    struct promotion_request request;
+    struct linked_stages stages;
+};
+
+static enum error create_one(const struct command_context *context, const struct pipeline *pipeline,
+                             const struct creation *creation, size_t index, struct reason *why)
+{
+    struct promotion_request part;
+    struct promotion promotion;
+    enum error error;
+
+    linked_request_part(pipeline, &creation->request, &creation->stages, index, &part);
+    promotion_init(&promotion, part.n_items);
+    promotion.id = linked_id(creation->ids, index);
+    promotion.key = creation->key;
+    promotion.linked = creation->stages.n > 1 ? creation->ids : BYTES_NONE;
+    promotion.requester = context->actor;
+    promotion.needs_right = context->rights.size > 0;
+    error = apply_open(context, pipeline, &part, &promotion, why);
+    if (creation->stages.n > 1 && error != OK) {
+        linked_explain(part.to, why);
+    } else if (creation->stages.n > 1) {
+        error = linked_size_check(&promotion, creation->stages.n, why);
+    }
+    promotion_release(&promotion);
+    free(part.expects);
+    return error;
+}
+
+static void create(const struct command_context *context, const struct creation *creation,
                    struct outcome *outcome)
 {
+    struct bytes first = linked_id(creation->ids, 0);
     struct pipeline *pipeline = NULL;
     struct reason why = {""};
-    enum error error = policy_load(context->txn, request->pipeline, &pipeline, &why);
+    enum error error = policy_load(context->txn, creation->request.pipeline, &pipeline, &why);
 
-    promotion->requester = context->actor;
-    promotion->needs_right = context->rights.size > 0;
-    if (error == OK) {
-        error = apply_open(context, pipeline, request, promotion, &why);
+    for (size_t i = 0; i < creation->stages.n && error == OK; i++) {
+        error = create_one(context, pipeline, creation, i, &why);
     }
     pipeline_release(pipeline);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
         return;
     }
-    if (promotion->key.size > 0) {
-        idempotency_save(context->txn, context->actor, promotion->key, context->index,
-                         promotion->id, request_hash);
+    if (creation->key.size > 0) {
+        idempotency_save(context->txn, context->actor, creation->key, context->index, first,
+                         &creation->request_hash);
     }
     FAILPOINT("promotion.after_create");
-    apply_answer(outcome, promotion->id, OK, "", "", false);
+    apply_answer(outcome, first, OK, "", "", false);
 }
 
 /* Users cannot request automatic promotions. The leader requests them for remotes, which exist only
@@ -257,24 +290,50 @@ static enum error check_request(const struct command_context *context,
     return promotion_request_check(&checked, why);
 }
 
+static bool is_stored(struct catalog_txn *txn, struct bytes id)
+{
+    struct promotion promotion;
+
+    if (promotion_load(txn, id, &promotion) != OK) {
+        return false;
+    }
+    promotion_release(&promotion);
+    return true;
+}
+
+/* Fails the outcome if the promotion, or one that is linked to it, was removed from the history. A
+ * response with only the remaining ones could report a success that never happened. */
+static bool is_in_history(struct catalog_txn *txn, struct bytes id, struct outcome *outcome)
+{
+    struct promotion promotion = {0};
+    bool is_kept = promotion_load(txn, id, &promotion) == OK;
+
+    for (size_t i = 0; is_kept && i < linked_count(promotion.linked); i++) {
+        id = linked_id(promotion.linked, i);
+        is_kept = is_stored(txn, id);
+    }
+    if (!is_kept) {
+        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
+                           "this Idempotency-Key was used for promotion %.*s, which has since been "
+                           "removed from the history: use a new key",
+                           BYTES_ARG(id));
+    }
+    promotion_release(&promotion);
+    return is_kept;
+}
+
 static bool answer_repeat(const struct command_context *context, struct bytes key,
                           const struct digest *request_hash, struct outcome *outcome)
 {
-    struct promotion promotion;
     struct digest first;
     struct bytes id;
 
     if (key.size == 0 || idempotency_find(context->txn, context->actor, key, &id, &first) != OK) {
         return false;
     }
-    if (promotion_load(context->txn, id, &promotion) != OK) {
-        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
-                           "this Idempotency-Key was used for promotion %.*s, which has since been "
-                           "removed from the history: use a new key",
-                           BYTES_ARG(id));
+    if (!is_in_history(context->txn, id, outcome)) {
         return true;
     }
-    promotion_release(&promotion);
     if (digest_equal(&first, request_hash)) {
         apply_answer(outcome, id, OK, "", "", true);
     } else {
@@ -286,37 +345,69 @@ static bool answer_repeat(const struct command_context *context, struct bytes ke
     return true;
 }
 
+static bool are_unused(struct catalog_txn *txn, struct bytes ids)
+{
+    for (size_t i = 0; i < linked_count(ids); i++) {
+        struct bytes id = linked_id(ids, i);
+
+        if (is_stored(txn, id) || linked_has(bytes_slice(ids, 0, i * PROMOTION_ID_SIZE), id)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* False: the command is malformed. The caller frees the request's lists in any case. */
+static bool read_creation(struct unpacker *in, bool is_linked, struct creation *out)
+{
+    size_t n = 1;
+
+    unpack_array_of(in, is_linked ? 11 : 10);
+    out->ids = unpack_string(in, (size_t)PROMOTION_ID_SIZE * LINKED_MAX);
+    out->key = unpack_string(in, PROMOTION_KEY_MAX);
+    unpack_digest(in, &out->request_hash);
+    read_request(in, &out->request);
+    if (is_linked) {
+        n = unpack_array(in);
+    }
+    for (out->stages.n = 0; out->stages.n < n && out->stages.n < LINKED_MAX; out->stages.n++) {
+        out->stages.names[out->stages.n] = is_linked ? unpack_string(in, PIPELINE_NAME_MAX)
+                                                     : out->request.to;
+    }
+    return unpack_end(in) == OK && n > 0 && out->ids.size == n * PROMOTION_ID_SIZE &&
+           bytes_find(out->ids, 0) < 0 && bytes_find(out->key, 0) < 0;
+}
+
+static void apply_creation(const struct command_context *context, struct unpacker *body,
+                           bool is_linked, struct outcome *outcome)
+{
+    struct creation creation = {0};
+    struct reason why = {""};
+
+    if (!read_creation(body, is_linked, &creation)) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
+    } else if (answer_repeat(context, creation.key, &creation.request_hash, outcome)) {
+        /* A repeated request or an error: the outcome is set. */
+    } else if (check_request(context, &creation.request, &why) != OK ||
+               linked_stages_check(&creation.stages, &creation.request, &why) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "%s", why.text);
+    } else if (!are_unused(context->txn, creation.ids)) {
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
+    } else {
+        create(context, &creation, outcome);
+    }
+    free(creation.request.items);
+    free(creation.request.expects);
+}
+
 void apply_promotion_create(const struct command_context *context, struct unpacker *body,
                             struct outcome *outcome)
 {
-    struct promotion_request request = {0};
-    struct promotion promotion = {0}, existing;
-    struct digest request_hash;
-    struct bytes id, key;
-    struct reason why = {""};
+    apply_creation(context, body, false, outcome);
+}
 
-    unpack_array_of(body, 10);
-    id = unpack_string(body, PROMOTION_ID_SIZE);
-    key = unpack_string(body, PROMOTION_KEY_MAX);
-    unpack_digest(body, &request_hash);
-    read_request(body, &request);
-    if (unpack_end(body) != OK || id.size != PROMOTION_ID_SIZE || bytes_find(id, 0) >= 0 ||
-        bytes_find(key, 0) >= 0) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
-    } else if (answer_repeat(context, key, &request_hash, outcome)) {
-        /* A repeated request or an error: the outcome is set. */
-    } else if (check_request(context, &request, &why) != OK) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "%s", why.text);
-    } else if (promotion_load(context->txn, id, &existing) == OK) {
-        promotion_release(&existing);
-        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
-    } else {
-        promotion_init(&promotion, request.n_items);
-        promotion.id = id;
-        promotion.key = key;
-        create(context, &request, &promotion, &request_hash, outcome);
-        promotion_release(&promotion);
-    }
-    free(request.items);
-    free(request.expects);
+void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,
+                                   struct outcome *outcome)
+{
+    apply_creation(context, body, true, outcome);
 }

@@ -8,9 +8,11 @@
 /* Creating a promotion from a request. */
 
 struct command_context;
+struct outcome;
 struct pipeline;
 struct promotion;
 struct promotion_request;
+struct unpacker;
 
 /* Check the grammar and the counts of a request. ERROR_INVALID with a sentence. */
 enum error promotion_request_check(const struct promotion_request *request,
@@ -21,6 +23,10 @@ enum error promotion_request_check(const struct promotion_request *request,
 enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
                       const struct promotion_request *request, struct promotion *promotion,
                       struct reason *why) MUST_USE;
+
+/* Applies promotion.create-linked (promotion/linked.h). */
+void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,
+                                   struct outcome *outcome);
 
 /* Details of a plan for the audit trail. */
 json_t *apply_plan_details(const struct promotion *promotion);

@@ -16,7 +16,10 @@
  * refused; the audit trail records refused approvals and rejections.
  *
  * promotion.approve: [id, approve or reject, comment, plan hash]. promotion.cancel: [id,
- * reason]. */
+ * reason].
+ *
+ * Both must write nothing before they fail, because promotion/linked_decide.c continues after a
+ * failure. */
 
 struct decision {
     const struct command_context *context;

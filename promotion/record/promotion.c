@@ -24,7 +24,7 @@
  * kept_scans.c. */
 
 #define RECORD_VERSION 3
-#define RECORD_FIELDS  26 /* And one more, true, if it needs a right. */
+#define RECORD_FIELDS  26 /* Then needs_right and linked, as far as they are set. */
 #define ITEM_FIELDS    7
 
 const char *promotion_state_name(enum promotion_state state)
@@ -166,9 +166,9 @@ static void pack_override(struct buffer *out, const struct override *override)
 
 static void pack_record(struct buffer *out, const struct promotion *p)
 {
-    size_t i;
+    size_t n_optional = p->linked.size > 0 ? 2 : p->needs_right ? 1 : 0, i;
 
-    pack_array(out, p->needs_right ? RECORD_FIELDS + 1 : RECORD_FIELDS);
+    pack_array(out, RECORD_FIELDS + n_optional);
     pack_uint(out, RECORD_VERSION);
     pack_string(out, p->pipeline);
     pack_string(out, p->from);
@@ -204,8 +204,11 @@ static void pack_record(struct buffer *out, const struct promotion *p)
     pack_string(out, p->gates);
     pack_string(out, p->answers);
     pack_digest(out, &p->candidate);
-    if (p->needs_right) {
-        pack_bool(out, true);
+    if (n_optional > 0) {
+        pack_bool(out, p->needs_right);
+    }
+    if (n_optional > 1) {
+        pack_string(out, p->linked);
     }
 }
 
@@ -331,6 +334,7 @@ enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promo
     out->answers = unpack_string(&in, ANSWERS_MAX);
     unpack_digest(&in, &out->candidate);
     out->needs_right = n > RECORD_FIELDS && unpack_bool(&in);
+    out->linked = n > RECORD_FIELDS + 1 ? unpack_string(&in, PROMOTION_RECORD_MAX) : BYTES_NONE;
     CHECK(unpack_end(&in) == OK);
     return OK;
 }

@@ -118,6 +118,9 @@ struct promotion {
     size_t n_overrides;
     struct bytes answers;    /* Answers to a checklist: a JSON object of strings, or "". */
     struct digest candidate; /* promotion/candidate.h */
+    /* If its request had several stages: the ids of all promotions of that request, including this
+     * one, without separators (promotion/linked.h). Otherwise empty. */
+    struct bytes linked;
     /* Once committed. */
     struct bytes gates; /* Their outcomes at the commit: JSON, as the API shows them. */
     uint64_t stage_revision, commit_index, committed_ms;

@@ -1,0 +1,20 @@
+#ifndef PROMOTION_LINKED_VIEW_H
+#define PROMOTION_LINKED_VIEW_H
+
+#include <jansson.h>
+
+/* The JSON document about a request for several stages (promotion/linked.h). Nodes respond with
+ * it, and the command line creates it again after it has waited. */
+
+/* Returns {"id", "state", "summary", "promotions"} for a list of at least one promotion document.
+ * id is the first promotion's. state is that of the promotion that is furthest from its commit, so
+ * it is "committed" only if all are. The flags dry_run, is_repeat and brings_nothing are set if all
+ * have them, and receipts_pending is set if any has it. Calls linked_view_update(). The caller owns
+ * the result, which shares the list. */
+json_t *linked_view(json_t *promotions);
+
+/* The documents of a list were read one after the other. Copy the state of each closed promotion
+ * to the member "linked" of the others, so that the documents agree. */
+void linked_view_update(json_t *promotions);
+
+#endif
