@@ -3628,11 +3628,11 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PromotionRequest'}}}
       responses:
         '200':
-          description: Committed
-          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
+          description: Committed, in all requested stages
+          content: {application/json: {schema: {$ref: '#/components/schemas/PromotionResponse'}}}
         '202':
           description: Open, waiting for time, people or copies
-          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/PromotionResponse'}}}
         '409': {$ref: '#/components/responses/Errors'}
         '412': {$ref: '#/components/responses/Errors'}
         '422': {$ref: '#/components/responses/Errors'}
@@ -3690,6 +3690,13 @@ paths:
                 decision: {type: string, enum: [approve, reject]}
                 comment: {type: string}
                 plan_hash: {type: string, description: Fail if the plan has changed}
+                linked:
+                  type: array
+                  maxItems: 14
+                  description: >-
+                    Linked promotions to decide in the same log entry. The response reports each result in
+                    linked_decisions. A dry run fails if any of them would be refused
+                  items: {type: object, required: [id, plan_hash], properties: {id: {type: string}, plan_hash: {type: string}}}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         '202': {$ref: '#/components/responses/Object'}
@@ -3725,9 +3732,20 @@ paths:
       tags: [Promotions]
       x-caisson-right: approve
       requestBody:
-        content: {application/json: {schema: {type: object, properties: {reason: {type: string}}}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                reason: {type: string}
+                linked:
+                  type: array
+                  maxItems: 14
+                  description: Linked promotions to cancel in the same log entry. The response reports each result in linked_decisions
+                  items: {type: object, required: [id], properties: {id: {type: string}}}
       responses:
         '200': {$ref: '#/components/responses/Object'}
+        '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/promotions/{id}/gates/{gate}:
     parameters:
@@ -5925,7 +5943,9 @@ components:
           type: string
           enum: [promote, rollback, sync]
           description: "sync: only new attachments of images that the stage already has"
-        to: {type: string}
+        to:
+          description: The target stage. A list creates one linked promotion for each stage, or none
+          oneOf: [{type: string}, {type: array, minItems: 1, maxItems: 15, items: {type: string}}]
         items:
           type: array
           minItems: 1
@@ -5947,6 +5967,17 @@ components:
           additionalProperties: {type: string}
         dry_run: {type: boolean}
         wait: {oneOf: [{type: integer, maximum: 60}, {type: string}], description: 'Seconds, or a duration such as 30s'}
+    PromotionResponse:
+      oneOf: [{$ref: '#/components/schemas/Promotion'}, {$ref: '#/components/schemas/LinkedPromotions'}]
+    LinkedPromotions:
+      type: object
+      description: The response to a request whose member "to" is a list
+      required: [state, summary, promotions]
+      properties:
+        id: {type: string, description: The id of the first promotion; absent in a dry run}
+        state: {type: string, description: The worst state of the promotions. It is committed only if all are}
+        summary: {type: string}
+        promotions: {type: array, items: {$ref: '#/components/schemas/Promotion'}, description: In the order of the request}
     Promotion:
       type: object
       required: [id, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
@@ -5980,6 +6011,29 @@ components:
         raft_index: {type: integer}
         explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
+        linked:
+          type: array
+          description: The other promotions of the same request. Present only if the request had several stages
+          items:
+            type: object
+            required: [id, to, state]
+            properties:
+              id: {type: string}
+              to: {type: string}
+              state: {type: string, enum: [open, committed, rejected, cancelled, superseded]}
+        linked_omitted: {type: integer, description: The number of linked promotions that the caller may not see or that were removed from the history}
+        linked_decisions:
+          type: array
+          description: Only in the response to a decision that lists linked promotions, with one entry for each
+          items:
+            type: object
+            required: [is_recorded, promotion]
+            properties:
+              is_recorded: {type: boolean}
+              code: {type: string, enum: [NOT_ELIGIBLE, CONFLICT]}
+              message: {type: string, description: Why the decision was not recorded}
+              promotion: {type: object, description: The linked Promotion}
+        commit_error: {type: string, description: 'Only in a response about several linked promotions: why this one could not be committed, such as a read-only target'}
         is_fetching: {type: boolean, description: "Present only while the promotion waits solely for layers from the bucket, and this node knows of no outage or full disk"}
         receipts_pending: {type: boolean, description: Present only while the stage's receipts have not been stored yet}
         you:

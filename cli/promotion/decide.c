@@ -5,6 +5,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
+#include "cli/promotion/linked.h"
 #include "cli/promotion/promotion.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -17,6 +18,7 @@
 static struct {
     const char *plan, *reason, *lifetime;
     struct cli_list gates;
+    bool is_alone;
 } given;
 
 struct decision {
@@ -49,7 +51,12 @@ static void print_state(const char *id, const json_t *promotion)
     const char *summary = cli_text(promotion, "summary");
     const char *waits = CLI_PROMOTION_WAITS(promotion);
     bool is_named = cli_promotion_is_closed(promotion);
+    char name[CLI_PROMOTION_TEXT_MAX];
 
+    if (json_object_get(promotion, "linked") != NULL) {
+        snprintf(name, sizeof name, "%s to %s", id, cli_text(promotion, "to"));
+        id = name;
+    }
     if (waits[0] != '\0') {
         cli_line("%s is %s; not passed: %s", id, state, waits);
     } else {
@@ -57,13 +64,26 @@ static void print_state(const char *id, const json_t *promotion)
     }
 }
 
-static int try_decision(const struct cli_client *client, const struct cli_call *call,
-                        const char *verb, const json_t *promotion)
+static void print_trial(const json_t *promotion, const char *verb)
 {
-    const json_t *you = json_object_get(promotion, "you");
     const char *id = cli_text(promotion, "id");
-    bool finishes = strcmp(verb, "approve") == 0 &&
-                    json_is_true(json_object_get(you, "approval_finishes"));
+    bool finishes =
+        strcmp(verb, "approve") == 0 &&
+        json_is_true(json_object_get(json_object_get(promotion, "you"), "approval_finishes"));
+
+    if (cli_is_quiet()) {
+        cli_line("%s", id);
+    } else {
+        cli_line("You would %s %s%s.", verb, id,
+                 finishes ? ", which would commit the promotion" : "");
+    }
+}
+
+/* promotions: the one that the user named, and the linked ones that are decided with it. */
+static int try_decision(const struct cli_client *client, const struct cli_call *call,
+                        const char *verb, const json_t *promotions)
+{
+    const char *id = cli_text(json_array_get(promotions, 0), "id");
     json_t *trial;
     int code = cli_dry_run(client, call, &trial);
 
@@ -77,14 +97,31 @@ static int try_decision(const struct cli_client *client, const struct cli_call *
 
         cli_print_data(result);
         json_decref(result);
-    } else if (cli_is_quiet()) {
-        cli_line("%s", id);
-    } else {
-        cli_line("You would %s %s%s.", verb, id,
-                 finishes ? ", which would commit the promotion" : "");
+        return CLI_OK;
+    }
+    for (size_t i = 0; i < json_array_size(promotions); i++) {
+        print_trial(json_array_get(promotions, i), verb);
+    }
+    if (!cli_is_quiet()) {
         cli_line("This was a dry run: nothing was changed.");
     }
     return CLI_OK;
+}
+
+static void print_linked_states(const json_t *answer)
+{
+    const json_t *results = json_object_get(answer, "linked_decisions");
+
+    for (size_t i = 0; i < json_array_size(results) && !cli_wants_data(); i++) {
+        const json_t *result = json_array_get(results, i);
+        const json_t *promotion = json_object_get(result, "promotion");
+
+        if (!cli_is_quiet()) {
+            print_state(cli_text(promotion, "id"), promotion);
+        } else if (json_is_true(json_object_get(result, "is_recorded"))) {
+            cli_promotion_print(promotion);
+        }
+    }
 }
 
 static int send_decision(const struct cli_client *client, const struct cli_call *call,
@@ -99,6 +136,14 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
         cli_promotion_print(promotion);
     } else if (code == CLI_OK) {
         print_state(id, promotion);
+    }
+    if (code == CLI_OK) {
+        print_linked_states(promotion);
+        code = cli_linked_report_decisions(promotion);
+    } else if ((code == CLI_BLOCKED || code == CLI_CONFLICT) &&
+               json_object_get(call->body, "linked") != NULL) {
+        cli_note("your decision was not recorded for the linked promotions either: to decide them, "
+                 "specify one of them");
     }
     json_decref(promotion);
     return code;
@@ -123,18 +168,46 @@ static int bind_plan(const struct cli_client *client, const json_t *promotion, j
     return CLI_OK;
 }
 
+/* Add the linked promotions that the caller may decide to the body and to the list, which has the
+ * promotion that the user named. */
+static int bind_linked(const struct cli_client *client, const struct decision *decision,
+                       json_t *promotions, json_t *body)
+{
+    json_t *others, *entries = json_array();
+    int code = cli_linked_fetch(client, json_array_get(promotions, 0), decision->verb, &others);
+
+    for (size_t i = 0; i < json_array_size(others) && code == CLI_OK; i++) {
+        json_t *other = json_array_get(others, i);
+        json_t *entry = json_pack("{s:s}", "id", cli_text(other, "id"));
+
+        code = decision->is_about_plan ? bind_plan(client, other, entry) : CLI_OK;
+        json_array_append_new(entries, entry);
+        json_array_append(promotions, other);
+    }
+    if (json_array_size(entries) > 0) { /* Earlier versions reject the member. */
+        json_object_set(body, "linked", entries);
+    }
+    json_decref(entries);
+    json_decref(others);
+    return code;
+}
+
 /* body: taken over. */
 static int decide(const struct cli_args *args, const struct decision *decision, json_t *body)
 {
-    json_t *promotion = NULL;
+    /* --plan names the only plan that the user has reviewed. An override is for one stage's gates.
+     */
+    bool is_alone = given.is_alone || given.plan != NULL || strcmp(decision->verb, "override") == 0;
+    json_t *promotion = NULL, *promotions;
     char id[CLI_ID_MAX];
     int code;
 
     if (body == NULL) {
         return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
-    code = cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id);
-    if (code == CLI_OK && (decision->is_about_plan || args->is_dry_run)) {
+    code = is_alone ? cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id)
+                    : cli_promotion_find_linked(args->client, args->items[0], decision->verb, id);
+    if (code == CLI_OK && (decision->is_about_plan || args->is_dry_run || !is_alone)) {
         const struct cli_call call = {.method = "GET",
                                       .path = CLI_PATH("/api/v1/promotions/%s", id)};
 
@@ -143,13 +216,18 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
     if (code == CLI_OK && decision->is_about_plan) {
         code = bind_plan(args->client, promotion, body);
     }
+    promotions = json_pack("[O*]", promotion);
+    if (code == CLI_OK && !is_alone) {
+        code = bind_linked(args->client, decision, promotions, body);
+    }
     if (code == CLI_OK) {
         const struct cli_call call = {
             "POST", CLI_PATH("/api/v1/promotions/%s/%s", id, decision->route), body};
 
-        code = args->is_dry_run ? try_decision(args->client, &call, decision->verb, promotion)
+        code = args->is_dry_run ? try_decision(args->client, &call, decision->verb, promotions)
                                 : send_decision(args->client, &call, id);
     }
+    json_decref(promotions);
     json_decref(promotion);
     json_decref(body);
     return code;
@@ -195,13 +273,14 @@ static int run_cancel(const struct cli_args *args)
 #define REASON_OPTION  CLI_OPTION("--reason", given.reason)
 #define COMMENT_OPTION CLI_OLD_OPTION("--comment", given.reason)
 #define PLAN_OPTION    CLI_OPTION("--plan", given.plan)
+#define ONLY_OPTION    CLI_OPTION("--only", given.is_alone)
 #define GATE_OPTION    CLI_OPTION("--gate", given.gates)
 
-static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, {0}};
+static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ONLY_OPTION, {0}};
 static const struct cli_option released_vote_options[] = {
-    REASON_OPTION, PLAN_OPTION, COMMENT_OPTION, {0}};
+    REASON_OPTION, PLAN_OPTION, ONLY_OPTION, COMMENT_OPTION, {0}};
 static const struct cli_option cancel_options[] = {
-    REASON_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
+    REASON_OPTION, ONLY_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
 static const struct cli_option override_options[] = {
     GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--for", given.lifetime), {0}};
 static const struct cli_option released_override_options[] = {
@@ -217,11 +296,18 @@ static const struct cli_option released_override_options[] = {
 #define PLAN_HELP                                                                                  \
     "  --plan HASH      fail unless this is still the plan; default: the plan that is\n"           \
     "                   shown\n"
+#define ONLY_HELP "  --only           leave out the promotions that are linked to this one\n"
+#define LINKED_HELP                                                                                \
+    "Promotions that were requested together for several stages are linked. Your\n"                \
+    "decision also applies to each linked promotion that you may decide. Their source\n"           \
+    "image stands for all of them.\n"
 #define EXIT_CODES                                                                                 \
     "\n"                                                                                           \
     "Exit codes: 0 recorded, 2 not allowed, 4 the plan changed, 5 no quorum.\n"
 #define VOTE_HELP(name, reason)                                                                    \
-    "Usage: caisson " name " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP WHICH_HELP             \
+    "Usage: caisson " name                                                                         \
+    " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP ONLY_HELP WHICH_HELP LINKED_HELP              \
+    "--plan implies --only.\n\n"                                                                   \
     "Shows what the promotion would change. Your decision applies only to that plan.\n" EXIT_CODES \
     "\nExample:\n"                                                                                 \
     "  caisson " name " test/shop/web:1.4.2 --reason '" reason "'\n"
@@ -238,7 +324,8 @@ const struct cli_command cli_decision_commands[] = {
     {"reject", CLI_KEPT, "reject a promotion permanently", VOTE_HELP("reject", "not before Monday"),
      CLI_ACTION(run_reject, ONE_PROMOTION, released_vote_options, .changes = true)},
     {"promotion cancel", CLI_KEPT, "cancel a promotion",
-     "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP WHICH_HELP "\nExample:\n"
+     "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP ONLY_HELP
+         WHICH_HELP LINKED_HELP "\nExample:\n"
      "  caisson promotion cancel 01KAEXAMP1E000 --reason 'wrong build'\n",
      CLI_ACTION(run_cancel, ONE_PROMOTION, cancel_options, .changes = true)},
     {"promotion override", CLI_NEW, "override gates, together with a second person",

@@ -6,9 +6,11 @@
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
 #include "cli/output.h"
+#include "cli/promotion/linked.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
+#include "promotion/linked.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -160,7 +162,7 @@ static int find_by_image(const struct cli_client *client, const char *text, enum
                          json_t **out)
 {
     json_t *matches = *out = json_array();
-    struct search search = {.most = MATCHES_MAX, .matches = matches};
+    struct search search = {.most = LINKED_MAX + 1, .matches = matches};
     int code = cli_image_try(client, text, &search.image);
 
     if (search.image.digest[0] != '\0' && strchr(text, '@') != NULL) {
@@ -177,8 +179,39 @@ static int find_by_image(const struct cli_client *client, const char *text, enum
                : code;
 }
 
-int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
-                       char id[CLI_ID_MAX])
+static bool are_linked(const json_t *promotion, const json_t *other)
+{
+    const json_t *links = json_object_get(promotion, "linked");
+
+    for (size_t i = 0; i < json_array_size(links); i++) {
+        if (strcmp(cli_text(json_array_get(links, i), "id"), cli_text(other, "id")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If all matches are linked, keep only one. */
+static void narrow_linked(json_t *matches, const char *verb)
+{
+    json_t *first = json_array_get(matches, 0), *chosen = first;
+
+    for (size_t i = 1; i < json_array_size(matches); i++) {
+        json_t *other = json_array_get(matches, i);
+
+        if (!are_linked(first, other)) {
+            return;
+        }
+        chosen = !cli_linked_may(chosen, verb) && cli_linked_may(other, verb) ? other : chosen;
+    }
+    json_incref(chosen);
+    json_array_clear(matches);
+    json_array_append_new(matches, chosen);
+}
+
+/* verb: NULL, or as for cli_promotion_find_linked(). */
+static int find(const struct cli_client *client, const char *text, enum cli_pick pick,
+                const char *verb, char id[CLI_ID_MAX])
 {
     bool is_id = cli_is_id(text);
     json_t *matches;
@@ -200,7 +233,22 @@ int cli_promotion_find(const struct cli_client *client, const char *text, enum c
     }
     code = is_id ? find_by_prefix(client, text, &matches)
                  : find_by_image(client, text, pick, &matches);
+    if (code == CLI_OK && !is_id && verb != NULL) {
+        narrow_linked(matches, verb);
+    }
     code = code != CLI_OK ? code : choose(text, matches, id);
     json_decref(matches);
     return code;
+}
+
+int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
+                       char id[CLI_ID_MAX])
+{
+    return find(client, text, pick, NULL, id);
+}
+
+int cli_promotion_find_linked(const struct cli_client *client, const char *text, const char *verb,
+                              char id[CLI_ID_MAX])
+{
+    return find(client, text, CLI_PICK_OPEN, verb, id);
 }

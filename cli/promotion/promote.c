@@ -11,6 +11,7 @@
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/promotion/linked.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/stage_argument.h"
 #include "cli/report.h"
@@ -21,8 +22,8 @@
 /* `caisson promotion create`: request a promotion of images, a release set or a candidate. */
 
 static struct {
-    const char *to, *pipeline, *reason, *wait, *key, *set, *candidate;
-    struct cli_list tags, answers;
+    const char *pipeline, *reason, *wait, *key, *set, *candidate;
+    struct cli_list to, tags, answers;
     bool is_sync;
 } given;
 
@@ -30,6 +31,7 @@ struct request {
     const struct cli_client *client;
     const char *pipeline, *to, *reason; /* From the options, or else from the set, or found. */
     uint64_t wait_ms;
+    json_t *stages; /* All stages of --to. If there are several, `to` is the first. */
     json_t *items;
     json_t *document; /* Of the set or the candidate; lends its texts. */
     char found_pipeline[CLI_NAME_MAX], found_to[CLI_NAME_MAX];
@@ -270,8 +272,13 @@ static bool brings_nothing(const struct request *request, const json_t *body)
     is_nothing = cli_request(request->client, &call, &reply) == CLI_OK && reply.status == 200 &&
                  json_is_true(json_object_get(reply.body, "brings_nothing"));
     if (is_nothing) {
-        fprintf(cli_wants_data() || cli_is_quiet() ? stderr : stdout,
-                "nothing to promote: stage %s already has all attachments\n", request->to);
+        FILE *out = cli_wants_data() || cli_is_quiet() ? stderr : stdout;
+
+        if (json_array_size(request->stages) > 1) {
+            fputs("nothing to promote: these stages already have all attachments\n", out);
+        } else {
+            fprintf(out, "nothing to promote: stage %s already has all attachments\n", request->to);
+        }
     }
     if (is_nothing && cli_wants_data()) {
         cli_reply_print(&reply);
@@ -291,6 +298,9 @@ static int send_request(const struct request *request, json_t *answers, bool is_
     if (body == NULL) {
         return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
+    if (json_array_size(request->stages) > 1) {
+        json_object_set(body, "to", request->stages);
+    }
     /* A key that was used before returns its promotion, even if there is nothing new. */
     if (given.is_sync && given.key == NULL && brings_nothing(request, body)) {
         json_decref(body);
@@ -303,14 +313,16 @@ static int run_create(const struct cli_args *args)
 {
     struct request request = {.client = args->client,
                               .pipeline = given.pipeline,
-                              .to = given.to,
                               .reason = given.reason,
                               .items = json_array()};
     json_t *answers = read_answers();
-    int code = answers != NULL ? read_request(args, &request) : CLI_USAGE;
+    int code = answers != NULL ? cli_linked_stages(&given.to, &request.stages) : CLI_USAGE;
 
+    request.to = json_string_value(json_array_get(request.stages, 0));
+    code = code != CLI_OK ? code : read_request(args, &request);
     code = code != CLI_OK ? code : send_request(&request, answers, args->is_dry_run);
     json_decref(answers);
+    json_decref(request.stages);
     json_decref(request.items);
     json_decref(request.document);
     return code;
@@ -335,7 +347,9 @@ static const struct cli_option released_options[] = {
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " IMAGE... [OPTIONS]\n"                                                 \
     "\n"                                                                                           \
-    "  --to STAGE             the target stage; required if several are possible\n"                \
+    "  --to STAGE             the target stage; required if several are possible.\n"               \
+    "                         Repeat it or use commas to create linked promotions,\n"              \
+    "                         which are approved together and commit separately\n"                 \
     "  --tag TAG              a tag to set in the stage (default: that of IMAGE);\n"               \
     "                         may be repeated\n"                                                   \
     "  --reason TEXT          a reason to show to the approvers\n"                                 \

@@ -280,6 +280,12 @@ void cli_promotion_print(const json_t *promotion)
     if (cli_text(promotion, "reason")[0] != '\0') {
         cli_line("reason: %s", cli_text(promotion, "reason"));
     }
+    for (size_t i = 0; i < json_array_size(json_object_get(promotion, "linked")); i++) {
+        const json_t *link = json_array_get(json_object_get(promotion, "linked"), i);
+
+        cli_line("linked: %s to %s (%s)", cli_text(link, "id"), cli_text(link, "to"),
+                 cli_text(link, "state"));
+    }
     printf("\n");
     cli_promotion_print_items(promotion);
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));

@@ -9,8 +9,10 @@
 #include "cli/client.h"
 #include "cli/progress.h"
 #include "cli/promotion/ids.h"
+#include "cli/promotion/linked.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "promotion/linked_view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -89,15 +91,21 @@ static int send_request(const struct cli_client *client, const char *key, json_t
     }
 }
 
+/* Is this the document about a request for several stages (promotion/linked_view.h)? */
+static bool is_linked(const json_t *document)
+{
+    return json_array_size(json_object_get(document, "promotions")) > 0;
+}
+
 /* The promotion's document in the reply; errors have it as their detail. */
 static json_t *promotion_of(const struct cli_reply *reply)
 {
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
     json_t *detail = json_object_get(error, "detail");
 
-    return error == NULL                                  ? reply->body
-           : json_object_get(detail, "plan_hash") != NULL ? detail
-                                                          : NULL;
+    return error == NULL                                                       ? reply->body
+           : json_object_get(detail, "plan_hash") != NULL || is_linked(detail) ? detail
+                                                                               : NULL;
 }
 
 static bool lacks_receipts(const json_t *promotion)
@@ -165,7 +173,9 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
         has_told = has_told || report_block(*promotion);
         progress_wait(began_ms, "%.*s is waiting for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
-        usleep(lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS ? QUICK_US : POLL_US);
+        usleep(wait_ms < POLL_US / 1000 || (lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS)
+                   ? QUICK_US
+                   : POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
         if (!has_failed && reply.status == 200 && reply.body != NULL) {
             json_decref(*promotion);
@@ -206,6 +216,9 @@ static void wait_for_layers(const struct cli_client *client, json_t **promotion)
 /* A key that was used before returns the old promotion, whatever its state is now. */
 static void report_repeat(const json_t *promotion, const char *key)
 {
+    if (is_linked(promotion)) {
+        promotion = json_array_get(json_object_get(promotion, "promotions"), 0);
+    }
     fprintf(stderr,
             "caisson: no new promotion was requested: the key %.200s was already used for this "
             "promotion, requested %s; use a new key to request another\n",
@@ -252,6 +265,38 @@ static void report_twin(const struct cli_client *client, const json_t *promotion
     cli_reply_release(&reply);
 }
 
+/* *promotion is replaced by the latest document. */
+static void follow(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
+{
+    if (!cli_promotion_is_closed(*promotion)) {
+        report_twin(client, *promotion);
+    }
+    if (wait_ms > 0) {
+        wait_for(client, wait_ms, promotion);
+    } else {
+        wait_for_layers(client, promotion);
+    }
+}
+
+/* All promotions share wait_ms. After that time, each of the remaining ones is read once more. */
+static void follow_linked(const struct cli_client *client, uint64_t wait_ms, json_t **request)
+{
+    json_t *promotions = json_incref(json_object_get(*request, "promotions"));
+    uint64_t end_ms = clock_monotonic_ms() + wait_ms, least_ms = wait_ms > 0 ? QUICK_US / 1000 : 0;
+
+    for (size_t i = 0; i < json_array_size(promotions); i++) {
+        json_t *promotion = json_incref(json_array_get(promotions, i));
+        uint64_t now_ms = clock_monotonic_ms();
+
+        cli_linked_report_commit(promotion);
+        follow(client, now_ms + least_ms < end_ms ? end_ms - now_ms : least_ms, &promotion);
+        json_array_set_new(promotions, i, promotion);
+    }
+    json_decref(*request);
+    *request = linked_view(promotions);
+    json_decref(promotions);
+}
+
 static int show_end(const struct cli_client *client, const struct cli_reply *reply,
                     uint64_t wait_ms, bool is_dry_run, json_t *results)
 {
@@ -262,16 +307,15 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
         return cli_reply_check(reply);
     }
     promotion = json_incref(promotion);
-    if (!is_dry_run && !cli_promotion_is_closed(promotion)) {
-        report_twin(client, promotion);
-    }
-    if (wait_ms > 0 && !is_dry_run) {
-        wait_for(client, wait_ms, &promotion);
+    if (!is_dry_run && is_linked(promotion)) {
+        follow_linked(client, wait_ms, &promotion);
     } else if (!is_dry_run) {
-        wait_for_layers(client, &promotion);
+        follow(client, wait_ms, &promotion);
     }
     if (results != NULL) {
         json_array_append(results, promotion);
+    } else if (is_linked(promotion)) {
+        cli_linked_print(promotion);
     } else {
         cli_promotion_print(promotion);
     }

@@ -1,7 +1,9 @@
 #include "promotion/machine/command_table.h"
 
+#include "promotion/create.h"
 #include "promotion/evidence_record.h"
 #include "promotion/gates/gate_kinds.h"
+#include "promotion/linked_decide.h"
 #include "promotion/record/apply.h"
 #include "promotion/scans/scan_record.h"
 #include "store/catalog/command.h"
@@ -12,6 +14,10 @@ const struct command_row promotion_commands[] = {
     {COMMAND_PIPELINE_DELETE, "pipeline.delete", apply_pipeline_delete, LEVEL_GUARANTEES},
     {COMMAND_PROMOTION_CREATE, "promotion.create", apply_promotion_create},
     {COMMAND_PROMOTION_APPROVE, "promotion.approve", apply_promotion_decide},
+    {COMMAND_PROMOTION_CREATE_LINKED, "promotion.create-linked", apply_promotion_create_linked,
+     LEVEL_VERIFIED},
+    {COMMAND_PROMOTION_DECIDE_LINKED, "promotion.decide-linked", apply_promotion_decide_linked,
+     LEVEL_VERIFIED},
     {COMMAND_PROMOTION_COMMIT, "promotion.commit", apply_promotion_commit,
      .body_level = level_of_verified},
     {COMMAND_PROMOTION_CANCEL, "promotion.cancel", apply_promotion_cancel},

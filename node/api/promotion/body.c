@@ -9,6 +9,7 @@
 #include "base/text/name.h"
 #include "node/http/exchange.h"
 #include "promotion/create.h"
+#include "promotion/linked.h"
 #include "promotion/record/promotion.h"
 
 #include <stdio.h>
@@ -131,12 +132,35 @@ static enum error parse_answers(struct promotion_body *out, struct reason *why)
     return OK;
 }
 
+static enum error parse_stages(struct promotion_body *out, const char *place, struct reason *why)
+{
+    const json_t *list = json_object_get(out->document, "to");
+    struct linked_stages *stages = &out->stages;
+    enum error error;
+
+    out->has_stage_list = json_is_array(list);
+    if (!out->has_stage_list) {
+        error = document_text(out->document, place, "to", &out->request.to, why);
+        stages->names[stages->n++] = out->request.to;
+        return error;
+    }
+    if (json_array_size(list) == 0 || json_array_size(list) > LINKED_MAX) {
+        return fail(why, ERROR_INVALID, "to must be a stage, or a list of 1 to %d stages",
+                    LINKED_MAX);
+    }
+    for (; stages->n < json_array_size(list); stages->n++) {
+        stages->names[stages->n] = json_bytes(json_array_get(list, stages->n));
+    }
+    out->request.to = stages->names[0];
+    return linked_stages_check(stages, &out->request, why);
+}
+
 static enum error parse_texts(struct promotion_body *out, const char *place, struct reason *why)
 {
     enum error error = document_text(out->document, place, "pipeline", &out->request.pipeline, why);
 
     if (error == OK) {
-        error = document_text(out->document, place, "to", &out->request.to, why);
+        error = parse_stages(out, place, why);
     }
     return error != OK ? error
                        : document_text(out->document, place, "reason", &out->request.reason, why);

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "promotion/linked.h"
 #include "promotion/plan.h"
 
 #include <jansson.h>
@@ -15,10 +16,12 @@
  *    "expect": {"prod/shop/web:stable": "sha256:.." or null}, "reason": "CHG-1042",
  *    "answers": {"ticket": "CHG-1042"}, "dry_run": false, "wait": 30}
  * An item has "digest" or "tag"; without "tags" and "channels" the source's tag is set. The items
- * of a rollback name the stage that it restores. */
+ * of a rollback name the stage that it restores. "to" may also be a list of stages. */
 
 struct promotion_body {
     struct promotion_request request; /* Borrows from the document. */
+    struct linked_stages stages;      /* The same. request.to is the first. */
+    bool has_stage_list;              /* "to" is a list, so the response lists promotions. */
     bool is_dry_run;
     uint64_t wait_ms;
     /* Identifies the request for its idempotency key: all members except dry_run and wait. */

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "node/api/promotion/body.h"
 #include "node/api/promotion/layers.h"
+#include "node/api/promotion/linked.h"
 #include "node/api/promotion/visible.h"
 #include "node/content/pull_check.h"
 #include "node/core/control/control.h"
@@ -65,6 +66,7 @@ static void timer_closed_cb(uv_handle_t *handle)
 
     promotion_body_release(&call->body);
     json_decref(call->decision);
+    linked_call_release(call->linked);
     free(call);
 }
 
@@ -152,7 +154,7 @@ static unsigned status_of(const struct promotion_call *call, const struct promot
     *code = NULL;
     if (promotion->state == PROMOTION_OPEN) {
         if (call->kind == CALL_CREATE && strcmp(evaluation->code, "FROZEN") == 0) {
-            *code = evaluation->code;
+            *code = "FROZEN";
             return 423;
         }
         if (call->kind == CALL_CREATE && evaluation->verdict == VERDICT_BLOCKED) {
@@ -172,12 +174,50 @@ static unsigned status_of(const struct promotion_call *call, const struct promot
     return 200;
 }
 
+static void next_linked_cb(uv_timer_t *timer)
+{
+    struct promotion_call *call = timer->data;
+
+    promotion_call_resume(call, CALL_SLEEPING);
+    call->next(call);
+}
+
+/* The timer lets the caller end its transaction first. */
+static void start_next_linked(struct promotion_call *call, bool is_dry_run)
+{
+    call->commits = call->verifications = 0;
+    call->is_unreadable = false;
+    call->next = is_dry_run ? call->next : promotion_call_evaluate;
+    promotion_call_suspend(call, CALL_SLEEPING);
+    uv_timer_start(&call->timer, next_linked_cb, 0, 0);
+}
+
+static void send_answer(struct promotion_call *call, const struct promotion_answer *answer)
+{
+    if (answer->commit_index > 0) {
+        exchange_set_index(call->exchange, answer->commit_index);
+    }
+    if (answer->code != NULL) {
+        const char *text = json_member_string(answer->document, "explanation");
+
+        text = text != NULL ? text : json_member_string(answer->document, "summary");
+        exchange_fail_as(call->exchange, answer->status, answer->code, answer->document, "%s",
+                         text != NULL ? text : "");
+    } else {
+        FAILPOINT("promotion.before_answer");
+        exchange_answer_json(call->exchange, answer->status, answer->document);
+        FAILPOINT("promotion.after_answer");
+    }
+    promotion_call_end(call);
+}
+
 void promotion_call_answer(struct promotion_call *call, const struct promotion *promotion,
                            const struct evaluation *evaluation, bool is_dry_run)
 {
     struct catalog_txn txn;
     json_t *document;
-    const char *code, *text;
+    struct promotion_answer answer;
+    const char *code;
     unsigned status = status_of(call, promotion, evaluation, &code);
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
@@ -195,19 +235,12 @@ void promotion_call_answer(struct promotion_call *call, const struct promotion *
         status = 200;
         code = NULL;
     }
-    if (promotion->state == PROMOTION_COMMITTED) {
-        exchange_set_index(call->exchange, promotion->commit_index);
-    }
-    if (code != NULL) {
-        text = json_member_string(document, "explanation");
-        text = text != NULL ? text : json_member_string(document, "summary");
-        exchange_fail_as(call->exchange, status, code, document, "%s", text != NULL ? text : "");
+    answer = (struct promotion_answer){document, status, code, promotion->commit_index};
+    if (call->linked != NULL && !linked_call_collect(call, &answer)) {
+        start_next_linked(call, is_dry_run);
     } else {
-        FAILPOINT("promotion.before_answer");
-        exchange_answer_json(call->exchange, status, document);
-        FAILPOINT("promotion.after_answer");
+        send_answer(call, &answer);
     }
-    promotion_call_end(call);
 }
 
 /* --- evidence -------------------------------------------------------------------------------- */
@@ -265,11 +298,15 @@ static void commit_applied(struct promotion_call *call, enum error error,
         exchange_fail_as(call->exchange, 503, "UNAVAILABLE", json_pack("{s:s}", "id", call->id),
                          "the outcome of promotion %s is not known yet: query it again", call->id);
         promotion_call_end(call);
-    } else if (result->error != OK && result->error != ERROR_CANCELED) {
-        promotion_call_fail(call, result->error, &result->why);
-    } else {
+    } else if (result->error == OK || result->error == ERROR_CANCELED) {
         /* ERROR_CANCELED: caches made room for the promotion, so try again. */
         promotion_call_evaluate_after(call, result);
+    } else if (call->linked != NULL) {
+        /* A stage that is read-only or over its quota must not stop the others. */
+        call->linked->commit_error = result->why;
+        promotion_call_evaluate_after(call, result);
+    } else {
+        promotion_call_fail(call, result->error, &result->why);
     }
 }
 
@@ -345,6 +382,7 @@ static void sleep_cb(uv_timer_t *timer)
 static bool wants_commit(const struct promotion_call *call, const struct evaluation *evaluation)
 {
     return call->kind != CALL_GET && call->commits < COMMITS_MAX && !call->is_unreadable &&
+           (call->linked == NULL || call->linked->commit_error.text[0] == '\0') &&
            evaluation_is_due(evaluation);
 }
 

@@ -26,6 +26,8 @@
  * A commit is preceded by CHECKING; if that does not pass in time, the call notes why in the
  * promotion, and leaves further checks to the leader.
  *
+ * A call about linked promotions evaluates one after the other, and then answers for all of them.
+ *
  * A GET only evaluates and sleeps. Other calls propose the commit themselves, so that their answer
  * can say "committed". Promotions that become ready later are committed by the leader
  * (node/promoter/promoter.h).
@@ -38,7 +40,8 @@ struct catalog_txn;
 struct command_result;
 struct evaluation;
 struct exchange;
-struct fetching; /* node/api/promotion/fetch.c */
+struct fetching;    /* node/api/promotion/fetch.c */
+struct linked_call; /* node/api/promotion/linked.h */
 struct promotion_call;
 struct pull_check;
 
@@ -65,6 +68,7 @@ struct promotion_call {
     enum promotion_call_kind kind;
     char id[PROMOTION_ID_SIZE + 1]; /* Of the promotion. */
     uint64_t deadline_ms;           /* Monotonic; how long to wait for an open promotion. */
+    struct linked_call *linked;     /* NULL unless the call is about a list of promotions. */
     /* Create. */
     struct promotion_body body;
     struct fetching *fetching; /* While FETCHING. */
@@ -113,7 +117,8 @@ void promotion_call_evaluate(struct promotion_call *call);
 void promotion_call_evaluate_after(struct promotion_call *call,
                                    const struct command_result *result);
 
-/* Answer with the promotion's current state, and end the call. */
+/* Answer with the promotion's current state, and end the call. If linked promotions remain,
+ * continue with the next one instead. A dry run then repeats its last step. */
 void promotion_call_answer(struct promotion_call *call, const struct promotion *promotion,
                            const struct evaluation *evaluation, bool is_dry_run);
 /* Answer with an error, and end the call. */

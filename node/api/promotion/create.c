@@ -7,6 +7,7 @@
 #include "node/api/promotion/body.h"
 #include "node/api/promotion/call.h"
 #include "node/api/promotion/fetch.h"
+#include "node/api/promotion/linked.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
@@ -18,6 +19,7 @@
 #include "node/http/view.h"
 #include "promotion/commands.h"
 #include "promotion/evaluate.h"
+#include "promotion/linked.h"
 #include "promotion/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
@@ -28,6 +30,7 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Requests for a promotion, and GETs that wait. */
 
@@ -65,9 +68,32 @@ static void propose_create(struct promotion_call *call)
 
     promotion_id_make(agreed_time_ms(exchange_worker(call->exchange)), call->id);
     command_id_make(&id);
-    command_promotion_create(&command, &id, exchange_actor(call->exchange),
-                             bytes_of_string(call->id), &call->body.request, key, &call->body.hash);
+    if (call->body.stages.n > 1) {
+        linked_call_write_create(call, &id, key, &command);
+    } else {
+        command_promotion_create(&command, &id, exchange_actor(call->exchange),
+                                 bytes_of_string(call->id), &call->body.request, key,
+                                 &call->body.hash);
+    }
     promotion_call_propose(call, &command, created);
+}
+
+/* Plan for the stage that the call has reached. */
+static enum error plan_stage(const struct promotion_call *call, struct catalog_txn *txn,
+                             const struct pipeline *pipeline, struct promotion *out,
+                             struct reason *why)
+{
+    const struct linked_stages *stages = &call->body.stages;
+    struct promotion_request part;
+    enum error error;
+
+    linked_request_part(pipeline, &call->body.request, stages, linked_call_index(call), &part);
+    error = plan_make(txn, pipeline, &part, out, why);
+    if (error != OK && stages->n > 1) {
+        linked_explain(part.to, why);
+    }
+    free(part.expects);
+    return error != OK ? error : linked_size_check(out, stages->n, why);
 }
 
 /* Plan and decide here without storing anything except findings about evidence. */
@@ -87,7 +113,7 @@ static void dry_run(struct promotion_call *call)
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
     error = policy_load(&txn, request->pipeline, &pipeline, &why);
     if (error == OK) {
-        error = plan_make(&txn, pipeline, request, &promotion, &why);
+        error = plan_stage(call, &txn, pipeline, &promotion, &why);
     }
     if (error == OK) {
         evaluate_planned(&txn, pipeline, &promotion,
@@ -182,6 +208,9 @@ static void create_body_cb(struct exchange *exchange, struct bytes text)
     struct reason why = {""};
     enum error error = promotion_body_parse(text, &call->body, &why);
 
+    if (error == OK && call->body.has_stage_list) {
+        error = linked_call_begin_create(call, &why);
+    }
     if (error != OK) {
         promotion_call_fail(call, error, &why);
         return;

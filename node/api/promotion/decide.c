@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "node/api/promotion/call.h"
+#include "node/api/promotion/linked.h"
 #include "node/api/promotion/visible.h"
 #include "node/core/worker.h"
 #include "node/http/dry_run.h"
@@ -38,8 +39,14 @@ static void decision_applied(struct promotion_call *call, enum error error,
         promotion_call_end(call);
     } else if (result->error != OK) {
         promotion_call_fail(call, result->error, &result->why);
-    } else if (promotion_result_read(result->body, &decided) != OK) {
+    } else if ((call->linked != NULL ? linked_call_read_results(call, result->body, &decided)
+                                     : promotion_result_read(result->body, &decided)) != OK) {
         promotion_call_fail(call, ERROR_CORRUPT, NULL);
+    } else if (call->linked != NULL && decided.status == ERROR_CONFLICT) {
+        exchange_fail_as(call->exchange, 409, "CONFLICT",
+                         json_pack("{s:o}", "id", json_of_text(decided.id)), "%.*s",
+                         BYTES_ARG(decided.text));
+        promotion_call_end(call);
     } else if (decided.status != OK) {
         struct reason why = {""};
 
@@ -82,7 +89,9 @@ static void propose_decision(struct promotion_call *call, const struct digest *p
     struct command_id command;
 
     command_id_make(&command);
-    if (call->kind == CALL_DECIDE) {
+    if (call->linked != NULL) {
+        linked_call_write_decision(call, &command, plan_hash, &out);
+    } else if (call->kind == CALL_DECIDE) {
         command_promotion_decide(&out, &command, actor, id, call->is_approval,
                                  decision_text(call, "comment"), plan_hash);
     } else if (call->kind == CALL_OVERRIDE) {
@@ -113,6 +122,9 @@ static void decide(struct promotion_call *call)
     }
     plan_hash = promotion.plan_hash;
     error = decision_plan(call, &plan_hash, &why);
+    if (error == OK && is_visible) {
+        error = linked_call_begin_decision(call, &promotion, &why);
+    }
     if (!is_visible) {
         promotion_call_fail_unknown(call);
     } else if (error != OK) {
@@ -162,9 +174,9 @@ static enum error read_override(struct promotion_call *call, struct reason *why)
 
 static enum error check_members(const struct promotion_call *call, struct reason *why)
 {
-    static const char *const approval[] = {"decision", "comment", "plan_hash", NULL};
+    static const char *const approval[] = {"decision", "comment", "plan_hash", "linked", NULL};
     static const char *const override[] = {"gates", "reason", "ttl", "plan_hash", NULL};
-    static const char *const cancel[] = {"reason", NULL};
+    static const char *const cancel[] = {"reason", "linked", NULL};
     const char *const *allowed = call->kind == CALL_DECIDE     ? approval
                                  : call->kind == CALL_OVERRIDE ? override
                                                                : cancel;

@@ -9,6 +9,7 @@
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/linked.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
@@ -262,6 +263,32 @@ static void add_for_caller(struct exchange *exchange, struct catalog_txn *txn,
     pipeline_release(pipeline);
 }
 
+/* Linked promotions that are hidden, or were removed from the history, are only counted. */
+static void add_linked(const struct exchange *exchange, struct catalog_txn *txn,
+                       const struct promotion *promotion, json_t *document)
+{
+    json_t *list = json_array();
+    size_t n = linked_count(promotion->linked);
+
+    for (size_t i = 0; i < n; i++) {
+        struct bytes id = linked_id(promotion->linked, i);
+        struct promotion other;
+
+        if (bytes_equal(id, promotion->id) || promotion_load(txn, id, &other) != OK) {
+            continue;
+        }
+        if (promotion_is_visible(exchange, txn, &other)) {
+            json_array_append_new(list, json_pack("{s:o, s:o, s:s}", "id", json_of_text(id), "to",
+                                                  json_of_text(other.to), "state",
+                                                  promotion_state_name(other.state)));
+        }
+        promotion_release(&other);
+    }
+    json_object_set_new(document, "linked_omitted",
+                        json_integer((json_int_t)(n - 1 - json_array_size(list))));
+    json_object_set_new(document, "linked", list);
+}
+
 json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *txn,
                                const struct promotion *promotion,
                                const struct evaluation *evaluation)
@@ -278,6 +305,9 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
     }
     if (promotion->state != PROMOTION_OPEN && promotion->state != PROMOTION_COMMITTED) {
         json_object_set_new(document, "end_reason", json_of_text(promotion->text));
+    }
+    if (promotion->linked.size > 0) {
+        add_linked(exchange, txn, promotion, document);
     }
     if (stage_receipts_are_pending(txn, promotion->id)) {
         json_object_set_new(document, "receipts_pending", json_true());

@@ -6,9 +6,10 @@ import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './chan
 import {field, form, formNamed} from './controls.js';
 import {act} from './decisions.js';
 import {h, heading, path, section} from './elements.js';
+import {drawFurtherStage, loadFurtherStages, siblingStages, stageTicks} from './linked.js';
 import {splitReference} from './references.js';
 
-/* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary ----------------------------------- */
+/* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary&also=STAGE ------------------------ */
 
 /** @type {import('./views.js').View} */
 export const ask = {
@@ -22,24 +23,34 @@ export const ask = {
             tryOut({pipeline, to, items: [{repo, tag, tags: [tag, ...chosen]}]})]);
         const changes = await loadChanges(plan);
         const channels = new Set([...channelsOf(policy, to, changes[0]?.channels ?? []), ...chosen]);
+        const siblings = siblingStages(policy, to);
+        const also = siblings.filter((name) => (query.also ?? '').split(',').includes(name));
+        const further = await loadFurtherStages(also,
+            (stage) => tryOut({pipeline, to: stage, items: [{repo, tag, tags: [tag, ...chosen]}]}));
+        const questions = new Map([to, ...also].flatMap((stage) => questionsOf(policy, stage))
+            .map((one) => [one.id, one]));
 
         channels.delete(tag);
-        return {pipeline, to, repo, tag, chosen, channels: [...channels], questions: questionsOf(policy, to), plan,
-            changes};
+        return {pipeline, to, repo, tag, chosen, channels: [...channels], questions: [...questions.values()], plan,
+            changes, siblings, further};
     },
-    draw({pipeline, to, repo, tag, chosen, channels, questions, plan, changes}, place) {
-        const send = (fields) => sendRequest({pipeline, to, items: [{repo, tag, tags: [tag, ...tickedChannels()]}],
+    draw({pipeline, to, repo, tag, chosen, channels, questions, plan, changes, siblings, further}, place) {
+        const stages = [to, ...further.map((one) => one.to)];
+        const send = (fields) => sendRequest({pipeline, to: stages.length > 1 ? stages : to,
+            items: [{repo, tag, tags: [tag, ...tickedChannels()]}],
             reason: fields.reason, answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))});
 
         return [
             path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
-            heading(`Promote ${namesOf(plan.items)} to ${to}`),
+            heading(`Promote ${namesOf(plan.items)} to ${stages.join(', ')}`),
             h('div', {class: 'columns'},
-                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items)),
+                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items),
+                    further.map(drawFurtherStage)),
                 h('div', {},
                     section('Gates', /* There are no answers yet. */
                         gateList(plan.gates.filter((gate) => gate.type !== 'checklist' || !questions.length))),
-                    requestSection(form('ask', `Promote to ${to}`, send,
+                    requestSection(form('ask', `Promote to ${stages.join(', ')}`, send,
+                        stageTicks(place, siblings, further),
                         channels.length > 0 && channelTicks(place, channels, chosen),
                         questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
                         reasonField()))))
@@ -60,7 +71,8 @@ function tickedChannels() {
 
 /* The choice becomes part of the address, so that the view tries the request out again. */
 function channelTicks(place, channels, chosen) {
-    const onchange = () => location.replace(address(place.view, place.rest, {channels: tickedChannels().join(',')}));
+    const onchange = () => location.replace(address(place.view, place.rest,
+        {...place.query, channels: tickedChannels().join(',')}));
 
     return h('fieldset', {onchange}, h('legend', {}, 'Also move these channels'), channels.map((name) =>
         h('label', {class: 'tick'},

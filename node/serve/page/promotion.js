@@ -10,6 +10,8 @@ import {buttonWithDialog, confirmAction} from './dialog.js';
 import {h, heading, mark, path, section} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
 import {icon} from './icons.js';
+import {actOnLinked, drawLinked, drawLinkedChanges, linkedThatAllow, linkedTicks, loadLinked,
+    tickedLinked} from './linked.js';
 import {lastName} from './references.js';
 import {severityMarks} from './vulnerabilities.js';
 
@@ -36,6 +38,7 @@ export const promotion = {
         const [changes, evidence] = await Promise.all([loadChanges(found),
             hasEvidence && optional(get(`promotions/${part(rest)}/scans`))]);
 
+        found.others = await loadLinked(found);
         return {found, changes, evidence};
     },
     draw({found, changes, evidence}) {
@@ -55,10 +58,12 @@ export const promotion = {
             h('div', {class: 'columns'},
                 h('div', {},
                     drawChanges(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`, changes,
-                        found.items, !isOpen)),
+                        found.items, !isOpen),
+                    isOpen && drawLinkedChanges(found.others)),
                 h('div', {},
                     section('Gates', gateList(found.gates, found.approvals),
                         found.gates.length === 0 && found.approvals.map(decision), found.overrides.map(bypass)),
+                    drawLinked(found, found.others),
                     evidence && scanEvidence(found.id, evidence),
                     isOpen && [decide(found), h('p', {class: 'actions'}, promotionActions(found))]))
         ];
@@ -115,19 +120,22 @@ function exceptionText({kind, id, reason, status}) {
 }
 
 /* The reader's options. A decision counts only for the plan shown, so it includes its hash. */
-function decide({id, to, you, requester, plan_hash: plan}) {
+function decide({id, to, you, requester, others, plan_hash: plan}) {
     const may = (what) => you.may.includes(what);
-    const send = (made, comment) => act('POST', `promotions/${id}/approvals`,
-        {decision: made, comment, plan_hash: plan});
+    const [toApprove, toReject] = ['approve', 'reject'].map((verb) => linkedThatAllow(others, verb));
+    const send = (made, comment, linked) => actOnLinked(`promotions/${id}/approvals`,
+        {decision: made, comment, plan_hash: plan}, linked);
     const typed = () => formNamed('decide').comment.value;
+    const approve = (linked) => async () => endForm('decide', await send('approve', typed(), linked));
     const reject = () => confirmAction({
         title: `Reject this promotion to ${to}?`,
         preview: () => closingNote(to),
-        fields: [commentField(typed())],
+        fields: [commentField(typed()), linkedTicks('Also reject the promotions to', toReject)],
         verb: 'Reject',
         isDestructive: true,
-        action: ({comment}) => send('reject', comment)
+        action: ({comment}) => send('reject', comment, tickedLinked(toReject))
     });
+    const stages = [to, ...toApprove.map((one) => one.to)];
     const mayDecide = may('approve') || may('reject');
 
     return (you.why_not || mayDecide) && section('Your decision', h('div', {class: 'card'},
@@ -138,10 +146,12 @@ function decide({id, to, you, requester, plan_hash: plan}) {
             commentField(''),
             refusalLine(),
             h('p', {class: 'actions'},
-                may('approve') && button([icon('check'), `Approve for ${to}`],
-                    async () => endForm('decide', await send('approve', typed())), 'main'),
+                may('approve') && button([icon('check'), `Approve for ${stages.join(', ')}`], approve(toApprove),
+                    'main'),
+                may('approve') && toApprove.length > 0 && button(`Approve only for ${to}`, approve([])),
                 may('reject') && button('Reject', reject, 'danger')),
-            h('small', {}, 'Your decision applies only to this plan: ', code(short(plan), plan)))));
+            h('small', {}, 'Your decision applies only to this plan: ', code(short(plan), plan),
+                toApprove.length > 0 && ', and to the plans of the linked promotions above'))));
 }
 
 function closingNote(to) {
@@ -155,15 +165,18 @@ function commentField(text) {
 }
 
 /* What is rarely done with an open promotion. */
-function promotionActions({id, to, you, plan_hash: plan, gates}) {
+function promotionActions({id, to, you, others, plan_hash: plan, gates}) {
+    const toCancel = linkedThatAllow(others, 'cancel');
+
     return [
         you.may.includes('override') && overrideButton(id, plan, gates),
         you.may.includes('cancel') && buttonWithDialog('Cancel this promotion', {
             title: `Cancel this promotion to ${to}?`,
             preview: () => closingNote(to),
+            fields: [linkedTicks('Also cancel the promotions to', toCancel)],
             verb: 'Cancel the promotion',
             isDestructive: true,
-            action: () => act('POST', `promotions/${id}/cancel`, {})
+            action: () => actOnLinked(`promotions/${id}/cancel`, {}, tickedLinked(toCancel))
         })
     ];
 }

@@ -1,0 +1,124 @@
+/* Linked promotions: one request for several stages, and one decision for all of its promotions. */
+
+import {address, link} from './addresses.js';
+import {get, optional, part, Refusal} from './calls.js';
+import {drawChanges, firstReason, gateList, loadChanges, withoutClocks} from './changes.js';
+import {formNamed} from './controls.js';
+import {act, say, whyNot} from './decisions.js';
+import {h, mark, section} from './elements.js';
+import {code, count, short} from './formats.js';
+import {HEADLINES} from './promotion.js';
+
+/* --- requesting ------------------------------------------------------------------------------------------------ */
+
+/* The other stages that accept images from the same stage as the stage `to`. */
+export function siblingStages(policy, to) {
+    const sourceOf = (stage) => [stage?.from].flat()[0];
+    const source = sourceOf(policy.stages.find((one) => one.name === to));
+
+    return policy.stages.filter((one) => one.name !== to && sourceOf(one) === source).map((one) => one.name);
+}
+
+/* The plan and changes for each further stage, or the reason why the stage rejects the request. planFor: resolves to
+ * the plan for a stage. */
+export function loadFurtherStages(stages, planFor) {
+    return Promise.all(stages.map(async (to) => {
+        try {
+            const plan = await planFor(to);
+
+            return {to, plan, changes: await loadChanges(plan)};
+        } catch (error) {
+            if (!(error instanceof Refusal) || error.status >= 500) {
+                throw error;
+            }
+            return {to, refusal: whyNot(error)};
+        }
+    }));
+}
+
+export function drawFurtherStage({to, plan, changes, refusal}) {
+    return refusal ? section(`What would change in ${to}`, h('p', {class: 'bad'}, refusal)) : [
+        drawChanges(`What would change in ${to}`, changes, plan.items),
+        section(`Gates of ${to}`, /* There are no answers yet. */
+            gateList(plan.gates.filter((gate) => gate.type !== 'checklist')))];
+}
+
+/* The choice becomes part of the address, so that the view tries the request out for these stages. */
+export function stageTicks(place, siblings, further) {
+    const ticked = () => new FormData(formNamed('ask')).getAll('stage').join(',');
+    const onchange = () => location.replace(address(place.view, place.rest, {...place.query, also: ticked()}));
+    const isChosen = (name) => further.some(({to}) => to === name);
+
+    return siblings.length > 0 && h('fieldset', {onchange}, h('legend', {}, 'Also promote to these stages'),
+        siblings.map((name) => h('label', {class: 'tick'},
+            h('input', {type: 'checkbox', name: 'stage', value: name, checked: isChosen(name)}), name)));
+}
+
+/* --- deciding -------------------------------------------------------------------------------------------------- */
+
+/* The promotions that are linked to this one. Those that are open have their changes. */
+export async function loadLinked(found) {
+    const all = await Promise.all((found.linked ?? []).map(({id}) => optional(get(`promotions/${part(id)}`))));
+
+    return Promise.all(all.filter(Boolean).map(async (one) =>
+        ({...one, gates: withoutClocks(one.gates ?? []), changes: one.you ? await loadChanges(one) : []})));
+}
+
+export function drawLinked(found, linked) {
+    const omitted = (found.linked?.length ?? 0) - linked.length + (found.linked_omitted ?? 0);
+
+    return found.linked && section('Linked promotions',
+        h('ul', {class: 'list linked'}, linked.map(linkedLine)),
+        omitted > 0 && h('p', {class: 'after soft'}, count(omitted, 'linked promotion is', 'linked promotions are'),
+            ' hidden from you, or no longer in the history.'));
+}
+
+function linkedLine({id, to, state, gates, you, plan_hash: plan, end_reason: ended}) {
+    const [kind, headline] = HEADLINES[state] ?? ['wait', state];
+    const why = you ? firstReason(gates) : ended;
+
+    return h('li', {}, mark(kind, headline),
+        h('div', {}, link(address('promotion', id), to), why && `: ${why}`,
+            you && h('p', {class: 'soft'}, 'Plan ', code(short(plan), plan))));
+}
+
+export function drawLinkedChanges(linked) {
+    return linked.filter(({you}) => you).map(({to, changes, items}) =>
+        drawChanges(`What changes in ${to}`, changes, items));
+}
+
+/* verb: approve, reject or cancel. */
+export function linkedThatAllow(linked, verb) {
+    return linked.filter(({you}) => you?.may.includes(verb));
+}
+
+/* For a dialog: the linked promotions to include. All are selected at first. */
+export function linkedTicks(legend, linked) {
+    return linked.length > 0 && h('fieldset', {}, h('legend', {}, legend), linked.map(({id, to}) =>
+        h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'linked', value: id, checked: true}), to)));
+}
+
+export function tickedLinked(linked) {
+    const ids = new FormData(formNamed('question')).getAll('linked');
+
+    return linked.filter(({id}) => ids.includes(id));
+}
+
+/* Like act(), for a decision that also applies to the linked promotions in the list. It reports each stage for which
+ * the decision was not recorded. */
+export async function actOnLinked(route, body, linked) {
+    const entries = linked.map(({id, plan_hash: plan}) => (body.plan_hash ? {id, plan_hash: plan} : {id}));
+    const answer = await act('POST', route, entries.length > 0 ? {...body, linked: entries} : body);
+    const problems = (answer?.linked_decisions ?? []).flatMap(({is_recorded: isRecorded, message, promotion: one}) => [
+        !isRecorded && `It was not recorded for ${one.to}: ${message}.`, commitProblem(one)]);
+    const told = [answer && commitProblem(answer), ...problems].filter(Boolean);
+
+    if (told.length > 0) {
+        say([`Your decision was recorded for ${answer.to}.`, ...told].join(' '), 'wait');
+    }
+    return answer;
+}
+
+function commitProblem({to, commit_error: error}) {
+    return error && `The promotion to ${to} could not be committed: ${error}.`;
+}
