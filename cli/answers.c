@@ -160,6 +160,8 @@ static const struct answer_form forms[] = {
     {"POST", "/api/v1/robots/*/keys", "key", false, NULL, NULL},
     ONE("scrub", "pass"),
     ONE("scrub/*", "pass"),
+    LIST("exceptions", "exceptions"),
+    ONE("exceptions/*", "name"),
     LIST("scanners", "scanners"),
     ONE("scanners/*", "name"),
     LIST("scans", "scanners"),

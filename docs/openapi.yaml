@@ -1595,6 +1595,68 @@ paths:
                   pem: {type: string}
                   cluster: {type: string}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/exceptions:
+    get:
+      summary: List the exceptions for repositories that you can pull from
+      description: Administrators and auditors see all exceptions. The list includes expired ones.
+      operationId: getExceptions
+      tags: [Pipelines]
+      x-caisson-right: login
+      responses:
+        '200':
+          description: The exceptions, by name
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [exceptions, is_complete]
+                properties:
+                  exceptions: {type: array, items: {$ref: '#/components/schemas/Exception'}}
+                  is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/exceptions/{exception}:
+    parameters: [{name: exception, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: Get an exception
+      operationId: getException
+      tags: [Pipelines]
+      x-caisson-right: login
+      responses:
+        '200':
+          description: The exception
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Exception'}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Create or replace an exception
+      description: >-
+        A new expiry time must be in the future. Creating, widening or extending an exception waits for the vote of each
+        pipeline with `changes` that has a stage which the pattern can match.
+      operationId: putException
+      tags: [Pipelines]
+      x-caisson-right: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Exception'}
+      responses:
+        '200':
+          description: The stored exception
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Exception'}
+        '202': {$ref: '#/components/responses/Waiting'}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Delete an exception, and withdraw its pending change
+      operationId: deleteException
+      tags: [Pipelines]
+      x-caisson-right: admin
+      responses:
+        '204': {description: The exception was deleted}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/scanners:
     get:
       summary: List the scanners
@@ -5528,9 +5590,23 @@ components:
         mirrors: {type: array, items: {type: object}, description: 'As PUT /api/v1/mirrors/{mirror}'}
         retention: {type: array, items: {type: object}, description: 'As PUT /api/v1/retention/{retention}'}
         scanners: {type: array, items: {type: object}, description: 'As PUT /api/v1/scanners/{account}, with name'}
+        exceptions: {type: array, items: {type: object}, description: 'As PUT /api/v1/exceptions/{exception}, with name'}
         buckets: {type: array, items: {type: object}, description: 'At most one, as PUT /api/v1/bucket; never pruned'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
+    Exception:
+      type: object
+      required: [vulnerability, repositories, until, reason]
+      properties:
+        name: {type: string}
+        vulnerability: {type: string, description: One id such as CVE-2026-1111; it is stored in capitals}
+        repositories: {type: string, description: 'A pattern; for a promotion, it must match the target repository'}
+        package: {type: string, description: 'If omitted, any package'}
+        until: {type: string, description: 'An RFC 3339 time, or a date, which means 00:00 UTC on that day'}
+        reason: {type: string}
+        author: {type: string, readOnly: true, description: The user who proposed its current form}
+        changed: {type: string, format: date-time, readOnly: true}
+        state: {type: string, enum: [active, expiring, expired], readOnly: true, description: It is expiring during its last 7 days}
     Scanner:
       type: object
       description: >-

@@ -5,6 +5,7 @@
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/automatic.h"
+#include "promotion/exception_commands.h"
 #include "promotion/import.h"
 #include "promotion/pipeline_parse.h"
 #include "promotion/policy/people.h"
@@ -264,6 +265,8 @@ static void approve_pending_change(const struct putting *putting,
         import_apply(putting->context, buffer_view(&body), revision, putting->outcome);
     } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
         policy_delete_apply(putting->context, buffer_view(&body), revision, putting->outcome);
+    } else if (pending->kind == COMMAND_EXCEPTION_PUT) {
+        exception_put_apply(putting->context, buffer_view(&body), revision, putting->outcome);
     } else if (command_is_of_scanner(pending->kind)) {
         scanner_apply(putting->context, pending->kind, buffer_view(&body), revision,
                       putting->outcome);

@@ -284,8 +284,9 @@ const struct wording remedy_fixes[] = {
     {"deny nothing, or split the image", "remove the deny lists from the gate, or split the image"},
     /* Vulnerabilities. */
     {"build it with the fixes and scan that, or ignore one in the gate, with a reason and an end",
-     "rebuild the image with fixed packages and scan it, or add the vulnerability to the gate's "
-     "ignore list with a reason and an expiry time"},
+     "rebuild the image with fixed packages and scan it, or ask an administrator to accept the "
+     "vulnerability: `caisson exception create CVE --repositories TARGET --until DATE --reason "
+     "TEXT`"},
     {"build it without, and promote that",
      "rebuild the image without this vulnerability, and promote the new image"},
     {"wait: the leader does that by itself within seconds, if a member that has them answers",

@@ -132,6 +132,11 @@ void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline)
     (void)drop_ended(txn, pipeline, UINT64_MAX);
 }
 
+void pending_change_withdraw(struct catalog_txn *txn, const char *subject)
+{
+    drop(txn, bytes_of_string(subject));
+}
+
 static json_t *details_of(const struct policy_change *change)
 {
     return json_pack("{s:o, s:o, s:o, s:o}", "revision", json_of_digest(&change->revision),

@@ -10,9 +10,9 @@
 
 /* From LEVEL_GUARANTEES on, a pipeline's "changes" also guards its promotion-only stages against
  * commands that fill or empty them without a gate: imports, retention settings, and the pipeline's
- * deletion; from LEVEL_VERIFIED on also against changes of its scanners. Such a command is a
- * pending change. It waits like a new document, until the people of every pipeline that it concerns
- * have agreed:
+ * deletion; from LEVEL_VERIFIED on also against changes of its scanners, and against
+ * exceptions. Such a command is a pending change. It waits like a new document, until the people of
+ * every pipeline that it concerns have agreed:
  *
  *   command --> vote_passes() --> takes effect
  *                    `--> waits --> pipeline.decide --> the same command, by the approver
@@ -83,5 +83,8 @@ bool pending_change_find(struct catalog_txn *txn, struct bytes pipeline,
 void pending_change_reject(const struct command_context *context, struct bytes pipeline,
                            const struct waiting_change *pending);
 void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline);
+/* In apply: end the pending change of this subject, if there is one, because a change that needs no
+ * vote has replaced it. */
+void pending_change_withdraw(struct catalog_txn *txn, const char *subject);
 
 #endif

@@ -48,6 +48,7 @@ static const struct source {
     const char *list; /* The member of the answer; NULL: PATH/NAME is the object. */
 } sources[] = {
     {"pipeline", "/api/v1/pipelines"},
+    {"exception", "/api/v1/exceptions", "exceptions"},
     {"quota", "/api/v1/quotas", "quotas"},
     {"replication", "/api/v1/settings", "repositories"},
     {"signing-key", "/api/v1/signing-keys", "keys"},

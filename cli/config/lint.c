@@ -13,6 +13,7 @@
 #include "node/api/forms/form.h"
 #include "node/api/promotion/zone_rules.h"
 #include "node/api/retention/rule_body.h"
+#include "node/api/scans/exceptions.h"
 #include "node/api/scans/scanners.h"
 #include "node/api/setting_patterns.h"
 #include "promotion/gates/approvals.h"
@@ -182,6 +183,12 @@ static enum error lint_scanner(const json_t *scanner, json_t *warnings, struct r
     return scanner_lint(scanner, why);
 }
 
+static enum error lint_exception(const json_t *exception, json_t *warnings, struct reason *why)
+{
+    (void)warnings;
+    return exception_lint(exception, why);
+}
+
 static int lint_kind(const struct config_files *files, const char *noun,
                      enum error (*lint)(const json_t *object, json_t *warnings, struct reason *why),
                      json_t *warnings)
@@ -218,12 +225,14 @@ int config_lint(const struct config_files *files, json_t *warnings)
     int webhooks = lint_kind(files, "webhook", lint_webhook, warnings);
     int buckets = lint_kind(files, "bucket", lint_bucket, warnings);
     int scanners = lint_kind(files, "scanner", lint_scanner, warnings);
+    int exceptions = lint_kind(files, "exception", lint_exception, warnings);
 
     return pipelines != CLI_OK  ? pipelines
            : rules != CLI_OK    ? rules
            : webhooks != CLI_OK ? webhooks
            : buckets != CLI_OK  ? buckets
-                                : scanners;
+           : scanners != CLI_OK ? scanners
+                                : exceptions;
 }
 
 static int lint_patterns(const struct config_files *files, const struct form_kind *kind,

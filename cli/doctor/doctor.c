@@ -6,6 +6,7 @@
 #include "cli/doctor/ask.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
+#include "cli/doctor/exceptions.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/keys.h"
@@ -212,6 +213,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
         findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
         findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
+        findings_ask(client, "/api/v1/exceptions", exceptions_find, out);
         findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
         findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
         findings_ask(client, "/api/v1/access/keys", person_keys_find, out);

@@ -38,6 +38,7 @@ const struct cli_word cli_nouns[] = {
     {"Releases", "promotion", "a request to move images to a stage"},
     {"Releases", "check", "a test result for an image, which gates can require"},
     {"Releases", "hold", "a freeze or a quarantine, which stops promotions"},
+    {"Releases", "exception", "a vulnerability that is accepted for a limited time"},
     {"Releases", "candidate", "images that are moving through a pipeline"},
     {"Registries", "remote", "another registry, whose images are cached here"},
     {"Registries", "mirror", "copies images from a remote on a schedule"},

@@ -41,6 +41,7 @@ static const struct place places[] = {
     {"scanners", "repositories", "scanner", PROTECTS},
     {"pipelines", "stages", "stage", PROTECTS},
     {"caches", "repositories", "cache"},
+    {"exceptions", "repositories", "exception"},
     {"webhooks", "repositories", "webhook"},
     {"remotes", "allow", "allow list", FOREIGN},
     {"remotes", "deny", "deny list", FOREIGN | PROTECTS},

@@ -8,6 +8,7 @@
 #include "base/text/wildcard.h"
 #include "promotion/create.h"
 #include "promotion/evidence/severity.h"
+#include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
@@ -163,10 +164,38 @@ static bool wants_repository(const struct event_filter *filter, struct bytes nam
     return is_open;
 }
 
+const json_t *event_setting(const json_t *data)
+{
+    const json_t *after = json_object_get(data, "after"), *before = json_object_get(data, "before");
+
+    return json_is_object(after)    ? after
+           : json_is_object(before) ? before
+                                    : json_object_get(data, "details");
+}
+
+/* An exception has a pattern instead of a repository. */
+static bool wants_exception(const struct event_filter *filter, const struct event *event)
+{
+    const struct repository_pattern own = {
+        .text = json_member_bytes(event_setting(event->data), "repositories")};
+    struct bytes glob;
+
+    NAME_FOR_EACH (glob, filter->repositories) {
+        if (glob.size <= NAME_MAX_SIZE &&
+            repository_pattern_overlap(&own, &(struct repository_pattern){.text = glob})) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool wants_any_repository(const struct event_filter *filter, const struct event *event)
 {
     const json_t *images = json_object_get(event->data, "images");
 
+    if (type_matches(BYTES_LITERAL("exception.*"), event->type) && wants_exception(filter, event)) {
+        return true;
+    }
     for (size_t i = 0; i < json_array_size(images); i++) {
         const json_t *image = json_array_get(images, i);
 

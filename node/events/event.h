@@ -109,4 +109,8 @@ bool event_cursor_number(struct bytes text, uint64_t *out);
 enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
                               struct reason *why) MUST_USE;
 
+/* The setting that an event's data is about: its new form, or else its last form, or else the
+ * details. Borrowed from data. */
+const json_t *event_setting(const json_t *data);
+
 #endif

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/letters.h"
+#include "node/events/event.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/remedy.h"
 
@@ -56,6 +57,12 @@ static const struct form forms[] = {
      "vulnerabilities that are new, more severe or now fixable: {counts}, in {places}; the worst: "
      "{worst}",
      NULL},
+    {"exception.added", "{author} accepted {accepted} until {until}", "reason"},
+    {"exception.changed", "{author} changed the exception {object} to {accepted} until {until}",
+     "reason"},
+    {"exception.removed", "{actor} deleted the exception for {accepted}", NULL},
+    {"exception.expiring", "the exception by {author} for {accepted} expires at {until}", "reason"},
+    {"exception.expired", "the exception by {author} for {accepted} has expired", NULL},
     {"freeze.opened", "{actor} froze {scope}", "reason"},
     {"freeze.closed", "{actor} lifted the freeze of {scope}", "lifted_because"},
     {"quarantine.set", "{actor} quarantined {digest}", "reason"},
@@ -84,7 +91,8 @@ static const json_t *member(const json_t *data, const char *name)
 {
     const json_t *value = json_object_get(json_object_get(data, "details"), name);
 
-    return value != NULL ? value : json_object_get(data, name);
+    value = value != NULL ? value : json_object_get(data, name);
+    return value != NULL ? value : json_object_get(event_setting(data), name);
 }
 
 static struct bytes text_of(const json_t *data, const char *name)
@@ -234,6 +242,19 @@ static void add_scope(struct buffer *out, const json_t *data)
     }
 }
 
+/* What an exception covers: "CVE-2026-1111 (libssl3) in prod/shop/web". */
+static void add_accepted(struct buffer *out, const json_t *data)
+{
+    add_name(out, text_of(data, "vulnerability"));
+    if (text_of(data, "package").size > 0) {
+        buffer_append_string(out, " (");
+        add_name(out, text_of(data, "package"));
+        buffer_append_byte(out, ')');
+    }
+    buffer_append_string(out, " in ");
+    add_name(out, text_of(data, "repositories"));
+}
+
 static void add_changed(struct buffer *out, const json_t *data)
 {
     struct bytes change = text_of(data, "change");
@@ -265,10 +286,10 @@ static const struct {
     const char *name;
     void (*add)(struct buffer *out, const json_t *data);
 } words[] = {
-    {"actor", add_actor},         {"digest", add_digest}, {"images", add_images},
-    {"approvers", add_approvers}, {"wait", add_wait},     {"enter", add_enter},
-    {"entered", add_entered},     {"scope", add_scope},   {"changed", add_changed},
-    {"others", add_others},
+    {"actor", add_actor},         {"digest", add_digest},     {"images", add_images},
+    {"approvers", add_approvers}, {"wait", add_wait},         {"enter", add_enter},
+    {"entered", add_entered},     {"scope", add_scope},       {"changed", add_changed},
+    {"others", add_others},       {"accepted", add_accepted},
 };
 
 static void add_word(struct buffer *out, const json_t *data, const char *name)

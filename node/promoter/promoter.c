@@ -17,6 +17,7 @@
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/attachments.h"
+#include "node/promoter/exception_notices.h"
 #include "node/promoter/receipter.h"
 #include "node/promoter/remote_watch.h"
 #include "node/promoter/verify.h"
@@ -101,6 +102,7 @@ struct promoter {
     struct webhooks *webhooks;
     struct attachments *attachments;
     struct receipter *receipter;
+    struct exception_notices *notices;
     struct remote_watch *remotes;
     struct scan_migration *migration;
     /* Sent by the control thread at the first change since the last turn started: there may be
@@ -147,11 +149,18 @@ static void remotes_closed_cb(void *data)
     scan_migration_close(promoter->migration, migration_closed_cb, promoter);
 }
 
-static void receipter_closed_cb(void *data)
+static void notices_closed_cb(void *data)
 {
     struct promoter *promoter = data;
 
     remote_watch_close(promoter->remotes, remotes_closed_cb, promoter);
+}
+
+static void receipter_closed_cb(void *data)
+{
+    struct promoter *promoter = data;
+
+    exception_notices_close(promoter->notices, notices_closed_cb, promoter);
 }
 
 static void attachments_closed_cb(void *data)
@@ -591,6 +600,7 @@ struct promoter *promoter_start(struct worker *worker)
     promoter->webhooks = webhooks_open(worker);
     promoter->attachments = attachments_open(worker);
     promoter->receipter = receipter_open(worker);
+    promoter->notices = exception_notices_open(worker);
     promoter->remotes = remote_watch_open(worker);
     promoter->migration = scan_migration_open(worker);
     promoter->changed.run = changed_cb;

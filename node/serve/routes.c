@@ -35,6 +35,7 @@
 #include "node/api/repositories/caches.h"
 #include "node/api/repositories/repositories.h"
 #include "node/api/retention/retention.h"
+#include "node/api/scans/exceptions.h"
 #include "node/api/scans/intake.h"
 #include "node/api/scans/queue.h"
 #include "node/api/scans/scanners.h"
@@ -116,6 +117,7 @@
     routes_scan_next, \
     routes_scan_queue, \
     routes_scanners, \
+    routes_exceptions, \
     routes_scan_intake, \
     routes_tag_expiries, \
     routes_undelete, \

@@ -1,6 +1,7 @@
 #include "promotion/machine/command_table.h"
 
 #include "promotion/evidence_record.h"
+#include "promotion/exception_commands.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/record/apply.h"
 #include "promotion/scans/scan_record.h"
@@ -21,6 +22,9 @@ const struct command_row promotion_commands[] = {
     {COMMAND_STATUS_PUT, "status.put", apply_status_put},
     {COMMAND_HOLD_PUT, "hold.put", apply_hold_put},
     {COMMAND_HOLD_LIFT, "hold.lift", apply_hold_lift},
+    {COMMAND_EXCEPTION_PUT, "exception.put", apply_exception_put, LEVEL_VERIFIED},
+    {COMMAND_EXCEPTION_DELETE, "exception.delete", apply_exception_delete, LEVEL_VERIFIED},
+    {COMMAND_EXCEPTION_NOTICE, "exception.notice", apply_exception_notice, LEVEL_VERIFIED},
     {COMMAND_SIGNING_KEY_PUT, "signing-key.put", apply_signing_key_put},
     {COMMAND_MANIFEST_EXPIRE, "manifest.expire", apply_manifest_expire},
     {COMMAND_DRILL_RESULT, "drill.result", apply_drill_result},

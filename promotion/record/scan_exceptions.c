@@ -13,8 +13,7 @@ json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, ui
     struct exception_record exception;
     json_t *set = NULL;
 
-    EXCEPTION_FOR_EACH(exception, txn)
-    {
+    EXCEPTION_FOR_EACH (exception, txn) {
         char id[EXCEPTION_TEXT_MAX + 1];
 
         if (!exception_applies(&exception, repository, now_ms)) {

@@ -69,6 +69,9 @@ stages:
  key: "-----BEGIN PUBLIC KEY-----\\nMCowBQYDK2VwAyEA11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=\\n\\
    -----END PUBLIC KEY-----\\n"}
 ---
+{kind: exception, name: parser, vulnerability: CVE-2026-1111, repositories: prod/shop/web, reason: not used,
+ until: "2099-01-31T00:00:00.000Z"}
+---
 {kind: signing-key, name: hq, key: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789}
 ---
 {kind: webhook, name: chat, url_secret: chat, format: slack, events: ["promotion.*"], paused: true}
@@ -151,7 +154,7 @@ def test_the_server_knows_every_key_of_the_schema(node, schema):
         answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**settings[key][-1], "zzz": 1}]}})
         allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
         renamed = {"bindings", "pipeline", "link", "retention", "repositories", *["url"] * (kind == "bucket")}
-        shown = {"remote", "mirror", "state", "changed", "by", "removes", "unranked", "force"}
+        shown = {"remote", "mirror", "state", "author", "changed", "by", "removes", "unranked", "force"}
         ours = {name for name in case["then"]["properties"] if not name.endswith("_file")} - {"kind", "name", "grants"}
         assert allowed - renamed - shown - {"name"} == ours - renamed - shown, kind
 
@@ -297,7 +300,7 @@ def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):
         show = (kind, "show", *[document["name"]] * (kind != "bucket"), "-o", "yaml")  # There is one at most.
         text = ask(node, *show).stdout
         assert yaml.safe_load(text) == document
-        is_open = kind in ("pipeline", "quota", "replication", "signing-key")
+        is_open = kind in ("pipeline", "quota", "replication", "signing-key", "exception")
         assert ask(node, *show, auth=reader, code=0 if is_open else 2).stdout == (text if is_open else "")
         if kind in ("directory", "mirror", "retention", "remote"):
             (tmp_path / "shown.yaml").write_text(text)

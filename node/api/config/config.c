@@ -13,6 +13,8 @@
 #include "node/api/forms/form.h"
 #include "node/api/operation.h"
 #include "node/api/pattern_matches.h"
+#include "node/api/scans/exception_reach.h"
+#include "node/api/scans/exceptions.h"
 #include "node/api/yaml_write.h"
 #include "node/http/dry_run.h"
 #include "promotion/policy/policy_change.h"
@@ -308,6 +310,25 @@ static json_t *config_tried(struct api_call *call, const struct command_result *
     return waits;
 }
 
+static void note_exceptions(const struct api_call *call, const struct config_plan *plan,
+                            json_t *notes)
+{
+    json_t *gated = NULL;
+
+    for (size_t i = 0; i < plan->n; i++) {
+        const struct config_step *step = &plan->steps[i];
+
+        if (step->kind->put != exception_put || step->after == NULL) {
+            continue;
+        }
+        if (gated == NULL) {
+            gated = exception_gated_patterns(call->txn, json_object_get(call->body, "settings"));
+        }
+        exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
+    }
+    json_decref(gated);
+}
+
 static enum error config_show_plan(struct api_call *call)
 {
     const struct applying *applying = call->state;
@@ -323,6 +344,7 @@ static enum error config_show_plan(struct api_call *call)
     if (json_object_size(plan->patterns) > 0) {
         json_object_set_new(call->answer, "patterns",
                             pattern_notes(call->exchange, call->txn, plan->patterns));
+        note_exceptions(call, plan, json_object_get(call->answer, "patterns"));
     }
     return OK;
 }

@@ -19,6 +19,7 @@
 #include "node/api/remotes/remotes.h"
 #include "node/api/repositories/caches.h"
 #include "node/api/retention/retention.h"
+#include "node/api/scans/exceptions.h"
 #include "node/api/scans/scanners.h"
 #include "node/api/virtuals/virtuals.h"
 #include "store/catalog/cached/remote_commands.h"
@@ -160,6 +161,12 @@ const struct setting_kind setting_kinds[] = {
      .put = scanner_put,
      .remove = scanner_delete,
      .has_more = scanner_set_has_more},
+    {.name = "exceptions",
+     .one = "exception",
+     .key = "name",
+     .list = exceptions_export,
+     .put = exception_put,
+     .remove = exception_delete},
     {.name = "signing-keys",
      .one = "signing key",
      .key = "name",

@@ -267,6 +267,19 @@ static const struct form_field scanner[] = {
     {0},
 };
 
+static const struct form_field exception[] = {
+    NAME,
+    {"vulnerability", FORM_TEXT, "The id of the accepted vulnerability: CVE-2026-1111"},
+    {"repositories", FORM_TEXT, "A pattern of the repositories that images are promoted to"},
+    {"package", FORM_TEXT, "Accept the vulnerability only in this package"},
+    {"until", FORM_TEXT, "When it expires: 2027-01-31 (at 00:00 UTC) or 2027-01-31T18:00:00Z"},
+    {"reason", FORM_TEXT, "Why the vulnerability is acceptable"},
+    {"author", FORM_SHOWN},
+    {"changed", FORM_SHOWN},
+    {"state", FORM_SHOWN},
+    {0},
+};
+
 /* --- events ----------------------------------------------------------------------------------- */
 
 static const struct form_field webhook[] = {
@@ -321,6 +334,7 @@ const struct form_kind form_kinds[] = {
     {"retention", "retention", "A rule for the tags to keep", retention},
     {"scanner", "scanners", "An account that scans images; its pulls are not recorded as usage",
      scanner},
+    {"exception", "exceptions", "A vulnerability that is accepted for a limited time", exception},
     {"signing-key", "signing-keys", "Another cluster whose exports are trusted", signing_key},
     {"webhook", "webhooks", "A receiver that events are sent to", webhook},
     {0},

@@ -12,6 +12,8 @@
 #include "node/api/forms/pipeline_yaml.h"
 #include "node/api/operation.h"
 #include "node/api/retention/rule_body.h"
+#include "node/api/scans/exception_reach.h"
+#include "node/api/scans/exceptions.h"
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
@@ -195,6 +197,8 @@ static json_t *pending_change_json(const struct showing *showing,
     } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
         json_object_set(object, "before", json_object_get(object, "document"));
         add_warnings(showing, BYTES_NONE, object);
+    } else if (pending->kind == COMMAND_EXCEPTION_PUT) {
+        exception_describe_pending(showing->txn, pending->body, object);
     } else if (command_is_of_scanner(pending->kind)) {
         add_scanner(showing->txn, pending, object);
     } else {
@@ -216,6 +220,10 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
     if (has_document && (revision == NULL || digest_equal(revision, &change.revision))) {
         object = change_json(showing, &change, change.document);
         add_warnings(showing, change.document, object);
+        if (showing->is_whole) {
+            exception_warn_of_document(txn, showing->in_force, change.document, showing->now_ms,
+                                       object);
+        }
         pipeline_yaml_add(object);
     } else if (showing->is_whole &&
                pending_change_find(txn, showing->name, revision, showing->now_ms, &pending)) {

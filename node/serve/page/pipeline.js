@@ -52,7 +52,7 @@ async function loadWaiting({name, change_waits: waits}) {
     return {changes: [first, ...shown].filter(Boolean), more: others.length - shown.length};
 }
 
-/* A change with a subject is an import, a setting or a scanner; one without is a new document. The deletion of
+/* A change with a subject is an import or a setting; one without is a new document. The deletion of
  * the pipeline has a subject too, and has the stored document as "before". text: the current pipeline as YAML. */
 function drawWaiting(name, change, rules, text) {
     const lines = (value) => (typeof value === 'string' ? value.trimEnd().split('\n')

@@ -1,7 +1,7 @@
 /* The settings, a tab for each kind, with how each of them fares. */
 
 import {address, link} from './addresses.js';
-import {get} from './calls.js';
+import {get, Refusal} from './calls.js';
 import {button} from './controls.js';
 import {bar, currentTab, empty, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, moment} from './formats.js';
@@ -90,6 +90,14 @@ export const SETTING_KINDS = {
         row: ({name, tool, repositories, database}) =>
             [settingLink('scanner', name), tool, repositories?.join(', '), database],
         below: () => h('p', {class: 'after'}, link('#/scans', 'Workers, waiting images and failures'))
+    },
+    exception: {
+        title: 'Exceptions',
+        one: 'exception',
+        purpose: 'An exception accepts one vulnerability in some repositories for a limited time.',
+        load: loadExceptions,
+        heads: ['exception', 'vulnerability', 'repositories', 'until', 'reason', 'author'],
+        row: exceptionRow
     }
 };
 
@@ -117,7 +125,8 @@ export const settings = {
 
 /* The API shows the other kinds only to administrators. */
 function settingTabs() {
-    const kinds = Object.entries(SETTING_KINDS).filter(([noun]) => me.administrator || noun === 'quota');
+    const kinds = Object.entries(SETTING_KINDS)
+        .filter(([noun]) => me.administrator || ['quota', 'exception'].includes(noun));
 
     return [...kinds.map(([noun, {title}]) => [noun, title]), ['backup', 'Backups']];
 }
@@ -158,6 +167,26 @@ async function loadQuotas() {
     const [{quotas}, {caches}] = await Promise.all([get('quotas'), me.administrator ? get('caches') : {caches: []}]);
 
     return quotas.filter((quota) => !caches.some((one) => one.repositories === quota.repositories));
+}
+
+async function loadExceptions() {
+    const {exceptions, is_complete: isComplete} = await get('exceptions');
+
+    if (!isComplete) {
+        throw new Refusal(400, {message: 'checking which exceptions you may see would take too long'});
+    }
+    return exceptions;
+}
+
+function exceptionRow({name, vulnerability, package: only, repositories, until, state, reason, author}) {
+    return [
+        settingLink('exception', name),
+        [vulnerability, only && ` in ${only}`],
+        code(repositories),
+        [moment(until), ' ', state === 'expiring' && mark('wait', 'expires soon'),
+            state === 'expired' && mark('bad', 'expired')],
+        reason,
+        author];
 }
 
 function remoteState({offline, state: {frozen: freeze, up, trouble}}) {

@@ -65,6 +65,8 @@ static const struct {
     {COMMAND_RETENTION_RULE_DELETE, true},
     {COMMAND_SCANNER_SET, true},
     {COMMAND_SCANNER_PUT, true},
+    {COMMAND_EXCEPTION_PUT, true},
+    {COMMAND_EXCEPTION_DELETE, true},
     {COMMAND_BUCKET_PUT, true},
     {COMMAND_BUCKET_DELETE, true},
     {COMMAND_READ_ONLY_PUT, true},

@@ -389,6 +389,7 @@ static const struct noun {
     [TABLE_READ_ONLY] = {"read-only"},
     [TABLE_RETENTION_RULES] = {"retention"},
     [TABLE_SCANNERS] = {"scanner"},
+    [TABLE_EXCEPTIONS] = {"exception"},
     [TABLE_BUCKET] = {"bucket"},
     [TABLE_REMOTES] = {"remote", refine_remote},
     [TABLE_BLOCKED] = {"remote", refine_blocked},

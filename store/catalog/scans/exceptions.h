@@ -28,7 +28,7 @@ struct exception_record {
     /* Set by apply. */
     struct bytes author; /* The user who proposed its current form, not the last who agreed. */
     uint64_t time_ms;    /* When its current form took effect. */
-    uint64_t notices;    /* How many events about this expiry time were recorded. */
+    uint64_t notices;    /* The last enum exception_state that an event has reported. */
 };
 
 /* All strings are borrowed from the transaction. May return ERROR_NOT_FOUND. */

@@ -22,6 +22,7 @@
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/changes/bucket_records.h"
+#include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/audit/changes/remote_records.h"
 #include "store/catalog/audit/changes/retention_records.h"
 #include "store/catalog/audit/changes/scanner_records.h"
@@ -587,6 +588,8 @@ const struct audited audited_tables[TABLE_N] = {
     [TABLE_CACHES] = {show_key_only, "cache.added", NULL, "cache.removed"},
     [TABLE_BUCKET] = {show_bucket, "bucket.added", "bucket.changed", "bucket.removed"},
     [TABLE_SCANNERS] = {show_scanner, "scanner.added", "scanner.changed", "scanner.removed"},
+    [TABLE_EXCEPTIONS] = {show_exception, "exception.added", "exception.changed",
+                          "exception.removed"},
     [TABLE_ALIASES] = {show_alias, NULL, NULL, "alias.removed"},
     [TABLE_KNOWN_KEYS] = {show_known_key, "known-key.added", "known-key.changed",
                           "known-key.removed"},

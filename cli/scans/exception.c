@@ -1,0 +1,360 @@
+/* `caisson exception`: vulnerabilities that are accepted in some repositories for a limited time.
+ */
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/config/edit.h"
+#include "cli/config/setting.h"
+#include "cli/options.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "promotion/exception_commands.h"
+#include "store/catalog/scans/exceptions.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define PATH        "/api/v1/exceptions"
+#define NAME_SIZE   (EXCEPTION_NAME_MAX + 1)
+#define HASH_DIGITS 8
+#define NAMES_SHOWN 5
+
+#define ONE_VULNERABILITY "specify one vulnerability, such as CVE-2026-1111"
+
+static struct {
+    const char *vulnerability, *repositories, *package, *until, *reason, *name;
+} given;
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static void print_exception(const json_t *exception)
+{
+    static const struct cli_column fields[] = {
+        {"Exception", "name"},
+        {"Vulnerability", "vulnerability"},
+        {"Repositories", "repositories"},
+        {"Package", "package", .absent = "any"},
+        {"Until", "until", cli_cell_time},
+        {"State", "state"},
+        {"Reason", "reason"},
+        {"Author", "author"},
+        {"Changed", "changed", cli_cell_time},
+        {0},
+    };
+
+    cli_fields_print(fields, exception);
+}
+
+static void print_exceptions(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"EXCEPTION", "name"},
+        {"VULNERABILITY", "vulnerability"},
+        {"REPOSITORIES", "repositories"},
+        {"PACKAGE", "package", .absent = "-"},
+        {"UNTIL", "until", cli_cell_time},
+        {"STATE", "state"},
+        {"AUTHOR", "author", .is_minor = true},
+        {"REASON", "reason", .is_minor = true},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "exceptions"));
+}
+
+static int check_complete(const json_t *body)
+{
+    return json_is_false(json_object_get(body, "is_complete"))
+               ? cli_fail(CLI_FAILED, "the list of exceptions is incomplete, because checking your "
+                                      "permissions would take too long: ask an administrator")
+               : CLI_OK;
+}
+
+static int run_list(const struct cli_args *args)
+{
+    return cli_show(args->client, &(struct cli_call){.method = "GET", .path = PATH},
+                    print_exceptions, check_complete);
+}
+
+/* --- names ------------------------------------------------------------------------------------ */
+
+static bool has_name(const json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (strcmp(cli_text(json_array_get(list, i), "name"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_name_part(struct buffer *out, const char *text)
+{
+    buffer_append_string(out, out->size > 0 ? "-" : "");
+    for (; *text != '\0'; text++) {
+        unsigned char c = (unsigned char)*text;
+
+        if (c == '*') {
+            buffer_append_string(out, text[1] == '*' ? "all" : "any");
+            text += text[1] == '*';
+        } else {
+            buffer_append_byte(out, isalnum(c) || c == '-' || c == '_' ? (uint8_t)tolower(c) : '.');
+        }
+    }
+}
+
+/* "cve-2026-1111-prod.shop.web". A name that is taken or too long ends with a hash of what the
+ * exception covers. Unlike a counter, that also tells apart exceptions that wait for a vote. */
+static void derive_name(const json_t *list, char out[NAME_SIZE])
+{
+    const char *package = given.package != NULL ? given.package : "";
+    char hash[DIGEST_TEXT_MAX];
+    struct digest digest;
+    struct buffer name;
+
+    buffer_init(&name, CLI_URL_MAX);
+    add_name_part(&name, given.vulnerability);
+    add_name_part(&name, given.repositories != NULL ? given.repositories : "");
+    if (given.package != NULL) {
+        add_name_part(&name, package);
+    }
+    snprintf(out, NAME_SIZE, "%s", buffer_string(&name));
+    if (name.size > EXCEPTION_NAME_MAX || has_name(list, out)) {
+        buffer_print(&name, " %s %s", given.repositories != NULL ? given.repositories : "",
+                     package);
+        digest_of(DIGEST_SHA256, buffer_view(&name), &digest);
+        digest_format(&digest, hash);
+        snprintf(out + strnlen(out, EXCEPTION_NAME_MAX - HASH_DIGITS - 1), HASH_DIGITS + 2, "-%.*s",
+                 HASH_DIGITS, hash + strlen("sha256:"));
+    }
+    buffer_release(&name);
+}
+
+static bool is_for(const json_t *exception, const char *vulnerability)
+{
+    return strcasecmp(cli_text(exception, "vulnerability"), vulnerability) == 0;
+}
+
+/* The name for `create`. If an exception covers the same, its name is used, which is refused. */
+static void choose_name(const json_t *list, char out[NAME_SIZE])
+{
+    for (size_t i = 0; i < json_array_size(list) && given.repositories != NULL; i++) {
+        const json_t *other = json_array_get(list, i);
+
+        if (is_for(other, given.vulnerability) &&
+            strcmp(cli_text(other, "repositories"), given.repositories) == 0 &&
+            strcmp(cli_text(other, "package"), given.package != NULL ? given.package : "") == 0) {
+            snprintf(out, NAME_SIZE, "%s", cli_text(other, "name"));
+            return;
+        }
+    }
+    derive_name(list, out);
+}
+
+/* *out: the name of the only exception for this vulnerability, borrowed from the answer. */
+static int find_only(const json_t *answer, const char *vulnerability, const char **out)
+{
+    const json_t *list = json_object_get(answer, "exceptions");
+    struct buffer names;
+    size_t n = 0;
+    int code;
+
+    buffer_init(&names, CLI_URL_MAX);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (is_for(json_array_get(list, i), vulnerability) && n++ < NAMES_SHOWN) {
+            *out = cli_text(json_array_get(list, i), "name");
+            buffer_print(&names, "%s%s", n > 1 ? ", " : "", *out);
+        }
+    }
+    code = n > 1    ? cli_fail(CLI_USAGE, "%s has %zu exceptions, so specify one by its name: %s%s",
+                               vulnerability, n, buffer_string(&names), n > NAMES_SHOWN ? ", ..." : "")
+           : n == 1 ? check_complete(answer)
+                    : CLI_OK;
+    buffer_release(&names);
+    return code;
+}
+
+/* Runs the action for the exception that the argument specifies: by name, or else by its
+ * vulnerability. */
+static int run_on_named(const struct cli_args *args, int (*action)(const struct cli_args *args))
+{
+    const char *name = args->items[0];
+    struct cli_args named = *args;
+    struct reason why;
+    json_t *answer = NULL;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &answer);
+
+    if (code == CLI_OK && !has_name(json_object_get(answer, "exceptions"), name)) {
+        code = find_only(answer, args->items[0], &name);
+    }
+    if (code == CLI_OK && exception_name_check(bytes_of_string(name), &why) != OK) {
+        code = cli_fail(CLI_FAILED, "there is no exception %s: see `caisson exception list`", name);
+    }
+    if (code == CLI_OK) {
+        named.items = (char **)(uintptr_t)&name;
+        code = action(&named);
+    }
+    json_decref(answer);
+    return code;
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+static int prepare(struct setting_call *call)
+{
+    static const struct edit_member members[] = {
+        {NULL, "vulnerability"},
+        {"repositories", "repositories", &given.repositories, .is_needed = true},
+        {"until", "until", &given.until, .is_needed = true},
+        {"reason", "reason", &given.reason, .is_needed = true},
+        {"package", "package", &given.package},
+        {0},
+    };
+
+    if (call->verb == SETTING_DELETE) {
+        return CLI_OK;
+    }
+    if (call->verb == SETTING_CREATE) {
+        json_object_set_new(call->change.call.body, "vulnerability",
+                            json_of_text(bytes_of_string(given.vulnerability)));
+    }
+    edit_keep_members(call, members);
+    return edit_apply(call, members);
+}
+
+static const struct cli_setting exception = {"exception", PATH, .prepare = prepare,
+                                             .print = print_exception};
+
+static int run_create(const struct cli_args *args)
+{
+    char name[NAME_SIZE];
+    json_t *answer = NULL;
+    struct reason why;
+    int code;
+
+    given.vulnerability = args->items[0];
+    if (!isalnum((unsigned char)given.vulnerability[0])) {
+        return cli_fail(CLI_USAGE, ONE_VULNERABILITY);
+    }
+    if (given.name != NULL) {
+        return exception_name_check(bytes_of_string(given.name), &why) == OK
+                   ? cli_setting_change(args, SETTING_CREATE, given.name, NULL)
+                   : cli_fail(CLI_USAGE, "--name: %s", why.text);
+    }
+    code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &answer);
+    if (code == CLI_OK) {
+        choose_name(json_object_get(answer, "exceptions"), name);
+        code = cli_setting_change(args, SETTING_CREATE, name, NULL);
+    }
+    json_decref(answer);
+    return code;
+}
+
+static int run_show(const struct cli_args *args)
+{
+    return run_on_named(args, cli_setting_show);
+}
+
+static int run_update(const struct cli_args *args)
+{
+    return run_on_named(args, cli_setting_update);
+}
+
+static int run_delete(const struct cli_args *args)
+{
+    return run_on_named(args, cli_setting_delete);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static const char create_usage[] =
+    "Usage: caisson exception create CVE --repositories PATTERN --until DATE\n"
+    "                                --reason TEXT [OPTIONS]\n"
+    "\n"
+    "  --repositories PATTERN  where the vulnerability is accepted; for promotions,\n"
+    "                          the pattern must match the target repository\n"
+    "  --until DATE            when the exception expires: 2027-01-31 (at 00:00 UTC,\n"
+    "                          when that day begins) or 2027-01-31T18:00:00Z\n"
+    "  --reason TEXT           why the vulnerability is acceptable\n"
+    "  --package NAME          accept it only in this package\n"
+    "  --name NAME             the exception's name (default: derived from the CVE,\n"
+    "                          the pattern and the package)\n"
+    "\n"
+    "Accepts one vulnerability for a limited time. Vulnerabilities gates do not count\n"
+    "it, unless their deny list has it. Approvals remain valid. Only administrators\n"
+    "can create exceptions. If the pattern can match a stage of a pipeline that has\n"
+    "\"changes\", the exception waits for that pipeline's approvers (exit code 3).\n"
+    "\n"
+    "Example:\n"
+    "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
+    "    --until 2027-01-31 --reason \"The affected parser is not used\"\n";
+
+static const char update_usage[] =
+    "Usage: caisson exception update NAME|CVE [OPTIONS]\n"
+    "\n"
+    "  --repositories PATTERN  where the vulnerability is accepted\n"
+    "  --until DATE            when the exception expires\n"
+    "  --reason TEXT           why the vulnerability is acceptable\n"
+    "  --package NAME          accept it only in this package\n"
+    "  --unset package         accept it in any package\n"
+    "\n"
+    "Changes only the settings that you specify, and makes you the author. Widening\n"
+    "or extending an exception needs the same approvals as creating it.\n"
+    "\n"
+    "Example:\n"
+    "  caisson exception update CVE-2026-1111 --until 2027-02-28\n";
+
+/* Not CLI_ONE_NAME(), because ids such as RHSA-2026:1234 have a colon. */
+#define ONE_EXCEPTION {1, 1, "specify one exception, by its name or its vulnerability"}
+#define COMMON_OPTIONS                                                                             \
+    CLI_OPTION("--repositories", given.repositories), CLI_OPTION("--until", given.until),          \
+        CLI_OPTION("--reason", given.reason), CLI_OPTION("--package", given.package)
+
+static const struct cli_option create_options[] = {
+    COMMON_OPTIONS, CLI_OPTION("--name", given.name), {0}};
+static const struct cli_option update_options[] = {COMMON_OPTIONS, EDIT_UNSET_OPTION, {0}};
+
+#define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &exception)
+
+const struct cli_command cli_exception_commands[] = {
+    {"exception list", CLI_NEW, "list the accepted vulnerabilities",
+     "Usage: caisson exception list\n"
+     "\n"
+     "Lists the exceptions for the repositories that you may pull from, including\n"
+     "expired ones.\n"
+     "\n"
+     "Example:\n"
+     "  caisson exception list\n",
+     CLI_ACTION(run_list)},
+    {"exception show", CLI_NEW, "show an exception with its reason and author",
+     "Usage: caisson exception show NAME|CVE\n"
+     "\n"
+     "You can specify the vulnerability instead of the name if only one exception\n"
+     "has it. This also applies to update and delete.\n"
+     "\n"
+     "Example:\n"
+     "  caisson exception show CVE-2026-1111\n",
+     CLI_ACTION(run_show, ONE_EXCEPTION, .setting = &exception)},
+    {"exception create", CLI_NEW, "accept a vulnerability for a limited time", create_usage,
+     CHANGE(run_create, {1, 1, ONE_VULNERABILITY}, create_options)},
+    {"exception update", CLI_NEW, "extend or change an exception", update_usage,
+     CHANGE(run_update, ONE_EXCEPTION, update_options)},
+    {"exception delete", CLI_NEW, "stop accepting a vulnerability",
+     "Usage: caisson exception delete NAME|CVE\n"
+     "\n"
+     "Deletes an exception immediately, without a vote. Images that were already\n"
+     "promoted remain in their stages.\n"
+     "\n"
+     "Example:\n"
+     "  caisson exception delete CVE-2026-1111\n",
+     CHANGE(run_delete, ONE_EXCEPTION)},
+    {0},
+};

@@ -1,0 +1,119 @@
+#include "node/api/scans/exception_reach.h"
+
+#include "base/error.h"
+#include "base/json.h"
+#include "promotion/exception_commands.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/pipeline_parse.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/policy_load.h"
+#include "store/catalog/scans/exceptions.h"
+
+#include <string.h>
+
+static bool checks_vulnerabilities(const struct gate *gate)
+{
+    bool is_found = strcmp(gate_type_name(gate), "vulnerabilities") == 0;
+
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        is_found |= strcmp(gate_type_name(&gate->parts[i]), "vulnerabilities") == 0;
+    }
+    return is_found;
+}
+
+/* Releases the pipeline. */
+static void add_gated(json_t *patterns, struct pipeline *pipeline)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        for (size_t k = 0; k < stage->n_gates; k++) {
+            if (checks_vulnerabilities(&stage->gates[k])) {
+                json_array_append_new(patterns, json_of_text(stage->repos.text));
+                break;
+            }
+        }
+    }
+    pipeline_release(pipeline);
+}
+
+json_t *exception_gated_patterns(struct catalog_txn *txn, const json_t *files)
+{
+    json_t *patterns = json_array(), *document;
+    struct policy_record policy;
+    struct pipeline *pipeline;
+    struct reason why;
+    size_t i;
+
+    POLICY_FOR_EACH (policy, txn) {
+        if (policy_load(txn, policy.name, &pipeline, &why) == OK) {
+            add_gated(patterns, pipeline);
+        }
+    }
+    json_array_foreach(json_object_get(files, "pipelines"), i, document)
+    {
+        struct buffer text;
+
+        buffer_init(&text, (size_t)PIPELINE_SIZE_MAX);
+        json_write(&text, document);
+        if (buffer_status(&text) == OK &&
+            pipeline_parse(buffer_view(&text), json_member_bytes(document, "pipeline"), &pipeline,
+                           &why) == OK) {
+            add_gated(patterns, pipeline);
+        }
+        buffer_release(&text);
+    }
+    return patterns;
+}
+
+void exception_note_reach(const json_t *gated, struct bytes glob, json_t *notes)
+{
+    json_t *example = json_array_get(gated, 0);
+
+    for (size_t i = 0; i < json_array_size(gated); i++) {
+        if (repository_pattern_overlap(
+                &(struct repository_pattern){.text = glob},
+                &(struct repository_pattern){.text = json_bytes(json_array_get(gated, i))})) {
+            return;
+        }
+    }
+    json_array_append_new(
+        notes,
+        json_pack("{s:o, s:n, s:b, s:o}", "pattern", json_of_text(glob), "matches", "warning", true,
+                  "message",
+                  json_sprintf(BYTES_FMT " matches no stage with a vulnerabilities gate, so the "
+                                         "exception affects no promotion%s%s",
+                               BYTES_ARG(glob),
+                               example != NULL ? ": specify target repositories, such as " : "",
+                               example != NULL ? json_string_value(example) : "")));
+}
+
+void exception_warn_of_document(struct catalog_txn *txn, const struct pipeline *in_force,
+                                struct bytes document, uint64_t now_ms, json_t *object)
+{
+    struct exception_record exception;
+    struct pipeline *proposed;
+    struct reason why;
+
+    if (pipeline_parse(document, bytes_of_string(in_force->name), &proposed, &why) != OK) {
+        return;
+    }
+    EXCEPTION_FOR_EACH (exception, txn) {
+        if (now_ms >= exception.until_ms || !exception_reaches(exception.repositories, proposed) ||
+            exception_reaches(exception.repositories, in_force)) {
+            continue;
+        }
+        if (json_object_get(object, "warnings") == NULL) {
+            json_object_set_new(object, "warnings", json_array());
+        }
+        json_array_append_new(
+            json_object_get(object, "warnings"),
+            json_sprintf("With this change, the existing exception " BYTES_FMT " applies to the "
+                         "pipeline. It accepts " BYTES_FMT " in " BYTES_FMT ".",
+                         BYTES_ARG(exception.name), BYTES_ARG(exception.vulnerability),
+                         BYTES_ARG(exception.repositories)));
+    }
+    pipeline_release(proposed);
+}

@@ -1,0 +1,226 @@
+#include "node/api/scans/exceptions.h"
+
+#include "base/json.h"
+#include "base/text/document.h"
+#include "base/text/instant.h"
+#include "base/text/letters.h"
+#include "node/access/decision.h"
+#include "node/api/json_body.h"
+#include "node/api/operation.h"
+#include "node/api/pattern_matches.h"
+#include "node/api/scans/exception_reach.h"
+#include "node/core/log_time.h"
+#include "node/http/exchange.h"
+#include "promotion/exception_commands.h"
+#include "store/catalog/access/rights.h"
+#include "store/catalog/audit/changes/exception_records.h"
+#include "store/catalog/command.h"
+#include "store/catalog/scans/exceptions.h"
+
+#include <stdio.h>
+
+#define PLACE "the exception"
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static json_t *named_settings(const struct exception_record *exception)
+{
+    json_t *object = exception_settings_json(exception);
+
+    json_object_set_new(object, "name", json_of_text(exception->name));
+    return object;
+}
+
+static json_t *exception_json(const struct api_call *call, const struct exception_record *exception)
+{
+    static const char *const states[] = {[EXCEPTION_ACTIVE] = "active",
+                                         [EXCEPTION_EXPIRING] = "expiring",
+                                         [EXCEPTION_EXPIRED] = "expired"};
+    json_t *object = named_settings(exception);
+
+    json_object_update_new(
+        object, json_pack("{s:o, s:o, s:s}", "author", json_of_text(exception->author), "changed",
+                          json_of_time(exception->time_ms), "state",
+                          states[exception_state_at(exception, agreed_time_ms(call->worker))]));
+    return object;
+}
+
+json_t *exceptions_export(struct catalog_txn *txn)
+{
+    struct exception_record exception;
+    json_t *list = json_array();
+
+    EXCEPTION_FOR_EACH (exception, txn) {
+        json_array_append_new(list, named_settings(&exception));
+    }
+    return list;
+}
+
+void exception_describe_pending(struct catalog_txn *txn, struct bytes body, json_t *object)
+{
+    struct outcome outcome = {.error = OK};
+    struct exception_record before, after;
+
+    if (!exception_put_read(body, &after, &outcome)) {
+        return;
+    }
+    if (catalog_exception(txn, after.name, &before) == OK) {
+        json_object_set_new(object, "before", named_settings(&before));
+    }
+    json_object_set_new(object, "after", named_settings(&after));
+}
+
+struct viewer {
+    struct pattern_counter counter;
+    bool sees_all;
+    bool is_cut; /* Some patterns were not compared, because that would take too long. */
+};
+
+static void viewer_init(struct viewer *viewer, const struct api_call *call)
+{
+    *viewer = (struct viewer){.sees_all = exchange_may_in(call->exchange, call->txn,
+                                                          ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE)};
+    pattern_counter_init(&viewer->counter, call->exchange, call->txn);
+}
+
+/* The pattern is first treated as a name, because the target of a promotion may not exist yet. */
+static bool may_see(struct viewer *viewer, const struct exception_record *exception)
+{
+    json_t *note;
+    int64_t n;
+
+    if (viewer->sees_all ||
+        access_view_may(&viewer->counter.access, ACTION_PULL, exception->repositories)) {
+        return true;
+    }
+    note = pattern_note(&viewer->counter, exception->repositories, NULL, 1);
+    n = json_member_int(note, "matches", -1);
+    json_decref(note);
+    viewer->is_cut |= n < 0;
+    return n > 0;
+}
+
+static enum error exception_list(struct api_call *call)
+{
+    struct exception_record exception;
+    json_t *list = json_array();
+    struct viewer viewer;
+
+    viewer_init(&viewer, call);
+    EXCEPTION_FOR_EACH (exception, call->txn) {
+        if (may_see(&viewer, &exception)) {
+            json_array_append_new(list, exception_json(call, &exception));
+        }
+    }
+    call->answer = json_pack("{s:o, s:b}", "exceptions", list, "is_complete", !viewer.is_cut);
+    return OK;
+}
+
+static enum error exception_show(struct api_call *call)
+{
+    struct exception_record exception;
+    struct viewer viewer;
+
+    viewer_init(&viewer, call);
+    if (catalog_exception(call->txn, call->name, &exception) != OK ||
+        !may_see(&viewer, &exception)) {
+        return api_not_found(call, "exception", "exception");
+    }
+    call->answer = exception_json(call, &exception);
+    return OK;
+}
+
+/* --- changing --------------------------------------------------------------------------------- */
+
+struct put_body {
+    struct exception_record record;
+    char id[EXCEPTION_TEXT_MAX + 2]; /* One byte too many fits, so that the check refuses it. */
+};
+
+static enum error body_read(struct bytes name, const json_t *body, struct put_body *out,
+                            struct reason *why)
+{
+    static const char *const allowed[] = {
+        "name", "vulnerability", "repositories", "package", "until", "reason", NULL};
+    static const char *const only_shown[] = {"author", "changed", "state", NULL};
+    struct exception_record *record = &out->record;
+    struct bytes id = BYTES_LITERAL(""), until = BYTES_LITERAL("");
+    enum error error = document_check_members(body, PLACE, allowed, only_shown, why);
+
+    *record = (struct exception_record){.name = name, .package = BYTES_LITERAL("")};
+    error = error != OK ? error : json_body_check_name(body, PLACE, name, why);
+    error = error != OK ? error : document_text(body, PLACE, "vulnerability", &id, why);
+    error = error != OK ? error
+                        : document_text(body, PLACE, "repositories", &record->repositories, why);
+    error = error != OK ? error : document_text(body, PLACE, "package", &record->package, why);
+    error = error != OK ? error : document_text(body, PLACE, "reason", &record->reason, why);
+    error = error != OK ? error : document_text(body, PLACE, "until", &until, why);
+    if (error != OK) {
+        return error;
+    }
+    /* An empty variable in a script must not widen the exception to all packages. */
+    if (record->package.size == 0 && json_is_string(json_object_get(body, "package"))) {
+        return fail(why, ERROR_INVALID, "package is empty: omit it to accept any package");
+    }
+    snprintf(out->id, sizeof out->id, BYTES_FMT, BYTES_ARG(id));
+    letters_to_capitals(out->id);
+    record->vulnerability = bytes_of_string(out->id);
+    /* A duration yields 0 here, which is refused: each apply of a file would extend it. */
+    if (instant_parse(until, 0, &record->until_ms, why) != OK) {
+        record->until_ms = 0;
+    }
+    return exception_check(record, why);
+}
+
+enum error exception_lint(const json_t *object, struct reason *why)
+{
+    struct put_body body;
+
+    return body_read(json_member_bytes(object, "name"), object, &body, why);
+}
+
+enum error exception_put(struct api_call *call)
+{
+    struct put_body body;
+    enum error error = body_read(call->name, call->body, &body, call->why);
+
+    if (error == OK) {
+        command_exception_put(call->command, call->id, call->actor, &body.record);
+    }
+    return error;
+}
+
+/* The warning is a header, so that dry runs and changes that wait for a vote have it too. */
+static enum error put_and_warn(struct api_call *call)
+{
+    enum error error = exception_put(call);
+    json_t *gated, *notes;
+
+    if (error != OK) {
+        return error;
+    }
+    gated = exception_gated_patterns(call->txn, NULL);
+    notes = json_array();
+    exception_note_reach(gated, json_member_bytes(call->body, "repositories"), notes);
+    pattern_notes_set_headers(call->exchange, notes);
+    json_decref(notes);
+    json_decref(gated);
+    return OK;
+}
+
+enum error exception_delete(struct api_call *call)
+{
+    command_exception_delete(call->command, call->id, call->actor, call->name);
+    return OK;
+}
+
+const struct route routes_exceptions[] = {
+    API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/exceptions/{exception}", ACCESS_LOGIN, .view = exception_show),
+    API_ROUTE(HTTP_PUT_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN, .body = API_BODY_JSON,
+              .patterns = "exceptions", .reads_first = true, .change = put_and_warn,
+              .view = exception_show),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN,
+              .change = exception_delete),
+    {0},
+};

@@ -1,0 +1,28 @@
+#ifndef NODE_API_SCANS_EXCEPTIONS_H
+#define NODE_API_SCANS_EXCEPTIONS_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/core/route.h"
+
+#include <jansson.h>
+
+/* /api/v1/exceptions (store/catalog/scans/exceptions.h). Administrators change exceptions. Auditors
+ * see all of them, and other users see those that concern a repository that they may pull from. */
+extern const struct route routes_exceptions[];
+
+struct api_call;
+struct catalog_txn;
+
+/* For files of settings (node/api/config/kinds.h). */
+json_t *exceptions_export(struct catalog_txn *txn);
+enum error exception_put(struct api_call *call) MUST_USE;
+enum error exception_delete(struct api_call *call) MUST_USE;
+/* For `caisson config lint`: the errors of exception_put(), without a cluster. */
+enum error exception_lint(const json_t *object, struct reason *why) MUST_USE;
+
+/* For approvers: sets "before" and "after" in the object, from the body of an exception.put that
+ * waits for their vote. */
+void exception_describe_pending(struct catalog_txn *txn, struct bytes body, json_t *object);
+
+#endif
